@@ -97,8 +97,8 @@ int sdk3_print_partition_info(struct reply *reply, struct connection *connection
 		    status.quorum[sdk3_service(i)]);
 	if (status.counts_reserved)
 		reply_print(reply,
-		    "        Note: OccupiedKeys includes the room that other logins have "
-		    "reserved for session keys, because logs is set to changes.\n");
+		    "        Note: OccupiedKeys includes capacity that other sessions have "
+		    "reserved for session keys, because localhsm's 'logs' setting is 'changes'.\n");
 	return 0;
 }
 

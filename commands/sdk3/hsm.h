@@ -36,10 +36,12 @@ extern const struct option_choice sdk3_services[SDK3_SERVICES];
 enum quorum_service sdk3_service(int choice);
 
 #define SDK3_APPROVAL_FORMAT                                                                       \
-	"Each approver signs the token file with openssl dgst -sha256 -sign. The approval file "   \
-	"has lines of the form 'name = value;', and comments after #. The names are, in this "     \
-	"order: Multi Token File Path, Token File Path (one of the two may be empty), Number of "  \
-	"Approvals, and for each approver Approver Type (1 for a CU, 2 for a CO), Approver Name "  \
-	"and Approval File, which names the signature."
+	"Each approver signs the token file with 'openssl dgst -sha256 -sign'. You then list the " \
+	"signatures in an approval file. Each line of that file has the form 'name = value;', "    \
+	"and # starts a comment. The first three fields are Multi Token File Path, Token File "    \
+	"Path, and Number of Approvals. One of the two paths can be empty. After those fields, "   \
+	"add Approver Type, Approver Name, and Approval File for each approver, in that order. "   \
+	"Approver Type is 1 for a crypto user (CU) or 2 for a crypto officer (CO). Approval File " \
+	"is the path of the approver's signature."
 
 #endif

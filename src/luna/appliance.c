@@ -118,9 +118,9 @@ static int raise_no_unique_match(const char *name, size_t matches, struct error 
 		    "%s appliance has the address, serial number or label '%s'",
 		    matches ? "More than one" : "No", name);
 	return error_raise(err, ERR_LUNA_MISSING,
-	    matches ? "There are several appliances: set LOCALHSM_LUNA to the address, serial "
-		      "number or label of one"
-		    : "There is no appliance: run 'localhsm up --hsm-type luna'");
+	    matches ? "There are several appliances. To select one, set LOCALHSM_LUNA to its "
+		      "address, serial number, or label"
+		    : "There is no appliance. To create one, run 'localhsm up --hsm-type luna'");
 }
 
 int luna_appliance_find(

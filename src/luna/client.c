@@ -67,7 +67,8 @@ static int load(const struct appliance_txn *txn, const char *name, struct luna_c
 		rc = read_item(txn, &row, client, err);
 	} else if (rc == 0) {
 		rc = error_raisef(err, ERR_LUNA_MISSING, "No client '%s' is registered", name);
-		error_advise(err, "'client list' of lunash shows the clients.");
+		error_advise(err,
+		    "The command 'client list' in lunash shows the clients that are registered.");
 	}
 	luna_row_done(&row);
 	return rc;
@@ -186,7 +187,8 @@ static int set_access(
 				    "The partition '%s' is not assigned to the client '%s'",
 				    txn.partition.view.name, name);
 	if (rc == 0 && is_grant && client.n_partitions == LUNA_PARTITIONS_MAX)
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a client has partitions that are gone");
+		rc = error_raise(err, ERR_ESTATE_ALTERED,
+		    "a Luna client is assigned to partitions that no longer exist");
 	else if (rc == 0 && is_grant)
 		client.partitions[client.n_partitions++] = partition;
 	if (rc == 0)

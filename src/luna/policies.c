@@ -40,7 +40,7 @@ int luna_policy_find(const struct luna_policy *table, uint64_t code, uint64_t va
 	if (!table->description)
 		return error_raisef(err, ERR_LUNA_INPUT,
 		    "Policy %" PRIu64
-		    " is unknown or not simulated: '%s showPolicies' lists the codes",
+		    " is unknown or not simulated. To list the policy codes, run '%s showPolicies'",
 		    code, group);
 	if (value >= table->min && value <= table->max)
 		return 0;

@@ -9,7 +9,9 @@
 
 int luna_record_check(const struct bytes_reader *reader, struct error *err)
 {
-	return reader->failed ? error_raise(err, ERR_ESTATE_ALTERED, "a row of table luna") : 0;
+	return reader->failed ? error_raise(err, ERR_ESTATE_ALTERED,
+				    "a row in the 'luna' table failed its integrity check")
+			      : 0;
 }
 
 static void write_pin(struct bytes *record, const struct luna_pin *pin)

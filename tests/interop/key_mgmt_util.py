@@ -184,7 +184,7 @@ class KmuTest(lab.LabTest):
             key, = self.make(f"genSymKey -t 31 -s 16 -l {'x' * label} -id {letter * 128}")
             wrap = f"wrapKey -k {key} -w {self.kek} -m 4 -out wrapped"
             if label == 92:
-                self.refuses(wrap, "The header has room for a label of 91 bytes")
+                self.refuses(wrap, "The label must be at most 91 bytes long")
                 wrap += " -noheader"
             self.kmu(wrap)
 

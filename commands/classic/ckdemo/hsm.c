@@ -22,7 +22,8 @@ static int init_token(struct demo *demo, struct form *form, struct error *err)
 		return rc;
 	if (form->slot.is_group)
 		return luna_refuse(err, LUNA_CKR_FUNCTION_NOT_SUPPORTED,
-		    "an HA group has no SO; select the slot of a member");
+		    "an HA group has no security officer; select the slot of one of its "
+		    "partitions");
 	guess_record(GUESS_CKDEMO_SO);
 	rc = luna_hsm_init(demo->store, partition.appliance.serial, secret_text(&form->second_text),
 	    &form->text, NULL, err);
@@ -44,7 +45,8 @@ static int init_pin(struct demo *demo, struct form *form, struct error *err)
 static int refuse_reset(struct demo *demo UNUSED, struct form *form UNUSED, struct error *err)
 {
 	return luna_refuse(err, LUNA_CKR_FUNCTION_NOT_SUPPORTED,
-	    "only the serial console can do this; use 'hsm factoryReset' of lunash");
+	    "a factory reset requires the appliance's serial console; run 'hsm factoryReset' in "
+	    "lunash");
 }
 
 /* Checks SHA-256 against a NIST test vector, and checks that two random blocks differ. */
@@ -65,7 +67,7 @@ static int self_test(struct demo *demo, struct form *form, struct error *err)
 	    memcmp(form->out.data, known, form->out.len) != 0 ||
 	    memcmp(blocks[0], blocks[1], sizeof(blocks[0])) == 0)
 		return luna_refuse(err, LUNA_CKR_DEVICE_ERROR,
-		    "the self test failed; check the installation of OpenSSL");
+		    "the self-test failed; check your OpenSSL installation");
 	reply_print(demo->reply, "SHA-256 and the random number generator passed.\n");
 	return 0;
 }

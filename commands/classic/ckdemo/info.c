@@ -39,8 +39,8 @@ int demo_check_slot(const struct form *form, struct error *err)
 	if (form->slot.serial != 0)
 		return 0;
 	return luna_refuse(err, LUNA_CKR_SLOT_ID_INVALID,
-	    "the client %s has no such slot; see 'localhsm status', and 'client assignPartition' "
-	    "of lunash",
+	    "client %s has no such slot; run 'localhsm status' to list the partitions, or 'client "
+	    "assignPartition' in lunash to assign one",
 	    host_luna_client());
 }
 
@@ -84,7 +84,8 @@ static int show_mechanism(struct demo *demo, struct form *form, struct error *er
 	while (mechanism->name && mechanism->number != form->number)
 		mechanism++;
 	if (!mechanism->name || !luna_supports(&partition, mechanism))
-		return luna_refuse(err, LUNA_CKR_MECHANISM_INVALID, "entry 8 lists the numbers");
+		return luna_refuse(err, LUNA_CKR_MECHANISM_INVALID,
+		    "this mechanism isn't available; use menu item 8 to list the mechanisms");
 	sizes = mechanism->functions == LUNA_DIGESTS ? NULL : luna_key_sizes(mechanism->key_type);
 	reply_print(demo->reply,
 	    "Mechanism: %s\nMin Key Size: %u\nMax Key Size: %u\nFlags: 0x%08x\n", mechanism->name,

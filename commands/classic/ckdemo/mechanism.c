@@ -72,7 +72,7 @@ void ask_mechanism(
 	else
 		print_names(demo->reply, shown);
 	name = shown->names[ask_number(demo, question, 1, (int64_t)shown->count - 1)];
-	form->call.mechanism = name ? name : "that mechanism";
+	form->call.mechanism = name ? name : "the selected mechanism";
 	form->call.iv = (const unsigned char *)CBC_IV;
 	if (strstr(form->call.mechanism, "_CBC"))
 		guess_record(GUESS_CKDEMO_IV);

@@ -72,7 +72,8 @@ static int open_session(struct demo *demo, struct form *form, struct error *err)
 	while (index < DEMO_SESSIONS && demo->sessions[index].session)
 		index++;
 	if (index == DEMO_SESSIONS)
-		return luna_refuse(err, LUNA_CKR_SESSION_COUNT, "close a session first");
+		return luna_refuse(
+		    err, LUNA_CKR_SESSION_COUNT, "too many sessions are open; close one first");
 	if (rc == 0 && !session)
 		rc = luna_session_open(demo->store, host_luna_client(), &form->slot, &session, err);
 	if (rc == 0)
@@ -103,8 +104,9 @@ static int login(struct demo *demo, struct form *form, struct error *err)
 
 	if (demo->session && demo->sessions[demo->selected].role !=
 				 (role == LUNA_CRYPTO_USER ? LUNA_CRYPTO_OFFICER : role))
-		return luna_refuse(
-		    err, LUNA_CKR_USER_TYPE_INVALID, "open a session for this kind of user");
+		return luna_refuse(err, LUNA_CKR_USER_TYPE_INVALID,
+		    "this session was opened for a different user type; open a new session for "
+		    "this user type");
 	return luna_session_login(demo->session, role, &form->text, err);
 }
 

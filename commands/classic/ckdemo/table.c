@@ -7,31 +7,36 @@
 static const struct command start = {
     .path = "",
     .description =
-	"Shows a menu of PKCS #11 functions for the partitions and HA groups of this client, and "
-	"reads one answer per line from standard input. Open a session with 1, log in with 3, and "
-	"quit with 0. An empty choice shows the menu again.\n\n"
-	"Each entry ends with a status line. A refusal does not change the exit status, so a "
-	"script must check those lines. "
-	"A terminal also shows the cause.",
+	"Displays a menu of PKCS #11 functions for the partitions and high-availability (HA) "
+	"groups that this client can use. ckdemo reads one response per line from standard input. "
+	"Enter 1 to open a session, 3 to log in, and 0 to quit. Enter an empty line to display the "
+	"menu again.\n\n"
+	"ckdemo prints a status line after each operation. Scripts must check these lines, because "
+	"ckdemo exits with status 0 even if the HSM rejects an operation. If standard error is a "
+	"terminal, ckdemo also explains why the operation failed.",
     .style = ANSWER_LINES,
     .flags = COMMAND_PRIVATE,
     .run = demo_run,
 };
 
 static const struct manual_section manual[] = {
-    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate.\n"
-		    "LOCALHSM_LUNA_CLIENT\tThe host name under which this client is registered; "
-		    "localhost by default."},
-    {"FILES", "Results replace these files in the working directory:\n\n"
-	      "ENCRYPT.BIN\tThe result of entry 40.\n"
-	      "DECRYPT.TXT\tThe result of entry 41.\n"
-	      "SIGN.BIN\tThe signature that entry 42 writes and entry 43 verifies.\n"
-	      "DIGEST.HSH\tThe result of entry 44.\n"
-	      "wrapped.key\tThe result of entry 60."},
-    {"CAVEATS", "The real menu has more entries, such as slot events and options. "
-		"DES, CAST, SEED, ARIA, DSA, Diffie-Hellman, the TRANSLA, IPSEC and SET "
-		"mechanisms, and RSA keys below 2048 bits are not simulated.\n\n"
-		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated "
+		    "AWS account.\n"
+		    "LOCALHSM_LUNA_CLIENT\tThe host name under which this client is registered on "
+		    "the appliances. The default is localhost."},
+    {"FILES",
+	"ckdemo writes its results to the following files in the current directory, and overwrites "
+	"them if they exist:\n\n"
+	"ENCRYPT.BIN\tThe output of Encrypt File (menu item 40).\n"
+	"DECRYPT.TXT\tThe output of Decrypt File (menu item 41).\n"
+	"SIGN.BIN\tThe signature that Sign (menu item 42) writes and Verify (menu item 43) reads.\n"
+	"DIGEST.HSH\tThe output of Hash File (menu item 44).\n"
+	"wrapped.key\tThe output of Wrap Key (menu item 60)."},
+    {"CAVEATS",
+	"The real ckdemo has more menu items, such as those for slot events and options. localhsm "
+	"doesn't simulate DES, CAST, SEED, ARIA, DSA, Diffie-Hellman, or RSA keys shorter than "
+	"2048 bits. It also doesn't simulate the TRANSLA, IPSEC, and SET mechanisms.\n\n"
+	"The real ckdemo is only partly documented, so the following behavior is unconfirmed:"},
 };
 
 static const struct line_style line_style = {.start = &start};

@@ -54,16 +54,16 @@ struct tool_action {
 #define CLONING_DOMAIN REQUIRED_OPTION('d', "cloning-domain", OPTION_SECRET, "Cloning domain")
 #define FORCE FLAG('y', "force", "Do not ask for confirmation", 0)
 #define COMMON_OPTIONS \
-	TEXT('r', "aws-region", "REGION", "Region of the service", OPTION_REQUIRED), \
+	TEXT('r', "aws-region", "REGION", "AWS Region to use", OPTION_REQUIRED), \
 	{.name = "conf_file", .short_name = 'c', .type = OPTION_PATH, .metavar = "FILE", \
-	 .help = "INI file with values for options that are left out", .flags = OPTION_ANYWHERE | OPTION_SUFFICES}, \
-	TEXT('k', "aws-access-key-id", "ACCESS", "Accepted and not used", 0), \
+	 .help = "INI file with default values for options", .flags = OPTION_ANYWHERE | OPTION_SUFFICES}, \
+	TEXT('k', "aws-access-key-id", "ACCESS", "Accepted for compatibility, but ignored", 0), \
 	{.name = "aws-secret-access-key", .short_name = 's', .type = OPTION_SECRET, .metavar = "SECRET", \
-	 .help = "Accepted and not used"}, \
-	TEXT(0, "aws-host", "HOST", "Accepted and not used", 0), \
-	TEXT(0, "aws-port", "PORT", "Accepted and not used", 0), \
-	FLAG('q', "quiet", "Print no warnings", OPTION_ANYWHERE), \
-	FLAG('v', "verbose", "Accepted and not used", OPTION_ANYWHERE)
+	 .help = "Accepted for compatibility, but ignored"}, \
+	TEXT(0, "aws-host", "HOST", "Accepted for compatibility, but ignored", 0), \
+	TEXT(0, "aws-port", "PORT", "Accepted for compatibility, but ignored", 0), \
+	FLAG('q', "quiet", "Do not print warnings", OPTION_ANYWHERE), \
+	FLAG('v', "verbose", "Accepted for compatibility, but ignored", OPTION_ANYWHERE)
 #define OPTIONS(...) \
 	.options = (const struct option_spec[]){__VA_ARGS__}, \
 	.n_options = sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)

@@ -158,30 +158,31 @@ static int get_configuration(struct tool *tool)
 const struct command tool_register = {
     TOOL_COMMAND("register-client-to-hapg", "Let a client use an HA partition group",
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
-    .description =
-	"Registers the client on each HSM of the group, and assigns the group's partitions to it.",
+    .description = "Registers the client on each HSM in the group, and assigns the group's "
+		   "partitions to the client.",
     OPTIONS(CLIENT_ARN, HAPG_ARN, COMMON_OPTIONS),
     ACTION(register_client),
 };
 
 const struct command tool_deregister = {
-    TOOL_COMMAND("deregister-client-from-hapg", "Take an HA partition group away from a client",
+    TOOL_COMMAND("deregister-client-from-hapg", "Revoke a client's access to an HA partition group",
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
-    .description =
-	"Revokes the group's partitions, and deletes the client from HSMs where it has no others.",
+    .description = "Revokes the client's access to the group's partitions. If the client has no "
+		   "other partitions on an HSM, it is also deleted from that HSM.",
     OPTIONS(CLIENT_ARN, HAPG_ARN, COMMON_OPTIONS),
     ACTION(deregister_client),
 };
 
 const struct command tool_get_configuration = {
-    TOOL_COMMAND("get-client-configuration", "Write the configuration of a client",
+    TOOL_COMMAND("get-client-configuration", "Write a client's configuration files",
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
-    .description = "Writes Chrystoki.conf and CAFile.pem. The programs of localhsm do not read "
-		   "them: they see the partitions that are assigned to the client.",
+    .description =
+	"Writes the files Chrystoki.conf and CAFile.pem. The simulated ckdemo and cmu don't need "
+	"these files. They automatically find the partitions that are assigned to the client.",
     OPTIONS(CLIENT_ARN, REQUIRED_OPTION('G', "hapg-arns", OPTION_LIST, "ARNs of the groups"),
-	TEXT('f', "cert-directory", "DIRECTORY", "Where to write CAFile.pem", OPTION_NOT_EMPTY),
-	TEXT('F', "config-directory", "DIRECTORY", "Where to write Chrystoki.conf",
-	    OPTION_NOT_EMPTY),
+	TEXT('f', "cert-directory", "DIRECTORY", "Directory for CAFile.pem", OPTION_NOT_EMPTY),
+	TEXT(
+	    'F', "config-directory", "DIRECTORY", "Directory for Chrystoki.conf", OPTION_NOT_EMPTY),
 	COMMON_OPTIONS),
     ACTION(get_configuration),
 };

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #define WARNING                                                                                    \
-	"The real tools replace the configuration of this machine's Luna client while\nthey "      \
-	"clone. Stop the applications that use it first."
+	"While cloning, the real tools replace this machine's Luna client configuration.\n"        \
+	"Stop any applications that use the Luna client before you continue."
 
 static int log_in(struct tool *tool, uint64_t partition, const struct secret *password)
 {
@@ -39,7 +39,7 @@ static int check_different(struct tool *tool, const char *source, const char *ta
 	if (strcmp(source, target) != 0)
 		return 0;
 	return TOOL_REFUSE(
-	    tool, "The source and the destination are the same. Name two different ARNs.");
+	    tool, "The source and the destination are the same. Specify two different ARNs.");
 }
 
 static int add_members(struct tool *tool, const char *arn, uint64_t *members, size_t *count)
@@ -223,7 +223,8 @@ static int copy_client(
 			return assign_copies(tool, cloning, client);
 	}
 	(void)snprintf(warning, sizeof(warning),
-	    "Unable to find the client certificate of %s. Register it on the clone with lunash.",
+	    "Unable to find the client certificate of %s. Use lunash to register this client on "
+	    "the destination HSM.",
 	    client->name);
 	if (!tool_option(tool, "quiet"))
 		context_warn_after(tool->context, warning);
@@ -268,8 +269,9 @@ static int clone_hsm(struct tool *tool)
 const struct command tool_clone_hapg = {
     TOOL_COMMAND("clone-hapg", "Clone an HA partition group",
 	" -S <HAPG_ARN> -D <OTHER_HAPG_ARN> --hapg-password password --force"),
-    .description = "Synchronizes the partitions of two groups, which need the same password and "
-		   "domain. The source also gets the objects of the destination.",
+    .description = "Synchronizes the partitions of two groups. All of the partitions must have the "
+		   "same password and cloning domain. Objects are copied in both directions, so "
+		   "the source group also changes.",
     OPTIONS(ARN('S', "src-hapg-arn", "the source"), ARN('D', "dest-hapg-arn", "the destination"),
 	REQUIRED_OPTION(0, "hapg-password", OPTION_SECRET, "Password of the partitions"), FORCE,
 	COMMON_OPTIONS),
@@ -279,10 +281,13 @@ const struct command tool_clone_hapg = {
 const struct command tool_clone_hsm = {
     TOOL_COMMAND("clone-hsm", "Clone an HSM",
 	" -S <HSM_ARN> -D <OTHER_HSM_ARN> --so-password so-password --force"),
-    .description = "Copies the partitions of an HSM to another initialized HSM, with their keys, "
-		   "their groups, and the clients that the service knows. Asks for the password "
-		   "and the domain of each partition. A partition that exists on both is "
-		   "synchronized in both directions. --so-password is that of the destination.",
+    .description =
+	"Copies all partitions and their keys to another HSM, which must already be initialized. "
+	"The new partitions join the same HA partition groups as the originals. Clients that were "
+	"created with create-client get access to the new partitions.\n\n"
+	"The command prompts for each partition's password and cloning domain. If a partition "
+	"exists on both HSMs, its objects are copied in both directions. For --so-password, "
+	"specify the security officer's password on the destination HSM.",
     OPTIONS(ARN('S', "src-hsm-arn", "the source"), ARN('D', "dest-hsm-arn", "the destination"),
 	SO_PASSWORD, FORCE, COMMON_OPTIONS),
     ACTION(clone_hsm, WARNING),

@@ -175,7 +175,8 @@ static int remove_hsm(struct tool *tool)
 const struct command tool_initialize = {
     TOOL_COMMAND("initialize-hsm", "Initialize an HSM",
 	" -H <NEW_HSM_ARN> --label hsm3 -d localhsm --so-password so-password"),
-    .description = "Gives a zeroized HSM its label, its security officer and its cloning domain.",
+    .description = "Sets the label, the security officer's password, and the cloning domain of a "
+		   "new or erased (zeroized) HSM.",
     OPTIONS(HSM_ARN, REQUIRED_OPTION('l', "label", OPTION_STRING, "Label of the HSM"), SO_PASSWORD,
 	CLONING_DOMAIN, COMMON_OPTIONS),
     ACTION(initialize),
@@ -185,9 +186,10 @@ const struct command tool_add_hsm = {
     TOOL_COMMAND("add-hsm-to-hapg", "Add an HSM to an HA partition group",
 	" -H <OTHER_HSM_ARN> -G <HAPG_ARN> -d localhsm --partition-password password --so-password "
 	"so-password"),
-    .description = "Creates a partition on the HSM, and makes it a member of the group. All "
-		   "members need the same password and domain, which this command does not check. "
-		   "Run register-client-to-hapg again afterwards.",
+    .description = "Creates a partition on the HSM, and adds the partition to the group. All "
+		   "partitions in a group must have the same password and cloning domain, but this "
+		   "command doesn't check that. Afterward, run register-client-to-hapg again so "
+		   "that clients can use the new partition.",
     OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD,
 	REQUIRED_OPTION(0, "partition-password", OPTION_SECRET, "Password of the new partition"),
 	CLONING_DOMAIN, COMMON_OPTIONS),
@@ -197,7 +199,8 @@ const struct command tool_add_hsm = {
 const struct command tool_remove_hsm = {
     TOOL_COMMAND("remove-hsm-from-hapg", "Remove an HSM from an HA partition group",
 	" -H <HSM_ARN> -G <HAPG_ARN> --so-password so-password --force"),
-    .description = "Deletes the partition that add-hsm-to-hapg created, with its keys.",
+    .description =
+	"Deletes the partition that add-hsm-to-hapg created on the HSM, including all of its keys.",
     OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD, FORCE, COMMON_OPTIONS),
     ACTION(remove_hsm, "This deletes the group's partition on the HSM, and all keys in it."),
 };

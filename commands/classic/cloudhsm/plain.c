@@ -54,8 +54,8 @@ static int read_text(struct tool *tool, const char *option, struct secret *text)
 		text->data[--text->len] = '\0';
 	if (rc == 0 && (text->len == 0 || strlen(secret_text(text)) != text->len ||
 			   !utf8_is_text(secret_text(text))))
-		rc = TOOL_REFUSE(tool, "--%s takes a text file, and %s is empty or binary.", option,
-		    tool_option(tool, option));
+		rc = TOOL_REFUSE(tool, "--%s requires a text file, but %s is empty or binary.",
+		    option, tool_option(tool, option));
 	return rc;
 }
 
@@ -108,9 +108,9 @@ static int remove_tags(struct tool *tool)
 #define RESOURCE_ARN ARN(0, "resource-arn", "the HSM")
 #define NETWORK_OPTIONS(more)                                                                      \
 	TEXT('n', "subnet-id", NULL, "Subnet of the HSM", more),                                   \
-	    TEXT(0, "iam-role-arn", "ARN", "Role that lets the service make a network interface",  \
-		more),                                                                             \
-	    TEXT(0, "external-id", NULL, "External id of that role", 0),                           \
+	    TEXT(0, "iam-role-arn", "ARN",                                                         \
+		"IAM role that lets CloudHSM create a network interface", more),                   \
+	    TEXT(0, "external-id", NULL, "External ID for the IAM role", 0),                       \
 	    TEXT(0, "hsm-ip", NULL, "IP address of the HSM", 0),                                   \
 	    TEXT(0, "syslog-ip", NULL, "IP address of a syslog server", 0)
 
@@ -119,11 +119,13 @@ const struct command tool_create_hsm = {
 	" -n subnet-0000001a --ssh-public-key-file ssh.pub --iam-role-arn "
 	"arn:aws:iam::111122223333:role/cloudhsm"),
     .description =
-	"Creates a zeroized HSM after you type 5000. Run initialize-hsm when it is RUNNING.",
+	"Creates an uninitialized HSM. As with the real tool, you must type 5000 to confirm the "
+	"fee, but localhsm charges nothing. When the HSM's status is RUNNING, run initialize-hsm.",
     OPTIONS(NETWORK_OPTIONS(OPTION_REQUIRED),
-	REQUIRED_OPTION(0, "ssh-public-key-file", OPTION_PATH, "Public SSH key of the manager"),
+	REQUIRED_OPTION(0, "ssh-public-key-file", OPTION_PATH,
+	    "SSH public key for the appliance's manager account"),
 	FLAG(0, "fips-certified", "Use firmware 6.10.9", OPTION_LATER),
-	TEXT(0, "software-version", NULL, "Software of the appliance", OPTION_LATER),
+	TEXT(0, "software-version", NULL, "Software version of the appliance", OPTION_LATER),
 	COMMON_OPTIONS),
     ACTION(create_hsm, NULL, "CreateHsm"),
 };
@@ -131,35 +133,39 @@ const struct command tool_create_hsm = {
 const struct command tool_modify_hsm = {
     TOOL_COMMAND("modify-hsm", "Change the network settings of an HSM",
 	" -H <HSM_ARN> --hsm-ip 10.0.0.20 --force"),
-    .description = "Changes an HSM that is RUNNING. A new subnet must be in the same zone.",
+    .description = "Changes the network settings of an HSM whose status is RUNNING. A new subnet "
+		   "must be in the same Availability Zone as the current subnet.",
     OPTIONS(HSM_ARN, NETWORK_OPTIONS(0), FORCE, COMMON_OPTIONS),
     ACTION(call, "A real HSM can be offline for 15 minutes after this change.", "ModifyHsm"),
 };
 
 const struct command tool_delete_hsm = {
     TOOL_COMMAND("delete-hsm", "Delete a zeroized HSM", " -H <NEW_HSM_ARN> --force"),
-    .description = "Deletes an HSM. Zeroize it first with hsm factoryReset of lunash.",
+    .description = "Deletes an HSM. You must first erase (zeroize) the HSM by running 'hsm "
+		   "factoryReset' in lunash.",
     OPTIONS(HSM_ARN, FORCE, COMMON_OPTIONS),
-    ACTION(call, "This deletes the HSM, provided that it is zeroized.", "DeleteHsm"),
+    ACTION(call, "This deletes the HSM. The HSM must already be zeroized.", "DeleteHsm"),
 };
 
 const struct command tool_describe_hsm = {
     TOOL_COMMAND("describe-hsm", "Describe an HSM", " -H <HSM_ARN>"),
-    .description = "Shows the status, the address and the partitions of an HSM.",
+    .description = "Shows an HSM's status, IP address, and partitions.",
     OPTIONS(HSM_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeHsm"),
 };
 
 const struct command tool_list_hsms = {
     TOOL_COMMAND("list-hsms", "List the HSMs", ""),
-    .description = "Shows the ARNs of the region's HSMs that are not TERMINATED.",
+    .description =
+	"Lists the ARNs of the HSMs in the Region, except those whose status is TERMINATED.",
     OPTIONS(COMMON_OPTIONS),
     ACTION(call, NULL, "ListHsms"),
 };
 
 const struct command tool_create_hapg = {
     TOOL_COMMAND("create-hapg", "Create an HA partition group", " --group-label payments"),
-    .description = "Creates an empty group. Give it members with add-hsm-to-hapg.",
+    .description = "Creates an empty high-availability (HA) partition group. To add HSMs to the "
+		   "group, run add-hsm-to-hapg.",
     OPTIONS(
 	REQUIRED_OPTION('l', "group-label", OPTION_STRING, "Label of the group"), COMMON_OPTIONS),
     ACTION(call, NULL, "CreateHapg"),
@@ -167,54 +173,56 @@ const struct command tool_create_hapg = {
 
 const struct command tool_delete_hapg = {
     TOOL_COMMAND("delete-hapg", "Delete an HA partition group", " -G <HAPG_ARN> --force"),
-    .description = "Deletes a group. Its partitions and their keys stay on the HSMs.",
+    .description = "Deletes a group. Its partitions and their keys remain on the HSMs.",
     OPTIONS(HAPG_ARN, FORCE, COMMON_OPTIONS),
-    ACTION(call, "This deletes the group. Its partitions and their keys stay on the HSMs.",
+    ACTION(call, "This deletes the group. Its partitions and their keys remain on the HSMs.",
 	"DeleteHapg"),
 };
 
 const struct command tool_describe_hapg = {
     TOOL_COMMAND("describe-hapg", "Describe an HA partition group", " -G <HAPG_ARN>"),
-    .description = "Shows the label, the state and the partitions of a group.",
+    .description = "Shows a group's label, state, and partitions.",
     OPTIONS(HAPG_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeHapg"),
 };
 
 const struct command tool_list_hapgs = {
     TOOL_COMMAND("list-hapgs", "List the HA partition groups", ""),
-    .description = "Shows the ARNs of the region's groups.",
+    .description = "Lists the ARNs of the HA partition groups in the Region.",
     OPTIONS(COMMON_OPTIONS),
     ACTION(call, NULL, "ListHapgs"),
 };
 
 const struct command tool_create_client = {
     TOOL_COMMAND("create-client", "Create a client", " --certificate-file app.pem"),
-    .description = "Gives the service the certificate of a client. Its common name is the host "
-		   "name of the client: localhost, or the value of LOCALHSM_LUNA_CLIENT.",
+    .description =
+	"Creates a client from its certificate. The certificate's common name must be the client's "
+	"host name. In localhsm, the host name is localhost unless you set LOCALHSM_LUNA_CLIENT.",
     OPTIONS(
-	REQUIRED_OPTION('t', "certificate-file", OPTION_PATH, "Certificate of the client, as PEM"),
+	REQUIRED_OPTION('t', "certificate-file", OPTION_PATH, "Client certificate in PEM format"),
 	COMMON_OPTIONS),
     ACTION(create_client, NULL, "CreateLunaClient"),
 };
 
 const struct command tool_delete_client = {
     TOOL_COMMAND("delete-client", "Delete a client", " -C <CLIENT_ARN>"),
-    .description = "Deletes a client from the service. It stays registered on the HSMs, so run "
-		   "deregister-client-from-hapg first.",
+    .description =
+	"Deletes a client from the CloudHSM Classic service. This command doesn't remove the "
+	"client's registration from the HSMs, so run deregister-client-from-hapg first.",
     OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DeleteLunaClient"),
 };
 
 const struct command tool_describe_client = {
     TOOL_COMMAND("describe-client", "Describe a client", " -C <CLIENT_ARN>"),
-    .description = "Shows the label and the certificate of a client.",
+    .description = "Shows a client's label and certificate.",
     OPTIONS(CLIENT_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "DescribeLunaClient"),
 };
 
 const struct command tool_list_clients = {
     TOOL_COMMAND("list-clients", "List the clients", ""),
-    .description = "Shows the ARNs of the region's clients.",
+    .description = "Lists the ARNs of the clients in the Region.",
     OPTIONS(COMMON_OPTIONS),
     ACTION(call, NULL, "ListLunaClients"),
 };
@@ -222,7 +230,7 @@ const struct command tool_list_clients = {
 const struct command tool_add_tag = {
     TOOL_COMMAND("add-tag-to-resource", "Tag an HSM",
 	" --resource-arn <HSM_ARN> --key team --value payments"),
-    .description = "Adds a tag, or replaces its value.",
+    .description = "Adds a tag to an HSM. If the tag already exists, its value is replaced.",
     OPTIONS(RESOURCE_ARN, REQUIRED_OPTION(0, "key", OPTION_STRING, "Key of the tag"),
 	REQUIRED_OPTION(0, "value", OPTION_STRING, "Value of the tag"), COMMON_OPTIONS),
     ACTION(add_tag, NULL, "AddTagsToResource"),
@@ -231,7 +239,7 @@ const struct command tool_add_tag = {
 const struct command tool_remove_tags = {
     TOOL_COMMAND("remove-tags-from-resource", "Remove tags from an HSM",
 	" --resource-arn <HSM_ARN> --keys team"),
-    .description = "Removes tags, and ignores keys that the HSM does not have.",
+    .description = "Removes tags from an HSM. Tag keys that don't exist are ignored.",
     OPTIONS(
 	RESOURCE_ARN, REQUIRED_OPTION(0, "keys", OPTION_LIST, "Keys of the tags"), COMMON_OPTIONS),
     ACTION(remove_tags, NULL, "RemoveTagsFromResource"),
@@ -239,7 +247,7 @@ const struct command tool_remove_tags = {
 
 const struct command tool_list_tags = {
     TOOL_COMMAND("list-tags-for-resource", "List the tags of an HSM", " --resource-arn <HSM_ARN>"),
-    .description = "Shows the key and the value of each tag.",
+    .description = "Lists the key and value of each tag on an HSM.",
     OPTIONS(RESOURCE_ARN, COMMON_OPTIONS),
     ACTION(call, NULL, "ListTagsForResource"),
 };

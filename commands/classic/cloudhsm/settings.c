@@ -57,7 +57,7 @@ static int read_file(struct tool *tool, const struct args *args, const char *pat
 	ini_begin(&ini, (char *)text.data, text.len);
 	while (rc == 0 && (line = ini_next(&ini)) != INI_END) {
 		if (!ini.is_text)
-			rc = TOOL_REFUSE(tool, "%s is not a text file in UTF-8", path);
+			rc = TOOL_REFUSE(tool, "%s is not a UTF-8 text file", path);
 		else if (line == INI_BAD)
 			rc = TOOL_REFUSE(tool,
 			    "%s, line %zu: expected name=value below a header such as "
@@ -94,11 +94,13 @@ static int check_count(struct tool *tool, const struct option_spec *option)
 
 	if (!values && (option->flags & OPTION_REQUIRED))
 		return error_raisef(tool->err, ERR_USAGE,
-		    "argument --%s is required, here or in the configuration file", option->name);
+		    "argument --%s is required, either on the command line or in the configuration "
+		    "file",
+		    option->name);
 	if (values && json_count(values) > 1 && option->type != OPTION_LIST)
 		return TOOL_REFUSE(tool,
-		    "The configuration file has several lines for --%s. Do not indent the line "
-		    "after it.",
+		    "The configuration file has more than one value for --%s. An indented line "
+		    "counts as another value, so don't indent the line after this option.",
 		    option->name);
 	return 0;
 }

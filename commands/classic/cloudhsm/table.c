@@ -17,7 +17,8 @@ static int show_version(struct command_context *context UNUSED, const struct arg
 static const struct command version = {
     .path = "version",
     .summary = "Show the version of the tools",
-    .description = "Shows the version of the tools that this program simulates.",
+    .description =
+	"Shows the version of the CloudHSM Classic CLI tools that this program simulates.",
     .examples = &(const struct example){"Show the version", "version"},
     .n_examples = 1,
     .style = ANSWER_LINES,
@@ -32,17 +33,20 @@ static const struct command *const commands[] = {
 };
 
 static const struct manual_section manual[] = {
-    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate."},
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated "
+		    "AWS account."},
     {"FILES",
-	"The file that --conf_file names begins with a header such as [cloudhsmcli]. Each line "
-	"after it is an option with underscores for dashes, such as aws_region=us-east-1. Further "
-	"values of a list go on indented lines. The command line overrides the file."},
-    {"CAVEATS",
-	"This program works on the estate, without SSH or a network. Its warnings, its help and "
-	"the form of its errors are its own, and it logs no steps. A command that fails changes "
-	"nothing. The real clone-hsm only warns about a partition that it cannot clone; this one "
-	"fails.\n\n"
-	"localhsm(1) lists the guesses about the service. These are further guesses:"},
+	"The configuration file (--conf_file) begins with a section header such as [cloudhsmcli]. "
+	"Each following line sets one option, such as aws_region=us-east-1. In option names, use "
+	"underscores instead of hyphens. For an option that accepts a list, put each additional "
+	"value on an indented line. Options on the command line override the file."},
+    {"CAVEATS", "This program accesses the simulated appliances directly, without SSH or a "
+		"network. Its warnings, help text, and error format differ from those of the real "
+		"tools, and it doesn't log its progress. If a command fails, all of its changes "
+		"are rolled back. For example, clone-hsm fails if it can't clone a partition, "
+		"whereas the real tool only prints a warning.\n\n"
+		"For unconfirmed assumptions about the CloudHSM Classic API, see localhsm(1). The "
+		"following behavior of the CLI tools is also unconfirmed:"},
 };
 
 const struct program cloudhsm = {
@@ -50,7 +54,7 @@ const struct program cloudhsm = {
     .version = "cloudhsm " TOOLS_VERSION,
     .notice = "This is localhsm " LOCALHSM_VERSION
 	      ", a simulation of AWS CloudHSM on this machine: no real HSM is reached",
-    .about = "Manage HSMs as the CLI tools of AWS CloudHSM Classic do",
+    .about = "Manage HSMs with the AWS CloudHSM Classic CLI tools",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
     .manual = manual,

@@ -83,8 +83,8 @@ static int open_session(struct cmu_call *call, uint64_t *slot)
 
 	if (rc == 0 && count == 0)
 		rc = error_raisef(call->err, ERR_CLASSIC_TOOL,
-		    "No token found for the client %s. Assign a partition to it with lunash, or "
-		    "run 'localhsm up --hsm-type luna'.",
+		    "No token found for client %s. Use lunash to assign a partition to this "
+		    "client, or run 'localhsm up --hsm-type luna' to create an appliance.",
 		    host_luna_client());
 	if (rc == 0 && !args_has_by_name(call->args, "slot"))
 		rc = ask_slot(call, slots, count, slot);

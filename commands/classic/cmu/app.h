@@ -54,8 +54,8 @@ extern const struct option_choice cmu_booleans[2], cmu_classes[5], cmu_key_types
 	BOOLEAN("unwrap"), BOOLEAN("derive"), BOOLEAN("extractable"), BOOLEAN("modifiable"), \
 	TEXT("startDate", "YYYYMMDD", "the first day of use"), TEXT("endDate", "YYYYMMDD", "the last day of use")
 #define LOGIN \
-	NUMBER("slot", "slot of the token; asked for if left out", 0, UINT32_MAX, 0), \
-	VALUE("password", OPTION_SECRET, "password", "password of the token; asked for if left out", 0)
+	NUMBER("slot", "slot of the token; prompted for if omitted", 0, UINT32_MAX, 0), \
+	VALUE("password", OPTION_SECRET, "password", "password of the token; prompted for if omitted", 0)
 #define COMMAND_BODY(function, table, explanation, line) \
 	.options = (table), .n_options = ARRAY_LENGTH(table), .style = ANSWER_LINES, .run = cmu_run, \
 	.examples = &(const struct example){explanation, line}, .n_examples = 1, \

@@ -58,7 +58,7 @@ static int set_from_text(struct cmu_call *call, enum luna_attribute which, const
 		bytes_append_text(&value, text);
 	else if (!bytes_from_hex(&value, text, strlen(text)))
 		return error_raisef(
-		    call->err, ERR_USAGE, "-%s takes hexadecimal digits", name_of(which, name));
+		    call->err, ERR_USAGE, "-%s requires a hexadecimal value", name_of(which, name));
 	luna_set(&call->given, which, bytes_text(&value), value.len);
 	call->given.failed = call->given.failed || bytes_failed(&value);
 	bytes_done(&value);
@@ -102,7 +102,7 @@ int cmu_read_columns(const char *names, struct cmu_columns *columns, struct erro
 		names += len + 1;
 	}
 	return error_raisef(err, ERR_USAGE,
-	    "too many attributes: the limit is %zu. Name each only once", columns->count);
+	    "too many attributes: the limit is %zu. List each attribute only once", columns->count);
 }
 
 static void format_number(enum luna_attribute which, uint32_t number, struct bytes *out)

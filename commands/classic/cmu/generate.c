@@ -46,13 +46,15 @@ static int set_parameters(const struct cmu_call *call, struct luna_template *tem
 	if (luna_number(template, LUNA_CKA_KEY_TYPE) == LUNA_CKK_EC) {
 		if (curve < 0 || bits != 0 || exponent >= 0)
 			return error_raisef(call->err, ERR_USAGE,
-			    "ECDSA takes -curveType, and no -modulusBits or -publicExponent");
+			    "an ECDSA key requires -curveType, and doesn't accept -modulusBits or "
+			    "-publicExponent");
 		luna_set_curve(template, curves[curve]);
 		return 0;
 	}
 	if (curve >= 0 || bits == 0 || exponent < 0)
 		return error_raisef(call->err, ERR_USAGE,
-		    "RSA takes -modulusBits and -publicExponent; -curveType needs -keyType=ECDSA");
+		    "an RSA key requires -modulusBits and -publicExponent; to use -curveType, add "
+		    "-keyType=ECDSA");
 	luna_set_number(template, LUNA_CKA_KEY_TYPE, LUNA_CKK_RSA);
 	luna_set_number(template, LUNA_CKA_MODULUS_BITS, bits);
 	luna_set(template, LUNA_CKA_PUBLIC_EXPONENT, exponent_bytes[exponent],
@@ -82,7 +84,7 @@ static int generate(struct cmu_call *call)
 }
 
 static const struct option_spec options[] = {
-    CHOICE("keyType", "type", "the type of key; RSA if left out", cmu_key_types, 2),
+    CHOICE("keyType", "type", "the type of key; RSA if omitted", cmu_key_types, 2),
     NUMBER("modulusBits", "the size of an RSA key", 1, UINT16_MAX, 0),
     CHOICE("publicExponent", "number", "the exponent of an RSA key", exponents,
 	ARRAY_LENGTH(exponents)),
@@ -97,8 +99,9 @@ const struct command cmu_generate = {
     .path = "generatekeypair",
     .summary = "Generate an RSA or ECDSA key pair",
     .description =
-	"Generates a key pair on the token, and prints nothing: list shows the handles. Each half "
-	"gets the attributes that apply to it. Functions that you leave out are off.",
-    COMMAND_BODY(generate, options, "Generate a pair for signatures",
+	"Generates a key pair on the token. This command prints nothing, so run 'cmu list' to see "
+	"the new handles. Each attribute is set on the public key, the private key, or both, as "
+	"appropriate. Usage attributes such as -sign are false unless you specify them.",
+    COMMAND_BODY(generate, options, "Generate a key pair for signing",
 	"generatekeypair -modulusBits=2048 -publicExponent=65537 -label=ca -sign=1 -verify=1"),
 };

@@ -79,7 +79,7 @@ static int set_attribute(struct cmu_call *call)
 
 	if (call->given.present == 0)
 		return error_raisef(
-		    call->err, ERR_USAGE, "name an attribute to set, such as -wrap=true");
+		    call->err, ERR_USAGE, "specify an attribute to set, such as -wrap=true");
 	rc = cmu_log_in(call);
 	if (rc != 0)
 		return rc;
@@ -107,7 +107,7 @@ static int destroy(struct cmu_call *call)
 }
 
 static const struct option_spec list_options[] = {
-    TEXT("display", "names", "attributes to show, separated by commas; handle,label if left out"),
+    TEXT("display", "names", "attributes to show, separated by commas; handle,label if omitted"),
     CHOICE("class", "class", "the class", cmu_classes, ARRAY_LENGTH(cmu_classes)),
     CHOICE("keyType", "type", "the type of key", cmu_key_types, ARRAY_LENGTH(cmu_key_types)),
     KEY_ATTRIBUTES,
@@ -116,22 +116,23 @@ static const struct option_spec list_options[] = {
 const struct command cmu_list = {
     .path = "list",
     .summary = "List the objects of a token",
-    .description = "Prints a line for each object that has all the given attributes.",
+    .description = "Prints one line for each object. If you specify attributes, only objects that "
+		   "match all of them are listed.",
     COMMAND_BODY(list, list_options, "Find the handle of a key", "list -label classic_wrap"),
 };
 
 static const struct option_spec get_options[] = {
     HANDLE,
-    TEXT("attributes", "names", "attributes to show, separated by commas; all if left out"),
+    TEXT("attributes", "names", "attributes to show, separated by commas; all if omitted"),
     VALUE("outputFile", OPTION_PATH, "file", "file to write them to", 0),
     LOGIN,
 };
 const struct command cmu_get_attribute = {
     .path = "getattribute",
     .summary = "Show the attributes of an object",
-    .description =
-	"Prints a line for each attribute. The values of private and secret keys cannot be read.",
-    COMMAND_BODY(get_attribute, get_options, "See whether a key can wrap",
+    .description = "Prints one line for each attribute of an object. You can't read the value of a "
+		   "private or secret key.",
+    COMMAND_BODY(get_attribute, get_options, "Check whether a key can wrap other keys",
 	"getattribute -handle=7 -attributes=wrap"),
 };
 
@@ -139,10 +140,11 @@ static const struct option_spec set_options[] = {HANDLE, KEY_ATTRIBUTES, LOGIN};
 const struct command cmu_set_attribute = {
     .path = "setattribute",
     .summary = "Change attributes of an object",
-    .description = "Sets all the given attributes, or none. extractable and modifiable can only be "
-		   "turned off.",
-    COMMAND_BODY(
-	set_attribute, set_options, "Let a public key wrap", "setattribute -handle=7 -wrap=true"),
+    .description =
+	"Changes attributes of an object. If any change is rejected, the object is left unchanged. "
+	"The 'extractable' and 'modifiable' attributes can be changed only from true to false.",
+    COMMAND_BODY(set_attribute, set_options, "Allow a public key to wrap other keys",
+	"setattribute -handle=7 -wrap=true"),
 };
 
 static const struct option_spec delete_options[] = {
@@ -150,6 +152,7 @@ static const struct option_spec delete_options[] = {
 const struct command cmu_delete = {
     .path = "delete",
     .summary = "Delete an object",
-    .description = "Deletes a key, a certificate or a data object. The other half of a pair stays.",
+    .description = "Deletes a key, certificate, or data object. Deleting one key of a key pair "
+		   "doesn't delete the other key.",
     COMMAND_BODY(destroy, delete_options, "Delete object 7", "delete -handle=7 -force"),
 };

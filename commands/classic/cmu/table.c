@@ -6,7 +6,7 @@
 const struct command cmu_help = {
     .path = "help",
     .summary = "List the commands",
-    .description = "With the name of a command, shows its options.",
+    .description = "Lists the commands. If you specify a command, shows that command's options.",
     .examples = &(const struct example){"Show the options of import", "help import"},
     .n_examples = 1,
     .style = ANSWER_LINES,
@@ -20,13 +20,16 @@ static const struct command *const commands[] = {
 };
 
 static const struct manual_section manual[] = {
-    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate.\n"
-		    "LOCALHSM_LUNA_CLIENT\tThe host name by which appliances know this client. The "
-		    "default is localhost."},
-    {"CAVEATS", "This is Luna's cmu, not cloudhsm_mgmt_util. It lacks certify, requestcertificate, "
-		"selfsigncertificate, importkey, and the commands for attestation. It asks for the "
-		"token and the password, but not for other options that are left out.\n\n"
-		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated "
+		    "AWS account.\n"
+		    "LOCALHSM_LUNA_CLIENT\tThe host name under which this client is registered on "
+		    "the appliances. The default is localhost."},
+    {"CAVEATS",
+	"This program simulates Luna's Certificate Management Utility. It is unrelated to "
+	"cloudhsm_mgmt_util, which AWS also abbreviates as CMU. The certify, requestcertificate, "
+	"selfsigncertificate, importkey, and attestation commands aren't simulated. The program "
+	"prompts for the token and the password, but not for any other missing option.\n\n"
+	"The real cmu is only partly documented, so the following behavior is unconfirmed:"},
 };
 
 static const struct line_style line_style = {

@@ -71,11 +71,11 @@ static int read_der(struct cmu_call *call, bool wants_key, struct bytes *der)
 
 	if (kind != LUNA_CKO_PUBLIC_KEY && kind != LUNA_CKO_CERTIFICATE)
 		return error_raise(call->err, ERR_CLASSIC_TOOL,
-		    "Only certificates and public keys can be exported. Wrap secret keys with "
-		    "ckdemo. Private keys never leave the HSM.");
+		    "Only certificates and public keys can be exported. To export a secret key, "
+		    "wrap it with ckdemo. Private keys never leave the HSM.");
 	if (wants_key != (kind == LUNA_CKO_PUBLIC_KEY))
 		return error_raise(call->err, ERR_CLASSIC_TOOL,
-		    wants_key ? "The object is a certificate. Leave out -key."
+		    wants_key ? "The object is a certificate. Omit -key."
 			      : "The object is a public key. Add -key.");
 	if (wants_key)
 		return luna_object_get_spki(
@@ -113,10 +113,11 @@ static const struct option_spec import_options[] = {
 const struct command cmu_import = {
     .path = "import",
     .summary = "Import a certificate or a public key",
-    .description = "Stores the first X.509 certificate of a file, or its public key. The default "
-		   "label of a certificate is its common name. A public key cannot wrap, encrypt "
-		   "or verify until you set that attribute.",
-    COMMAND_BODY(import_object, import_options, "Import the wrapping key of a cluster",
+    .description = "Imports an X.509 certificate or a public key from a file. If the file contains "
+		   "several certificates, only the first is imported. A certificate's default "
+		   "label is its common name. Before you can wrap, encrypt, or verify with an "
+		   "imported public key, you must turn on that attribute with 'cmu setattribute'.",
+    COMMAND_BODY(import_object, import_options, "Import a cluster's public wrapping key",
 	"import -inputFile=wrapping_public.pem -label classic_wrap"),
 };
 
@@ -130,7 +131,8 @@ static const struct option_spec export_options[] = {
 const struct command cmu_export = {
     .path = "export",
     .summary = "Export a certificate or a public key",
-    .description = "Writes an X.509 certificate, or the SubjectPublicKeyInfo of a public key.",
+    .description = "Writes an X.509 certificate or a public key to a file. A public key is written "
+		   "in SubjectPublicKeyInfo format.",
     COMMAND_BODY(export_object, export_options, "Export a public key",
 	"export -key -handle=7 -outputFile=public.pem"),
 };

@@ -66,7 +66,7 @@ struct lunash_action {
 #define SECRET_OPTION(word, text)                                                                  \
 	{                                                                                          \
 		.name = (word), .type = OPTION_SECRET, .metavar = "text",                          \
-		.help = text "; asked for if left out"                                             \
+		.help = text "; prompted for if omitted"                                           \
 	}
 #define PARTITION_OPTION NAME_OPTION("partition", "name of the partition")
 #define FORCE_OPTION                                                                               \

@@ -32,8 +32,8 @@ static int register_client(struct lunash_app *app, struct error *err)
 	const char *ip = lunash_option(app, "ip");
 
 	if (ip && !is_address(ip))
-		return error_raisef(
-		    err, ERR_LUNA_INPUT, "'%s' is no IPv4 address: use -hostname for a name", ip);
+		return error_raisef(err, ERR_LUNA_INPUT,
+		    "'%s' is not an IPv4 address: use -hostname to specify a host name", ip);
 	return luna_client_register(app->store, app->so.serial, lunash_option(app, "client"),
 	    ip ? ip : lunash_option(app, "hostname"), err);
 }
@@ -41,9 +41,10 @@ static int register_client(struct lunash_app *app, struct error *err)
 const struct command lunash_client_register = {
     .path = "client register",
     .summary = "Register a client",
-    .description = "Registers a host as a client. ckdemo and cmu run on the host localhost, or "
-		   "127.0.0.1, unless LOCALHSM_LUNA_CLIENT names another. A real appliance needs "
-		   "the certificate of the client first.",
+    .description =
+	"Registers a host as a client. By default, ckdemo and cmu identify themselves as localhost "
+	"(127.0.0.1). To use a different host name, set LOCALHSM_LUNA_CLIENT. A real appliance "
+	"also requires the client's certificate, but localhsm doesn't.",
     OPTIONS(CLIENT_OPTION, HOST_OPTION("hostname", "name"), HOST_OPTION("ip", "address")),
     EXAMPLE("Register a host", "client register -client web -hostname web.example.com"),
     ACTION(register_client, LUNASH_PRINTS_SUCCESS),
@@ -67,7 +68,8 @@ static int delete_client(struct lunash_app *app, struct error *err)
 const struct command lunash_client_delete = {
     .path = "client delete",
     .summary = "Delete a client",
-    .description = "Deletes the registration of a client. Its partitions stay on the HSM.",
+    .description = "Deletes a client's registration. The partitions that were assigned to the "
+		   "client remain on the HSM.",
     OPTIONS(CLIENT_OPTION, FORCE_OPTION),
     EXAMPLE("Delete a client", "client delete -client localhost -force"),
     ACTION(delete_client, LUNASH_PRINTS_SUCCESS),
@@ -117,7 +119,8 @@ static int show(struct lunash_app *app, struct error *err)
 const struct command lunash_client_show = {
     .path = "client show",
     .summary = "Show a client",
-    .description = "Shows the host of a client, and its partitions.",
+    .description = "Shows a client's host name or IP address, and the partitions that are assigned "
+		   "to the client.",
     OPTIONS(CLIENT_OPTION),
     EXAMPLE("Show a client", "client show -client localhost"),
     ACTION(show, 0),
@@ -135,7 +138,8 @@ static int assign(struct lunash_app *app, struct error *err)
 const struct command lunash_client_assign = {
     .path = "client assignPartition",
     .summary = "Assign a partition to a client",
-    .description = "Lets a client see a partition as a slot.",
+    .description = "Gives a client access to a partition. The partition appears on the client as a "
+		   "PKCS #11 slot.",
     OPTIONS(CLIENT_OPTION, PARTITION_OPTION),
     EXAMPLE("Assign a partition", "client assignPartition -client web -partition partition1"),
     ACTION(assign, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
@@ -153,7 +157,7 @@ static int revoke_partition(struct lunash_app *app, struct error *err)
 const struct command lunash_client_revoke = {
     .path = "client revokePartition",
     .summary = "Revoke a partition from a client",
-    .description = "Removes a partition from a client's slots.",
+    .description = "Revokes a client's access to a partition.",
     OPTIONS(CLIENT_OPTION, PARTITION_OPTION),
     EXAMPLE("Revoke a partition", "client revokePartition -client localhost -partition partition1"),
     ACTION(revoke_partition, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),

@@ -65,8 +65,8 @@ static int show_contents(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_contents = {
     .path = "partition showContents",
     .summary = "List the objects of a partition",
-    .description =
-	"Lists the label, type and handle of each object, even if no client has the partition.",
+    .description = "Lists the label, type, and handle of each object in a partition. The partition "
+		   "doesn't have to be assigned to a client.",
     OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer")),
     EXAMPLE("List the objects", "partition showContents -partition partition1 -password password"),
     ACTION(show_contents, LUNASH_PARTITION),

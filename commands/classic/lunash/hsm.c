@@ -37,13 +37,14 @@ static int init(struct lunash_app *app, struct error *err)
 const struct command lunash_hsm_init = {
     .path = "hsm init",
     .summary = "Initialize the HSM",
-    .description = "Gives a zeroized HSM its label, its administrator's password and its cloning "
-		   "domain. An HSM that is initialized already needs its current password, loses "
-		   "all partitions, and keeps its domain and its policies.",
+    .description =
+	"Sets the label, the HSM Administrator's password, and the cloning domain of a new or "
+	"erased (zeroized) HSM. To reinitialize an HSM, you must enter its current password. "
+	"Reinitializing erases all partitions, but keeps the cloning domain and the policies.",
     OPTIONS(NAME_OPTION("label", "label of the HSM"),
 	SECRET_OPTION("password", "password of the HSM Administrator"),
 	SECRET_OPTION("domain", "cloning domain of a zeroized HSM"), FORCE_OPTION),
-    EXAMPLE("Initialize the HSM without questions",
+    EXAMPLE("Initialize the HSM without prompts",
 	"hsm init -label prod -password so-password -domain example -force"),
     ACTION(init, LUNASH_PRINTS_SUCCESS),
 };
@@ -62,10 +63,11 @@ static int factory_reset(struct lunash_app *app, struct error *err)
 const struct command lunash_hsm_factory_reset = {
     .path = "hsm factoryReset",
     .summary = "Zeroize the HSM",
-    .description = "Erases the HSM Administrator, the domain, and all partitions with their "
-		   "objects. It needs no login. The HSM's policies, the auditor, the clients and "
-		   "the syslog stay. A real appliance accepts this command only on its serial "
-		   "console: over SSH, fail 'hsm login' three times instead.",
+    .description =
+	"Erases the HSM Administrator's password, the cloning domain, and all partitions and their "
+	"objects. No login is required. The HSM's policies, the auditor, the registered clients, "
+	"and the syslog are kept. A real appliance accepts this command only on its serial "
+	"console. To erase a real HSM over SSH, run 'hsm login' with a wrong password three times.",
     OPTIONS(FORCE_OPTION),
     EXAMPLE("Zeroize the HSM", "hsm factoryReset -force"),
     ACTION(factory_reset, LUNASH_PRINTS_SUCCESS),
@@ -84,8 +86,8 @@ static int update(struct lunash_app *app, struct error *err)
 const struct command lunash_hsm_update = {
     .path = "hsm update firmware",
     .summary = "Update the firmware to 6.20.2",
-    .description = "Installs the firmware 6.20.2. All logins end, and the partitions stay. The HSM "
-		   "Administrator must be logged in.",
+    .description = "Installs firmware version 6.20.2. The update ends all logins, but keeps the "
+		   "partitions. The HSM Administrator must be logged in.",
     OPTIONS(FORCE_OPTION),
     EXAMPLE("Update the firmware", "hsm update firmware -force"),
     ACTION(update, LUNASH_SO | LUNASH_PRINTS_SUCCESS),
@@ -106,10 +108,10 @@ static int rollback(struct lunash_app *app, struct error *err)
 
 const struct command lunash_hsm_rollback = {
     .path = "hsm firmware rollback",
-    .summary = "Go back to the firmware 6.10.9",
-    .description = "Installs the FIPS-validated firmware 6.10.9, and zeroizes the HSM. The HSM "
-		   "Administrator must be logged in.",
+    .summary = "Roll back the firmware to 6.10.9",
+    .description = "Installs firmware version 6.10.9, which is FIPS-validated. The rollback erases "
+		   "(zeroizes) the HSM. The HSM Administrator must be logged in.",
     OPTIONS(FORCE_OPTION),
-    EXAMPLE("Go back to the older firmware", "hsm firmware rollback -force"),
+    EXAMPLE("Roll back to the older firmware", "hsm firmware rollback -force"),
     ACTION(rollback, LUNASH_SO | LUNASH_PRINTS_SUCCESS),
 };

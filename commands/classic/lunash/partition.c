@@ -9,11 +9,11 @@
 	    .metavar = "bytes",                                                                    \
 	    .min = 1,                                                                              \
 	    .max = LUNA_STORAGE,                                                                   \
-	    .help = "room for objects",                                                            \
+	    .help = "storage for objects",                                                         \
 	    .one_of = (group)},                                                                    \
 	{                                                                                          \
 		.name = "allfreestorage", .type = OPTION_FLAG,                                     \
-		.help = "takes all storage that the HSM has left", .one_of = (group)               \
+		.help = "uses all of the HSM's free storage", .one_of = (group)                    \
 	}
 
 static uint64_t size_of(const struct lunash_app *app)
@@ -52,9 +52,9 @@ static int create(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_create = {
     .path = "partition create",
     .summary = "Create a partition",
-    .description =
-	"Creates one of at most 20 partitions, by default with a twentieth of the storage. A "
-	"client sees it after 'client assignPartition'. The HSM Administrator must be logged in.",
+    .description = "Creates a partition. An HSM can have up to 20 partitions, and by default each "
+		   "gets one twentieth of the HSM's storage. To let a client use the partition, "
+		   "run 'client assignPartition'. The HSM Administrator must be logged in.",
     OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"),
 	SECRET_OPTION("domain", "cloning domain"), SIZE_OPTIONS(0), FORCE_OPTION),
     EXAMPLE("Create a partition",
@@ -79,8 +79,8 @@ static int delete_partition(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_delete = {
     .path = "partition delete",
     .summary = "Delete a partition",
-    .description = "Deletes a partition with its objects, and revokes it from all clients. The HSM "
-		   "Administrator must be logged in.",
+    .description = "Deletes a partition and all of its objects, and revokes all clients' access to "
+		   "it. The HSM Administrator must be logged in.",
     OPTIONS(PARTITION_OPTION, FORCE_OPTION),
     EXAMPLE("Delete a partition", "partition delete -partition partition1 -force"),
     ACTION(delete_partition, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
@@ -105,7 +105,8 @@ static int clear(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_clear = {
     .path = "partition clear",
     .summary = "Erase all objects of a partition",
-    .description = "Erases all objects of a partition. Its passwords, policies and clients stay.",
+    .description = "Erases all objects in a partition. The partition keeps its passwords, "
+		   "policies, and client assignments.",
     OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"), FORCE_OPTION),
     EXAMPLE("Empty a partition", "partition clear -partition partition1 -password password -force"),
     ACTION(clear, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
@@ -120,8 +121,9 @@ static int resize(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_resize = {
     .path = "partition resize",
     .summary = "Change the size of a partition",
-    .description = "Changes how much of the 2 MB of the HSM a partition may use. Its objects stay, "
-		   "and must fit. The HSM Administrator must be logged in.",
+    .description = "Changes how much of the HSM's 2 MB of storage is allocated to a partition. The "
+		   "new size must be large enough for the partition's existing objects. The HSM "
+		   "Administrator must be logged in.",
     OPTIONS(PARTITION_OPTION, SIZE_OPTIONS(1), FORCE_OPTION),
     EXAMPLE("Give a partition all free storage",
 	"partition resize -partition partition1 -allfreestorage"),

@@ -32,9 +32,11 @@ static int login(struct lunash_app *app, struct error *err)
 const struct command lunash_hsm_login = {
     .path = "hsm login",
     .summary = "Log in as the HSM Administrator",
-    .description = "Logs in the HSM Administrator (SO) for this session. Three wrong passwords in "
-		   "a row zeroize the HSM, and the last attempt asks for confirmation. Among the "
-		   "arguments of lunash, another command may follow this one.",
+    .description =
+	"Logs in as the HSM Administrator, also called the security officer (SO), for the current "
+	"session. Three consecutive wrong passwords erase (zeroize) the HSM, so lunash asks for "
+	"confirmation before the last attempt. On the lunash command line, you can put another "
+	"command after 'hsm login' to run it while logged in.",
     OPTIONS(SECRET_OPTION("password", "password of the HSM Administrator")),
     EXAMPLE("Log in", "hsm login -password so-password"),
     .flags = COMMAND_LEADS,
@@ -50,7 +52,7 @@ static int logout(struct lunash_app *app, struct error *err UNUSED)
 const struct command lunash_hsm_logout = {
     .path = "hsm logout",
     .summary = "Log out the HSM Administrator",
-    .description = "Ends the login of the HSM Administrator.",
+    .description = "Logs out the HSM Administrator.",
     EXAMPLE("Log out", "hsm logout"),
     ACTION(logout, LUNASH_PRINTS_SUCCESS),
 };
@@ -96,8 +98,8 @@ static int change_pin(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_change_pw = {
     .path = "partition changePw",
     .summary = "Change the password of a partition",
-    .description = "Changes the PIN with which clients log in. A wrong current password counts as "
-		   "a failed login.",
+    .description = "Changes the password (PIN) that clients use to log in to a partition. A wrong "
+		   "current password counts as a failed login.",
     OPTIONS(PARTITION_OPTION, CU_OPTION, OLD_OPTION, NEW_OPTION),
     EXAMPLE("Change the PIN",
 	"partition changePw -partition partition1 -oldpw password -newpw another-one"),
@@ -124,8 +126,9 @@ static int reset_pin(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_reset_pw = {
     .path = "partition resetPw",
     .summary = "Reset the password of a partition",
-    .description = "Sets a new PIN without the old one, and ends a lock-out. The HSM policy 15 "
-		   "must be on. The HSM Administrator must be logged in.",
+    .description = "Sets a new partition password (PIN) without requiring the old one, and unlocks "
+		   "the role if it is locked out. HSM policy 15 (SO can reset partition PIN) must "
+		   "be on. The HSM Administrator must be logged in.",
     OPTIONS(PARTITION_OPTION, CU_OPTION, SECRET_OPTION("password", "new password")),
     EXAMPLE("Unlock a partition", "partition resetPw -partition partition1 -password another-one"),
     ACTION(reset_pin, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
@@ -142,8 +145,8 @@ static int create_user(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_create_user = {
     .path = "partition createUser",
     .summary = "Create the Crypto User of a partition",
-    .description = "Creates the Crypto User, who uses keys but does not manage them. The HSM "
-		   "Administrator must be logged in.",
+    .description = "Creates the Crypto User role, which can use keys but can't create, modify, or "
+		   "delete them. The HSM Administrator must be logged in.",
     OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "password of the Crypto User")),
     EXAMPLE("Create the Crypto User",
 	"partition createUser -partition partition1 -password user-password"),
@@ -165,8 +168,8 @@ static int init_auditor(struct lunash_app *app, struct error *err)
 const struct command lunash_audit_init = {
     .path = "audit init",
     .summary = "Initialize the Audit role",
-    .description = "Creates or replaces the auditor, who is independent of the HSM Administrator "
-		   "and outlives a factory reset.",
+    .description = "Creates the Audit role, or replaces its password. The auditor is independent "
+		   "of the HSM Administrator, and isn't erased by a factory reset.",
     OPTIONS(SECRET_OPTION("password", "password of the auditor"), FORCE_OPTION),
     EXAMPLE("Create the auditor", "audit init -password audit-password -force"),
     ACTION(init_auditor, LUNASH_PRINTS_SUCCESS),

@@ -59,7 +59,8 @@ static int show_hsm(struct lunash_app *app, struct error *err UNUSED)
 const struct command lunash_hsm_show_policies = {
     .path = "hsm showPolicies",
     .summary = "Show the policies of the HSM",
-    .description = "Lists the policies of the HSM that localhsm enforces, with their codes.",
+    .description = "Lists the HSM's policies and their codes. Only the policies that localhsm "
+		   "enforces are shown.",
     EXAMPLE("List the policies", "hsm showPolicies"),
     ACTION(show_hsm, 0),
 };
@@ -89,8 +90,9 @@ static int change_hsm(struct lunash_app *app, struct error *err)
 const struct command lunash_hsm_change_policy = {
     .path = "hsm changePolicy",
     .summary = "Change a policy of the HSM",
-    .description = "Sets a policy. Changing a destructive one erases all partitions, and ends the "
-		   "login. The HSM Administrator must be logged in.",
+    .description =
+	"Sets an HSM policy. If you change a policy that is marked as destructive, all partitions "
+	"are erased and you are logged out. The HSM Administrator must be logged in.",
     OPTIONS(POLICY_OPTIONS),
     EXAMPLE("Turn on FIPS mode", "hsm changePolicy -policy 12 -value 0 -force"),
     ACTION(change_hsm, LUNASH_SO),
@@ -108,7 +110,8 @@ static int show_partition(struct lunash_app *app, struct error *err UNUSED)
 const struct command lunash_partition_show_policies = {
     .path = "partition showPolicies",
     .summary = "Show the policies of a partition",
-    .description = "Lists the policies of a partition that localhsm enforces, with their codes.",
+    .description = "Lists a partition's policies and their codes. Only the policies that localhsm "
+		   "enforces are shown.",
     OPTIONS(PARTITION_OPTION),
     EXAMPLE("List the policies", "partition showPolicies -partition partition1"),
     ACTION(show_partition, LUNASH_PARTITION),
@@ -131,10 +134,10 @@ static int change_partition(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_change_policy = {
     .path = "partition changePolicy",
     .summary = "Change a policy of a partition",
-    .description = "Sets a policy of a partition. The wrapping of private keys cannot be turned "
-		   "on. The HSM Administrator must be logged in.",
+    .description = "Sets a partition policy. The policy that allows private key wrapping can't be "
+		   "turned on. The HSM Administrator must be logged in.",
     OPTIONS(PARTITION_OPTION, POLICY_OPTIONS),
-    EXAMPLE("Forbid the wrapping of secret keys",
+    EXAMPLE("Disallow secret key wrapping",
 	"partition changePolicy -partition partition1 -policy 5 -value 0"),
     ACTION(change_partition, LUNASH_SO | LUNASH_PARTITION),
 };

@@ -79,8 +79,8 @@ static int show_hsm(struct lunash_app *app, struct error *err)
 const struct command lunash_hsm_show = {
     .path = "hsm show",
     .summary = "Show the state of the HSM",
-    .description = "Shows the versions, the login attempts that are left, the partitions, the FIPS "
-		   "mode and the storage.",
+    .description = "Shows the HSM's software and firmware versions, remaining login attempts, "
+		   "partitions, FIPS mode, and storage usage.",
     EXAMPLE("Show the HSM", "hsm show"),
     ACTION(show_hsm, 0),
 };
@@ -136,8 +136,7 @@ static int list(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_list = {
     .path = "partition list",
     .summary = "List the partitions",
-    .description =
-	"Lists the partitions with their serial numbers, numbers of objects and storage.",
+    .description = "Lists each partition's serial number, object count, and storage usage.",
     EXAMPLE("List the partitions", "partition list"),
     ACTION(list, 0),
 };
@@ -170,8 +169,8 @@ static int show_partitions(struct lunash_app *app, struct error *err)
 const struct command lunash_partition_show = {
     .path = "partition show",
     .summary = "Show the state of partitions",
-    .description = "Shows the lock-out, the login attempts that are left and the storage of one "
-		   "partition, or of all.",
+    .description = "Shows a partition's lockout status, remaining login attempts, and storage "
+		   "usage. If you omit -partition, all partitions are shown.",
     OPTIONS({.name = "partition",
 	.type = OPTION_STRING,
 	.metavar = "name",

@@ -45,8 +45,8 @@ static const struct option_choice logs[] = {{.value = "messages"}};
 const struct command lunash_syslog_tail = {
     .path = "syslog tail",
     .summary = "Show the end of the syslog",
-    .description = "Shows the latest logins, changes and tamper events. The log keeps " DIGITS_OF(
-	LUNA_SYSLOG_MAX) " lines.",
+    .description = "Shows the most recent logins, configuration changes, and tamper events. The "
+		   "log keeps the last " DIGITS_OF(LUNA_SYSLOG_MAX) " lines.",
     OPTIONS({.name = "logname", CHOICES(logs), .metavar = "name", .help = "log to show"},
 	{.name = "entries",
 	    .type = OPTION_U64,
@@ -58,7 +58,7 @@ const struct command lunash_syslog_tail = {
 	{.name = "search",
 	    .type = OPTION_STRING,
 	    .metavar = "text",
-	    .help = "shows only lines whose message has this text"}),
+	    .help = "shows only lines whose message contains this text"}),
     EXAMPLE("Look for failed logins", "syslog tail -logname messages -search failed"),
     ACTION(tail, 0),
 };
@@ -80,7 +80,8 @@ static int cleanup(struct lunash_app *app, struct error *err)
 const struct command lunash_syslog_cleanup = {
     .path = "syslog cleanup",
     .summary = "Delete the syslog",
-    .description = "Deletes the syslog, which a factory reset leaves on the appliance.",
+    .description = "Deletes the syslog. A factory reset doesn't delete the syslog, so use this "
+		   "command to remove it.",
     OPTIONS(FORCE_OPTION),
     EXAMPLE("Delete the log", "syslog cleanup -force"),
     ACTION(cleanup, 0),

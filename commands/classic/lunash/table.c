@@ -26,7 +26,7 @@ static int leave(struct command_context *context, const struct args *args UNUSED
 static const struct command end = {
     .path = "exit",
     .summary = "Exit the shell",
-    .description = "Ends the session, and the login of the HSM Administrator.",
+    .description = "Ends the session, and logs out the HSM Administrator.",
     EXAMPLE("End the session", "exit"),
     .style = ANSWER_LINES,
     .run = leave,
@@ -35,7 +35,7 @@ static const struct command end = {
 static const struct command help = {
     .path = "help",
     .summary = "Get help",
-    .description = "Lists the commands of a group, or shows the syntax of a command.",
+    .description = "Lists the commands in a group, or shows the syntax of a command.",
     EXAMPLE("List the commands for partitions", "help partition"),
     .style = ANSWER_LINES,
     .flags = COMMAND_HELP,
@@ -60,14 +60,16 @@ static const struct command_group groups[] = {
 };
 
 static const struct manual_section manual[] = {
-    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory of the estate.\n"
-		    "LOCALHSM_LUNA\tThe address, serial number or label of the appliance. Needed "
-		    "if the estate has several."},
-    {"CAVEATS", "The real shell runs on the appliance, and is reached by SSH. This one has the "
-		"rights of the serial console. "
-		"It has no commands for the network, certificates, SNMP, backup HSMs or the secure "
-		"audit log, and it lists only the policies that localhsm enforces.\n\n"
-		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated "
+		    "AWS account.\n"
+		    "LOCALHSM_LUNA\tThe IP address, serial number, or label of the appliance to "
+		    "administer. This variable is required if you have more than one appliance."},
+    {"CAVEATS",
+	"The real lunash runs on the appliance, and you connect to it with SSH. The simulated "
+	"lunash runs locally, and has the privileges of the appliance's serial console. The "
+	"commands for networking, certificates, SNMP, backup HSMs, and the secure audit log aren't "
+	"simulated. Policy listings include only the policies that localhsm enforces.\n\n"
+	"The real lunash is only partly documented, so the following behavior is unconfirmed:"},
 };
 
 static const struct line_style line_style = {

@@ -42,8 +42,8 @@ static int run_get(struct command_context *context, const struct args *args, str
 const struct command cmu_get_attribute = {
     CMU_ENTRY("getAttribute", "Show whether a key is extractable", "getAttribute 262151 354"),
     .summary = "Reads an attribute from an object",
-    .description = "Shows an attribute of a key that you own or share, as each server has it. "
-		   "Attribute 512 shows all.",
+    .description = "Shows the value of a key attribute on each HSM. You must own the key, or the "
+		   "key must be shared with you. To show all attributes, specify attribute 512.",
     CMU_OPTIONS(get_options),
     .roles = BY_CRYPTO_USER,
     .data = CMU_STEP(get_attribute),
@@ -115,11 +115,13 @@ static int run_set(struct command_context *context, const struct args *args, str
 }
 
 const struct command cmu_set_attribute = {
-    CMU_ENTRY("setAttribute", "Forbid decryption with a key", "setAttribute 262151 261 0"),
+    CMU_ENTRY("setAttribute", "Prevent a key from being used for decryption",
+	"setAttribute 262151 261 0"),
     .summary = "Sets an attribute of an object",
     .description =
-	"Changes an attribute of a key that you own: 3, 260 to 264, 266, 268, 370 or 528. Only a "
-	"CO sets 134, OBJ_ATTR_TRUSTED. Setting the two templates is not simulated.",
+	"Changes an attribute of a key. The key's owner can set attributes 3, 260 to 264, 266, "
+	"268, 370, and 528. Only a crypto officer (CO) can set attribute 134 (OBJ_ATTR_TRUSTED). "
+	"Setting the wrap template or the unwrap template isn't simulated.",
     CMU_OPTIONS(set_options),
     .roles = BY_ADMIN | BY_CRYPTO_USER,
     .data = CMU_STEP(set_attribute, .prints_success = true),
@@ -139,6 +141,6 @@ static int run_list(struct command_context *context UNUSED, const struct args *a
 const struct command cmu_list_attributes = {
     CMU_ENTRY("listAttributes", "List the attributes", "listAttributes"),
     .summary = "List all attributes for getAttributes",
-    .description = "Lists the attributes of keys with their numbers. It needs no login.",
+    .description = "Lists the key attributes and their numbers. No login is required.",
     .run = run_list,
 };

@@ -151,9 +151,11 @@ const struct command cmu_find_all_keys = {
     CMU_ENTRY("findAllKeys", "List the keys of user 3, with the hash", "findAllKeys 3 1"),
     .summary = "Finds the keys of a user",
     .description =
-	"Lists the keys that a user owns or shares. (s) marks shared keys, and (o) the others. The "
-	"hash is the same on servers that have the same users, key owners and shares. A user "
-	"without keys gets no hash. The user id 0 lists the keys of all users, without marks.",
+	"Lists the keys that a user owns or that are shared with the user. Shared keys are marked "
+	"(s), and other keys are marked (o). To list the keys of all users without these marks, "
+	"specify user ID 0.\n\n"
+	"Use the key hash to check whether HSMs are in sync. HSMs have the same hash if they have "
+	"the same users, key owners, and key sharing. No hash is printed if the user has no keys.",
     CMU_OPTIONS(options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(find, .prints_success = true),

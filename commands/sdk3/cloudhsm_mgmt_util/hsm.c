@@ -40,8 +40,8 @@ static int run_hsm_info(struct command_context *context, const struct args *args
 const struct command cmu_get_hsm_info = {
     CMU_ENTRY("getHSMInfo", "Show the hardware", "getHSMInfo"),
     .summary = "Gets the HSM Information",
-    .description = "Shows the model, serial number, FIPS state and versions of each server. Memory "
-		   "and temperature are fixed values.",
+    .description = "Shows the model, serial number, FIPS state, and versions of each HSM. The "
+		   "memory and temperature values aren't simulated and never change.",
     .data = CMU_STEP(describe),
     .run = run_hsm_info,
 };
@@ -58,7 +58,8 @@ static int run_partition_info(struct command_context *context, const struct args
 const struct command cmu_get_partition_info = {
     CMU_ENTRY("getPartitionInfo", "Show how full the HSMs are", "getPartitionInfo"),
     .summary = "Gets the Partition Information",
-    .description = "Shows how many users and keys each server has and can have, and its M values.",
+    .description = "Shows the current and maximum number of users and keys on each HSM. Also shows "
+		   "the quorum minimum values (M values).",
     .data = CMU_STEP(describe),
     .run = run_partition_info,
 };
@@ -84,7 +85,8 @@ static int get_cert(struct cmu_call *call, struct error *err)
 const struct command cmu_get_cert = {
     CMU_ENTRY("getCert", "Save the customer's root certificate", "getCert root.crt 4"),
     .summary = "Gets a certificate of an HSM",
-    .description = "Writes a certificate of the server to a PEM file. It needs server mode.",
+    .description = "Writes one of the HSM's certificates to a PEM file. You must first select an "
+		   "HSM with the 'server' command.",
     CMU_OPTIONS(cert_options),
     .needs = CMU_SERVER_MODE,
     .roles = CMU_ANY_LOGIN,

@@ -141,12 +141,13 @@ const struct command cmu_login = {
     CMU_ENTRY("loginHSM", "Log in as the first CO", "loginHSM CO admin Passw0rd!"),
     .summary = "Login to the HSMs",
     .description =
-	"Logs in to each server as a CO, PCO, CU or PRECO. Each server counts wrong passwords, and "
-	"locks the user after more than five. A cluster that is not activated has the PRECO admin, "
-	"with the password 'password'.\n\n"
-	"With -2fa the command writes a JSON file with a Digest for each HSM, and waits. Decode "
-	"each digest from base64, sign it with openssl pkeyutl -sign -pkeyopt digest:sha256, put "
-	"the result into Signature in base64, and enter the path of the file.",
+	"Logs in to each HSM as a user of type CO, PCO, CU, or PRECO. Each HSM counts failed "
+	"logins separately, and locks the user out after more than five. Before a cluster is "
+	"activated, log in as the PRECO user 'admin' with the password 'password'.\n\n"
+	"With -2fa, the command writes a JSON file that contains a Digest field for each HSM, and "
+	"then waits for you to sign the digests. Decode each digest from base64, and sign it with "
+	"'openssl pkeyutl -sign -pkeyopt digest:sha256'. Put each base64-encoded signature in the "
+	"Signature field, and then enter the path of the file.",
     CMU_OPTIONS(options),
     .data = CMU_STEP(log_in, .prints_success = true, .skips_faults = true),
     .run = run_login,
@@ -252,11 +253,12 @@ static int run_create(struct command_context *context, const struct args *args, 
 const struct command cmu_create_user = {
     CMU_ENTRY("createUser", "Create a crypto user", "createUser CU carol carol_pass"),
     .summary = "Creates a user",
-    .description =
-	"Creates a CO or a CU on each server, with the lowest id that is free there. A name has 1 "
-	"to 31 letters, digits or underscores, and a password has 7 to 32 characters.\n\n"
-	"-2fa gives a CO a second factor. Sign the file as for loginHSM, and put the PEM text of "
-	"the RSA-2048 public key into PublicKey.",
+    .description = "Creates a crypto officer (CO) or crypto user (CU) on each HSM. Each HSM "
+		   "assigns its lowest unused user ID. The name must have 1 to 31 letters, digits, "
+		   "or underscores. The password must have 7 to 32 characters.\n\n"
+		   "To require two-factor authentication for a new CO, specify -2fa. Sign the "
+		   "digests in the file as described for loginHSM. Also put the CO's RSA-2048 "
+		   "public key, in PEM format, in the file's PublicKey field.",
     CMU_OPTIONS(options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(create, .recovery = CMU_RETRY_IGNORE_ABORT, .is_recovery_known = true,
@@ -279,11 +281,13 @@ static int run_change(struct command_context *context, const struct args *args, 
 const struct command cmu_change_password = {
     CMU_ENTRY("changePswd", "Give a user a new password", "changePswd CU bob new_password"),
     .summary = "Changes the password of a user",
-    .description = "Sets a password on each server, and unlocks the user. Users change their own "
-		   "passwords. A CO can also change that of another user who is not logged in. A "
-		   "new password for the PRECO activates the cluster.\n\n"
-		   "-2fa adds or replaces the second factor of a CO, as in createUser. Without it, "
-		   "a CO who has a second factor loses it, and the registration for quorum too.",
+    .description =
+	"Changes a user's password on each HSM, and unlocks the user. Any user can change their "
+	"own password. A crypto officer (CO) can also change the password of any user who isn't "
+	"logged in. Changing the PRECO user's password activates the cluster.\n\n"
+	"To add or replace a CO's key for two-factor authentication, specify -2fa as described for "
+	"createUser. If you omit -2fa for a CO who uses two-factor authentication, it is turned "
+	"off. The CO's registered quorum key is then also removed.",
     CMU_OPTIONS(options),
     .roles = CMU_ANY_LOGIN,
     .data = CMU_STEP(change, .recovery = CMU_RETRY_IGNORE_ABORT),

@@ -10,9 +10,11 @@ static const struct option_choice types[] = {{"CO", NULL, (const char *const[]){
 static const struct option_spec register_options[] = {
     [OPT_TYPE] = {CMU_CHOICE("user type", "specifies the type", types, ARRAY_LENGTH(types))},
     [OPT_NAME] = {CMU_USER_NAME},
-    [OPT_TOKEN] = {CMU_REQUIRED(OPTION_PATH, "token file", "holds up to 245 random bytes")},
-    [OPT_SIGNATURE] = {CMU_REQUIRED(OPTION_PATH, "signature file", "holds their signature")},
-    [OPT_PUBLIC_KEY] = {CMU_REQUIRED(OPTION_PATH, "public key file", "holds the key as PEM")},
+    [OPT_TOKEN] = {CMU_REQUIRED(OPTION_PATH, "token file", "contains up to 245 random bytes")},
+    [OPT_SIGNATURE] = {CMU_REQUIRED(
+	OPTION_PATH, "signature file", "contains the signature of the token file")},
+    [OPT_PUBLIC_KEY] = {CMU_REQUIRED(
+	OPTION_PATH, "public key file", "contains the public key in PEM format")},
 };
 
 static int register_key(struct cmu_call *call, struct error *err)
@@ -39,9 +41,10 @@ const struct command cmu_register_key = {
     CMU_ENTRY("registerQuorumPubKey", "Register the key of the CO who is logged in",
 	"registerQuorumPubKey CO admin admin.reg admin.reg.sig admin.pub"),
     .summary = "Registers a public key for quorum",
-    .description = "Registers an RSA-2048 public key for the CO who is logged in. To prove that "
-		   "you have the private key, sign the token file with openssl dgst -sha256 -sign. "
-		   "A CO who has a second factor uses changePswd instead.",
+    .description = "Registers an RSA-2048 public key that the logged-in crypto officer (CO) will "
+		   "use for quorum approvals. To prove that you have the private key, sign the "
+		   "token file with 'openssl dgst -sha256 -sign'. If the CO uses two-factor "
+		   "authentication, register the key with changePswd instead.",
     CMU_OPTIONS(register_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(register_key, .prints_success = true),
@@ -78,13 +81,15 @@ static int run_set(struct command_context *context, const struct args *args, str
 }
 
 const struct command cmu_set_m_value = {
-    CMU_ENTRY("setMValue", "Let two COs approve each change of users", "setMValue 3 2"),
+    CMU_ENTRY("setMValue", "Require two COs to approve user management", "setMValue 3 2"),
     .summary = "Sets the M value of a service",
     .description =
-	"Sets how many COs must approve a service: 2 to 8, and no more than there are COs. Service "
-	"3 covers createUser, deleteUser, and changePswd for another user. Service 4 covers this "
-	"command. To change service 3 again, first set service 4 at least as high.\n\n"
-	"Keep one more CO than the value. If too few are left, nobody can manage users again.",
+	"Sets the number of crypto officers (COs) who must approve an operation. The value must be "
+	"from 2 to 8, and can't exceed the number of COs. Service 3 covers createUser, deleteUser, "
+	"and changing another user's password. Service 4 covers setMValue itself. Before you can "
+	"change service 3 a second time, you must set service 4 to at least the same value.\n\n"
+	"Keep at least one more CO than the quorum requires. If too few COs remain, you "
+	"permanently lose the ability to manage users.",
     CMU_OPTIONS(set_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(set_value, .recovery = CMU_RETRY_IGNORE_ABORT),
@@ -104,9 +109,10 @@ static int get_value(struct cmu_call *call, struct error *err UNUSED)
 }
 
 const struct command cmu_get_m_value = {
-    CMU_ENTRY("getMValue", "Show the quorum for changes of users", "getMValue 3"),
+    CMU_ENTRY("getMValue", "Show the quorum value for user management", "getMValue 3"),
     .summary = "Gets the M value of a service",
-    .description = "Shows how many COs must approve a service on each server. 1 means no quorum.",
+    .description = "Shows the number of crypto officers (COs) who must approve a service's "
+		   "operations on each HSM. A value of 1 means that no quorum is required.",
     CMU_OPTIONS(get_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(get_value),

@@ -90,7 +90,7 @@ static int run_quit(struct command_context *context, const struct args *args UNU
 const struct command cmu_quit = {
     CMU_ENTRY("quit", "End the session", "quit"),
     .summary = "Exits this application",
-    .description = "Ends the session, and the logins on all servers.",
+    .description = "Logs out of all HSMs and ends the session.",
     .run = run_quit,
 };
 
@@ -121,11 +121,12 @@ static int run_server(struct command_context *context, const struct args *args, 
 static const struct option_spec server_options[] = {{SERVER_ID}};
 
 const struct command cmu_server = {
-    CMU_ENTRY("server", "Work on the first server alone", "server 0"),
+    CMU_ENTRY("server", "Run commands on only the first HSM", "server 0"),
     .summary = "Enters server mode",
     .description =
-	"Sends the commands that follow to one server, until exit. The other servers miss these "
-	"changes, and no banner warns of that. getCert, syncKey and syncUser need this mode.",
+	"Enters server mode, in which commands run on only one HSM until you enter 'exit'. Your "
+	"changes aren't applied to the other HSMs, and the tool doesn't warn you about that. The "
+	"getCert, syncKey, and syncUser commands require server mode.",
     CMU_OPTIONS(server_options),
     .roles = CMU_ANY_LOGIN,
     .run = run_server,
@@ -139,9 +140,10 @@ static int run_exit(struct command_context *context, const struct args *args UNU
 }
 
 const struct command cmu_exit = {
-    CMU_ENTRY("exit", "Work on all servers again", "exit"),
+    CMU_ENTRY("exit", "Run commands on all HSMs again", "exit"),
     .summary = "Leaves server mode",
-    .description = "Sends commands to all servers again. To end the session, use quit.",
+    .description = "Leaves server mode, so that commands run on all HSMs again. To end the "
+		   "session, use 'quit'.",
     .needs = CMU_SERVER_MODE,
     .run = run_exit,
 };
@@ -190,7 +192,7 @@ static const struct option_spec info_options[] = {
 const struct command cmu_info = {
     CMU_ENTRY("info", "Show the first server", "info server 0"),
     .summary = "Gets the information of a server",
-    .description = "Shows the address of a server, the id of its HSM, and who is logged in.",
+    .description = "Shows an HSM's address and ID, and the user who is logged in to it.",
     CMU_OPTIONS(info_options),
     .run = run_info,
 };
@@ -202,10 +204,11 @@ static int enable_e2e(struct cmu_call *call, struct error *err UNUSED)
 }
 
 const struct command cmu_enable_e2e = {
-    CMU_ENTRY("enable_e2e", "Begin as older runbooks do", "enable_e2e"),
+    CMU_ENTRY("enable_e2e", "Enable end-to-end encryption, as older scripts do", "enable_e2e"),
     .summary = "Enables end-to-end encryption",
-    .description = "Confirms that each server answers. Older versions of the tool needed this "
-		   "command first. This one verifies the cluster's certificate when it connects.",
+    .description = "Checks that each HSM is reachable. Older versions of the real tool required "
+		   "this command at the start of each session. In localhsm it is optional, because "
+		   "the tool verifies the cluster's certificate when it connects.",
     .data = CMU_STEP(enable_e2e, .skips_faults = true),
     .run = cmu_run,
 };

@@ -39,7 +39,8 @@ static int run_info(struct command_context *context, const struct args *args, st
 const struct command cmu_get_key_info = {
     CMU_ENTRY("getKeyInfo", "Show who can use a key", "getKeyInfo 262151"),
     .summary = "Gets the users of a key",
-    .description = "Shows the ids of a key's owner and of the users who share it, and its quorum.",
+    .description = "Shows the user IDs of a key's owner and of the users that the key is shared "
+		   "with. Also shows the key's quorum value.",
     CMU_OPTIONS(info_options),
     .roles = BY_CRYPTO_USER,
     .data = CMU_STEP(get_info),
@@ -80,10 +81,10 @@ static int run_share(struct command_context *context, const struct args *args, s
 const struct command cmu_share_key = {
     CMU_ENTRY("shareKey", "Share a key with user 4", "shareKey 262151 4 1"),
     .summary = "Shares or unshares a key",
-    .description =
-	"Lets another CU use a key that you own, or stops sharing it. The other user cannot "
-	"delete, export, share or change the key. Each server looks the id up among its own users. "
-	"A key with a quorum needs an approved token from key_mgmt_util.",
+    .description = "Shares a key that you own with another crypto user (CU), or stops sharing it. "
+		   "The other user can use the key, but can't delete, export, share, or modify it. "
+		   "Each HSM looks up the user ID in its own user list. If the key requires quorum "
+		   "approval, first get a token approved in key_mgmt_util.",
     CMU_OPTIONS(share_options),
     .roles = BY_CRYPTO_USER,
     .data = CMU_STEP(share, .prints_success = true),

@@ -50,10 +50,11 @@ const struct command cmu_sync_key = {
     CMU_ENTRY("syncKey", "Copy a key to server 1", "syncKey 262151 1"),
     .summary = "Copies a key to another server",
     .description =
-	"Copies a key with its shares and its quorum, in the server mode of the source. The "
-	"destination is an HSM of the same cluster or of a clone, and the user is logged in to "
-	"both. A CO can copy any key, and a CU the keys that it owns. The destination's cluster "
-	"later copies the key to its other HSMs.",
+	"Copies a key to another HSM, including its sharing and quorum settings. First select the "
+	"source HSM with the 'server' command. The destination HSM must be in the same cluster or "
+	"in a cloned cluster, and you must be logged in to both HSMs. A crypto officer (CO) can "
+	"copy any key, but a crypto user (CU) can copy only their own keys. The destination "
+	"cluster later synchronizes the key to its other HSMs.",
     CMU_OPTIONS(key_options),
     .needs = CMU_SERVER_MODE,
     .roles = BY_ADMIN | BY_CRYPTO_USER,
@@ -82,9 +83,10 @@ static const struct option_spec user_options[] = {{CMU_USER_ID}, {DESTINATION}};
 const struct command cmu_sync_user = {
     CMU_ENTRY("syncUser", "Copy user 3 to server 1", "syncUser 3 1"),
     .summary = "Copies a user to another server",
-    .description = "Copies a user with id, password and public key, in the server mode of the "
-		   "source. The destination is an HSM of the same cluster or of a clone. Repeat "
-		   "the command for each HSM: no cluster synchronizes users.",
+    .description = "Copies a user to another HSM, including the user's ID, password, and public "
+		   "key. First select the source HSM with the 'server' command. The destination "
+		   "HSM must be in the same cluster or in a cloned cluster. Repeat the command for "
+		   "each destination HSM, because clusters don't synchronize users automatically.",
     CMU_OPTIONS(user_options),
     .needs = CMU_SERVER_MODE,
     .roles = BY_ADMIN,

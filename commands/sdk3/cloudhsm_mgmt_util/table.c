@@ -28,21 +28,21 @@ static const struct line_style line_style = {
 };
 
 static const struct manual_section manual[] = {
-    {"SERVERS",
-	"Each server of the configuration file is one HSM, and the servers may belong to different "
-	"clusters. A command goes to one server after the other. An HSM that is not in the file, "
-	"does not answer, or refuses misses the change. After you add or delete an HSM, run "
-	"configure --cmu again.\n\n"
-	"A script answers each question on a line of its own."},
+    {"SERVERS", "Each server in the configuration file is one HSM. The HSMs can belong to "
+		"different clusters. The tool runs each command on the HSMs one at a time. An HSM "
+		"misses a change if it isn't in the file, is unreachable, or rejects the command. "
+		"After you add or delete an HSM, run 'configure --cmu' to update the file.\n\n"
+		"In a script, put the response to each prompt on its own line."},
     {"ENVIRONMENT", SDK3_ENVIRONMENT},
-    {"CAVEATS", "Some behavior of the real program is undocumented, so localhsm guesses it:"},
+    {"CAVEATS", "The real cloudhsm_mgmt_util is only partly documented, so the following behavior "
+		"is unconfirmed:"},
 };
 
 const struct program cloudhsm_mgmt_util = {
     .name = "cloudhsm_mgmt_util",
     .version = "cloudhsm_mgmt_util " SDK3_VERSION,
     .notice = SDK3_NOTICE,
-    .about = "Manage users as Client SDK 3 of AWS CloudHSM does",
+    .about = "Manage HSM users with AWS CloudHSM Client SDK 3",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
     .repl_prompt = CMU_PROMPT,

@@ -53,11 +53,12 @@ static int run_get(struct command_context *context, const struct args *args, str
 }
 
 const struct command cmu_get_token = {
-    CMU_ENTRY("getToken", "Get a token for a change of users", "getToken 3 admin admin.token"),
+    CMU_ENTRY("getToken", "Get a token for user management", "getToken 3 admin admin.token"),
     .summary = "Initiate an MxN service and get Token",
-    .description = "Gets a token from each server for the CO who is logged in, and writes them to "
-		   "one file for the approvers to sign. A token outlives the session, and serves "
-		   "one operation of that CO.",
+    .description =
+	"Gets a quorum token from each HSM for the logged-in crypto officer (CO). The tokens are "
+	"written to one file, which the approvers sign. A token remains usable after the session "
+	"ends. It authorizes one operation by the CO who requested it.",
     CMU_OPTIONS(get_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(get_token),
@@ -93,7 +94,8 @@ static int run_approve(struct command_context *context, const struct args *args,
 const struct command cmu_approve_token = {
     CMU_ENTRY("approveToken", "Submit the signatures", "approveToken approval.txt"),
     .summary = "Approves an MxN service",
-    .description = "Gives each server the signatures of a token.\n\n" SDK3_APPROVAL_FORMAT,
+    .description = "Submits the approvers' signatures for a quorum token to each "
+		   "HSM.\n\n" SDK3_APPROVAL_FORMAT,
     CMU_OPTIONS(approve_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(approve, .prints_success = true),
@@ -121,8 +123,9 @@ static int run_list(struct command_context *context, const struct args *args, st
 const struct command cmu_list_tokens = {
     CMU_ENTRY("listTokens", "Show tokens and their approvers", "listTokens"),
     .summary = "Lists all tokens",
-    .description = "Lists the tokens of each server. A token still works after its ten minutes of "
-		   "validity, but an HSM that holds 1,024 tokens may then drop it.",
+    .description = "Lists the quorum tokens on each HSM. A token's validity period is ten minutes, "
+		   "but the token still works after that. An HSM can delete expired tokens when it "
+		   "reaches its limit of 1,024 tokens.",
     .roles = BY_ADMIN | BY_CRYPTO_USER,
     .data = CMU_STEP(list_tokens),
     .run = run_list,
@@ -141,7 +144,8 @@ static int delete_token(struct cmu_call *call, struct error *err)
 const struct command cmu_delete_token = {
     CMU_ENTRY("delToken", "Delete all your tokens", "delToken"),
     .summary = "Deletes tokens",
-    .description = "Deletes one token, or all tokens, of the CO who is logged in.",
+    .description =
+	"Deletes one of your quorum tokens. If you omit the token ID, deletes all of your tokens.",
     CMU_OPTIONS(delete_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(delete_token, .prints_success = true),

@@ -13,7 +13,7 @@ static int log_out(struct cmu_call *call, struct error *err)
 const struct command cmu_logout = {
     CMU_ENTRY("logoutHSM", "Log out", "logoutHSM"),
     .summary = "Logout from the HSMs",
-    .description = "Logs out of each server, so that another user can log in.",
+    .description = "Logs out of each HSM, so that another user can log in.",
     .roles = CMU_ANY_LOGIN,
     .data = CMU_STEP(log_out, .prints_success = true, .skips_faults = true),
     .run = cmu_run,
@@ -48,8 +48,8 @@ static int run_delete(struct command_context *context, const struct args *args, 
 const struct command cmu_delete_user = {
     CMU_ENTRY("deleteUser", "Delete a crypto user", "deleteUser CU bob"),
     .summary = "Deletes a user",
-    .description = "Deletes a user on each server, without asking. A server refuses if the user "
-		   "owns keys or is logged in.",
+    .description = "Deletes a user from each HSM without asking for confirmation. You can't delete "
+		   "a user who owns keys or is logged in.",
     CMU_OPTIONS(delete_options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(delete_user, .prints_success = true, .recovery = CMU_RETRY_ROLLBACK_IGNORE,
@@ -80,9 +80,9 @@ static int list_users(struct cmu_call *call, struct error *err)
 const struct command cmu_list_users = {
     CMU_ENTRY("listUsers", "List the users of each server", "listUsers"),
     .summary = "Lists all users",
-    .description =
-	"Lists the users of each server with their ids. It needs no login. A server that missed a "
-	"change can have different users, and different ids for the same users.",
+    .description = "Lists the users on each HSM, with their IDs. No login is required. If an HSM "
+		   "missed a change, it can have different users from the other HSMs, or different "
+		   "IDs for the same users.",
     .data = CMU_STEP(list_users),
     .run = cmu_run,
 };

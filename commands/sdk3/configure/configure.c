@@ -24,26 +24,28 @@ static const struct option_spec options[] = {
 	.type = OPTION_STRING,
 	.metavar = "IP",
 	.one_of = 1,
-	.help = "Configure both tools for the cluster that has this address"},
+	.help = "Configure both tools for the cluster that has an HSM at this address"},
     [OPT_UPDATE] = {.short_name = 'm',
 	.one_of = 1,
-	.help = "Give cloudhsm_mgmt_util all HSMs of the cluster that key_mgmt_util uses"},
+	.help =
+	    "Configure cloudhsm_mgmt_util with all HSMs in the cluster that key_mgmt_util uses"},
     [OPT_DAEMON] = {.short_name = 'i',
 	.type = OPTION_U64,
 	.metavar = "DAEMON_ID",
 	.min = 1,
 	.max = 1,
 	.numbers = "1",
-	.help = "The client daemon that -m asks. A client host has only daemon 1"},
+	.help = "The client daemon for -m to query. localhsm supports only daemon 1"},
     [OPT_CMU] = {.name = "cmu",
 	.type = OPTION_STRING,
 	.metavar = "IP",
 	.one_of = 1,
-	.help = "Give cloudhsm_mgmt_util all HSMs of the cluster that has this address"},
+	.help = "Configure cloudhsm_mgmt_util with all HSMs in the cluster that has an HSM at this "
+		"address"},
     [OPT_SSL] = {.name = "ssl",
 	.one_of = 1,
 	.together = 1,
-	.help = "Write the client's key and certificate to both files" NO_SSL},
+	.help = "Write the client's key and certificate to both configuration files" NO_SSL},
     [OPT_KEY] = {.name = "pkey",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -72,7 +74,9 @@ static int check(const struct args *args, struct error *err)
 		return error_raise(err, ERR_USAGE, "-i can only be used with -m");
 	if (address && inet_pton(AF_INET, address, &parsed) != 1)
 		return error_raisef(err, ERR_USAGE,
-		    "'%s' is no IPv4 address. 'localhsm status' shows those of the HSMs", address);
+		    "'%s' is not an IPv4 address. Run 'localhsm status' to see the addresses of "
+		    "the HSMs",
+		    address);
 	return 0;
 }
 
@@ -83,8 +87,8 @@ static int save(const struct host *host, const struct sdk3_settings *settings, s
 	int rc = config_write_sdk3(dir, settings, home_client_owner(&host->home), err);
 
 	if (rc == ERR_CONFIG_WRITE && home_is_shared(&host->home))
-		error_advise(
-		    err, "All users of this machine share these files: run the command with sudo.");
+		error_advise(err, "These files are shared by all users of this machine, so run the "
+				  "command with sudo.");
 	if (rc != 0)
 		return rc;
 	if (settings->address || settings->certificate)
@@ -230,12 +234,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command configure_command = {
     .path = "",
-    .summary = "Configure the tools of Client SDK 3",
+    .summary = "Configure the Client SDK 3 tools",
     .description =
-	"key_mgmt_util needs the address of one HSM, and finds the others. cloudhsm_mgmt_util "
-	"reaches only the HSMs in its file: run 'configure -m' or 'configure --cmu' after you "
-	"add or delete one. There is no client daemon to restart. On the service, -a gives "
-	"cloudhsm_mgmt_util only one HSM, and -m must follow.",
+	"key_mgmt_util needs the address of only one HSM, and discovers the others automatically. "
+	"cloudhsm_mgmt_util connects only to the HSMs in its configuration file. After you add or "
+	"delete an HSM, run 'configure -m' or 'configure --cmu' to update that file.\n\n"
+	"localhsm has no client daemon, so you don't have to restart one. On AWS, 'configure -a' "
+	"adds only one HSM to the cloudhsm_mgmt_util configuration, so you must run 'configure -m' "
+	"afterward.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -11,8 +11,9 @@ static const struct command *const commands[] = {&configure_command};
 static const struct manual_section sections[] = {
     {"ENVIRONMENT", SDK3_ENVIRONMENT},
     {"FILES", CONFIG_SDK3_CLIENT
-	"\tThe configuration of key_mgmt_util, on the client host.\n" CONFIG_SDK3_SERVERS
-	"\tThe servers of cloudhsm_mgmt_util, on the client host."},
+	"\tThe configuration file for key_mgmt_util, stored on the client "
+	"host.\n" CONFIG_SDK3_SERVERS
+	"\tThe list of HSMs that cloudhsm_mgmt_util connects to, stored on the client host."},
 };
 
 const struct program configure = {

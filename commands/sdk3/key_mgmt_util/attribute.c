@@ -12,7 +12,8 @@ static int check_number(const struct args *args, struct error *err)
 {
 	if (sdk3_attribute_find(kmu_number(args, "a")))
 		return 0;
-	return error_raise(err, ERR_USAGE, "-a takes a number from listAttributes, or 512 for all");
+	return error_raise(err, ERR_USAGE,
+	    "-a requires an attribute number from listAttributes, or 512 for all attributes");
 }
 
 static int get_attribute(struct command_context *context, const struct args *args,
@@ -49,8 +50,8 @@ static const struct option_spec get_attribute_options[] = {
 const struct command kmu_get_attribute = {
     .path = "getAttribute",
     .summary = "Reads an attribute from an object",
-    .description = "Writes one or all attributes of a key to a file: a line with the name, and a "
-		   "line with the value.",
+    .description = "Writes one attribute or all attributes of a key to a file. Each attribute's "
+		   "name is on one line, and its value is on the next line.",
     OPTIONS(get_attribute_options),
     EXAMPLE("Write all attributes of key 6", "getAttribute -o 6 -a 512 -out attributes.txt"),
     .roles = KMU_CU,
@@ -92,10 +93,10 @@ static const struct option_spec set_attribute_options[] = {
 const struct command kmu_set_attribute = {
     .path = "setAttribute",
     .summary = "Sets an attribute of an object",
-    .description = "Turns a session key into a token key, if you answer its question with 1. "
-		   "cloudhsm_mgmt_util sets the other attributes.",
+    .description = "Converts a session key to a persistent token key. Enter 1 at the prompt. To "
+		   "set any other attribute, use cloudhsm_mgmt_util.",
     OPTIONS(set_attribute_options),
-    EXAMPLE("Keep session key 10", "setAttribute -o 10 -a 1"),
+    EXAMPLE("Convert session key 10 to a token key", "setAttribute -o 10 -a 1"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3SetAttribute", KMU_NODES),
     .run = set_attribute,
@@ -118,7 +119,7 @@ static int list_attributes(struct command_context *context UNUSED, const struct 
 const struct command kmu_list_attributes = {
     .path = "listAttributes",
     .summary = "List all attributes for getAttributes",
-    .description = "Lists the numbers that getAttribute takes for -a.",
+    .description = "Lists the attribute numbers that you can pass to 'getAttribute -a'.",
     EXAMPLE("List the attributes", "listAttributes"),
     .run = list_attributes,
 };

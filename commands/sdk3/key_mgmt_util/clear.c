@@ -102,10 +102,11 @@ static const struct option_spec import_private_options[] = {
 const struct command kmu_import_private = {
     .path = "importPrivateKey",
     .summary = "Imports RSA/DSA/EC private key",
-    .description = "Imports the private key of a PEM file that is not encrypted. The wrapping key "
-		   "must be able to wrap and to unwrap.",
+    .description = "Imports a private key from an unencrypted PEM file. The wrapping key must "
+		   "allow both wrapping and unwrapping.",
     OPTIONS(import_private_options),
-    EXAMPLE("Import a key under AES key 6", "importPrivateKey -f private.pem -w 6 -l imported"),
+    EXAMPLE("Import a private key, using AES key 6 as the wrapping key",
+	"importPrivateKey -f private.pem -w 6 -l imported"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3WrapHostKey", KMU_NO_INDENT | KMU_NODES),
     .check = kmu_check_new_key,
@@ -123,8 +124,9 @@ static int import_secret(struct command_context *context, const struct args *arg
 		rc = import_clear(
 		    app, args, kmu_type(args, "t"), KEY_CLASS_SECRET, &material, reply, err);
 	if (rc == ERR_UNWRAP_FAILED || rc == ERR_WRAP_SHORT)
-		error_advise(err, "The file must have 16, 24 or 32 bytes for AES, and 24 for 3DES. "
-				  "A file of -wk must hold the key of -w.");
+		error_advise(err, "The key file must contain 16, 24, or 32 bytes for AES, or 24 "
+				  "bytes for 3DES. If you use -wk, that file must contain the "
+				  "value of the wrapping key that -w specifies.");
 	secret_done(&material);
 	return rc;
 }
@@ -144,10 +146,11 @@ static const struct option_spec import_secret_options[] = {
 const struct command kmu_import_secret = {
     .path = "imSymKey",
     .summary = "Imports a Symmetric key",
-    .description = "Imports the bytes of a file as an AES or 3DES key. The wrapping key must be "
-		   "able to wrap and to unwrap.",
+    .description = "Imports an AES or 3DES key from a file that contains the raw key bytes. The "
+		   "wrapping key must allow both wrapping and unwrapping.",
     OPTIONS(import_secret_options),
-    EXAMPLE("Import an AES key under key 6", "imSymKey -f aes.key -w 6 -t 31 -l imported"),
+    EXAMPLE("Import an AES key, using key 6 as the wrapping key",
+	"imSymKey -f aes.key -w 6 -t 31 -l imported"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3WrapHostKey", KMU_NODES),
     .check = kmu_check_new_key,
@@ -226,10 +229,11 @@ static const struct option_spec export_private_options[] = {
 const struct command kmu_export_private = {
     .path = "exportPrivateKey",
     .summary = "Exports RSA/DSA/EC private key",
-    .description = "Writes a private key in the clear, as a PEM file (PKCS #8). You must own the "
+    .description = "Exports a private key in plaintext to a PKCS #8 PEM file. You must own the "
 		   "key, and it must be extractable.",
     OPTIONS(export_private_options),
-    EXAMPLE("Export key 9 under AES key 6", "exportPrivateKey -k 9 -w 6 -out private.pem"),
+    EXAMPLE("Export key 9, using AES key 6 as the wrapping key",
+	"exportPrivateKey -k 9 -w 6 -out private.pem"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3WrapKey", KMU_NO_INDENT),
     .run = export_private,
@@ -263,10 +267,11 @@ static const struct option_spec export_secret_options[] = {
 const struct command kmu_export_secret = {
     .path = "exSymKey",
     .summary = "Exports a Symmetric key",
-    .description = "Writes the bytes of a key in the clear, although the answer says wrapped. You "
-		   "must own the key, and it must be extractable.",
+    .description =
+	"Exports a symmetric key to a file. The file contains the plaintext key, even if the "
+	"output calls the key wrapped. You must own the key, and it must be extractable.",
     OPTIONS(export_secret_options),
-    EXAMPLE("Export key 7 under AES key 6", "exSymKey -k 7 -w 6 -out aes.key"),
+    EXAMPLE("Export key 7, using AES key 6 as the wrapping key", "exSymKey -k 7 -w 6 -out aes.key"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3WrapKey"),
     .run = export_secret,
@@ -329,11 +334,12 @@ static const struct option_spec aes_wrap_options[] = {
 const struct command kmu_aes_wrap = {
     .path = "aesWrapUnwrap",
     .summary = "Does NIST AES Wrap/Unwrap",
-    .description = "Wraps or unwraps a file of less than 4096 bytes, by RFC 3394 with PKCS #5 "
-		   "padding. The result goes to wrapped_key or unwrapped_key unless -out is given. "
-		   "If the HSM refuses, that file is left empty.",
+    .description = "Wraps or unwraps a file by using AES key wrap (RFC 3394) with PKCS #5 padding. "
+		   "The file must be smaller than 4096 bytes. Unless you specify -out, the result "
+		   "is written to a file named wrapped_key or unwrapped_key. If the HSM rejects "
+		   "the request, the output file is left empty.",
     OPTIONS(aes_wrap_options),
-    EXAMPLE("Wrap a file under AES key 6", "aesWrapUnwrap -m 1 -f aes.key -w 6"),
+    EXAMPLE("Wrap a file with AES key 6", "aesWrapUnwrap -m 1 -f aes.key -w 6"),
     .roles = KMU_CU,
     .flags = COMMAND_PRIVATE,
     .data = KMU_CALL("Cfm3WrapHostKey"),

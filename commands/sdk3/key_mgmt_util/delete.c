@@ -24,7 +24,8 @@ static const struct option_spec delete_key_options[] = {
 const struct command kmu_delete_key = {
     .path = "deleteKey",
     .summary = "Delete Key",
-    .description = "Deletes one of your keys from all HSMs. The other half of a pair stays.",
+    .description = "Deletes one of your keys from all HSMs. Deleting one key of a key pair doesn't "
+		   "delete the other key.",
     OPTIONS(delete_key_options),
     EXAMPLE("Delete key 7", "deleteKey -k 7"),
     .roles = KMU_CU,

@@ -17,9 +17,10 @@ static int explain(struct command_context *context, const struct args *args, str
 	const struct sdk3_code *code = sdk3_code_numbered(number);
 
 	if (end == text || *end != '\0')
-		return error_raise(err, ERR_USAGE, "-r takes a number, such as 0xa8 or 168");
+		return error_raise(err, ERR_USAGE, "-r requires a number, such as 0xa8 or 168");
 	if (!code)
-		return error_raisef(err, ERR_USAGE, "localhsm has no text for the code %s", text);
+		return error_raisef(
+		    err, ERR_USAGE, "localhsm doesn't know the message for code %s", text);
 	reply_print(reply, "\tError Code %x maps to %s: %s\n", code->number, code->kind,
 	    sdk3_code_text(app->dialect, code));
 	return 0;
@@ -32,7 +33,7 @@ static const struct option_spec error_text_options[] = {
 const struct command kmu_error_text = {
     .path = "Error2String",
     .summary = "Converts Error codes to Strings",
-    .description = "Shows the text of a code that an HSM has returned.",
+    .description = "Shows the error message for an HSM return code.",
     OPTIONS(error_text_options),
     EXAMPLE("Explain the code 0xdb", "Error2String -r 0xdb"),
     .run = explain,

@@ -138,8 +138,9 @@ static const struct option_spec find_key_options[] = {
 const struct command kmu_find_key = {
     .path = "findKey",
     .summary = "Find Key",
-    .description = "Lists the handles of your own keys, of keys that are shared with you, and of "
-		   "all public keys. A key must match all options exactly.",
+    .description =
+	"Lists the handles of your own keys, keys that are shared with you, and all public keys. "
+	"If you specify options, only keys that match all of them exactly are listed.",
     OPTIONS(find_key_options),
     EXAMPLE("Find all AES keys", "findKey -t 31"),
     .roles = KMU_CU,
@@ -168,7 +169,7 @@ static const struct option_spec find_single_key_options[] = {
 const struct command kmu_find_single_key = {
     .path = "findSingleKey",
     .summary = "Find single Key",
-    .description = "Shows for each HSM whether it has the key.",
+    .description = "Shows whether the key exists on each HSM.",
     OPTIONS(find_single_key_options),
     EXAMPLE("Check that key 6 is on all HSMs", "findSingleKey -k 6"),
     .roles = KMU_CU,
@@ -203,7 +204,8 @@ static const struct option_spec get_key_info_options[] = {
 const struct command kmu_get_key_info = {
     .path = "getKeyInfo",
     .summary = "Get Key Info about shared users/sessions",
-    .description = "Shows the IDs of the owner and of the users who share a key, and its quorum.",
+    .description = "Shows the user IDs of a key's owner and of the users that the key is shared "
+		   "with. Also shows the key's quorum value.",
     OPTIONS(get_key_info_options),
     EXAMPLE("Show the users of key 6", "getKeyInfo -k 6"),
     .roles = KMU_CU,

@@ -39,7 +39,7 @@ static int generate_secret(
     struct connection *connection, uint64_t size, struct new_key *key, struct error *err)
 {
 	if (key->requested.type == KEY_DES3 && size != DES3_BYTES)
-		return error_raise(err, ERR_KEY_SIZE, "a 3DES key has 24 bytes");
+		return error_raise(err, ERR_KEY_SIZE, "a 3DES key must be 24 bytes long");
 	return key_generate(connection, SECRET_SPEC(key->requested.type, size), &key->template,
 	    &key->created, NULL, NULL, err);
 }
@@ -80,8 +80,9 @@ static const struct option_spec gen_sym_key_options[] = {
 const struct command kmu_gen_sym_key = {
     .path = "genSymKey",
     .summary = "Generates a Symmetric keys",
-    .description = "Generates an AES key of 16, 24 or 32 bytes, or a generic secret of up to 3583 "
-		   "bytes. HSMs refuse RC4, and since 2024 they refuse 3DES.",
+    .description =
+	"Generates an AES key of 16, 24, or 32 bytes, or a generic secret key of up to 3583 bytes. "
+	"HSMs reject RC4 keys. Since 2024, they also reject requests to generate 3DES keys.",
     OPTIONS(gen_sym_key_options),
     EXAMPLE("Generate an AES-256 key", "genSymKey -t 31 -s 32 -l aes256"),
     .roles = KMU_CU,
@@ -94,14 +95,15 @@ static int gen_pbe_key(struct command_context *context UNUSED, const struct args
     struct reply *reply UNUSED, struct error *err)
 {
 	guess_record(GUESS_KMU_PBE_KEY);
-	return refuse_in_fips("A key from a password", err);
+	return refuse_in_fips("A password-based key", err);
 }
 
 const struct command kmu_gen_pbe_key = {
     .path = "genPBEKey",
     .summary = "Generates a PBE DES3 key",
-    .description = "The tool lists this command, but HSMs in FIPS mode always refuse it.",
-    EXAMPLE("See the refusal", "genPBEKey"),
+    .description = "This command always fails, because HSMs in FIPS mode don't allow "
+		   "password-based keys. It is included because the real tool lists it.",
+    EXAMPLE("Show the error that the HSM returns", "genPBEKey"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3GeneratePBEKey", KMU_NODES),
     .run = gen_pbe_key,
@@ -164,10 +166,10 @@ static const struct option_spec gen_rsa_options[] = {
 const struct command kmu_gen_rsa = {
     .path = "genRSAKeyPair",
     .summary = "Generates an RSA Key Pair",
-    .description = "Generates a pair of 2048 to 4096 bits. The public key can encrypt, wrap and "
-		   "verify. The private key can decrypt, unwrap and sign.",
+    .description = "Generates an RSA key pair with a modulus of 2048 to 4096 bits. The public key "
+		   "can encrypt, wrap, and verify. The private key can decrypt, unwrap, and sign.",
     OPTIONS(gen_rsa_options),
-    EXAMPLE("Generate an RSA-2048 pair", "genRSAKeyPair -m 2048 -e 65537 -l rsa2048"),
+    EXAMPLE("Generate an RSA-2048 key pair", "genRSAKeyPair -m 2048 -e 65537 -l rsa2048"),
     .roles = KMU_CU,
     .progress = "Generating the key pair",
     .data = KMU_CALL("Cfm3GenerateKeyPair", KMU_NODES),
@@ -194,9 +196,9 @@ static const struct option_spec gen_dsa_options[] = {
 const struct command kmu_gen_dsa = {
     .path = "genDSAKeyPair",
     .summary = "Generates a DSA Key Pair",
-    .description = "Generates a pair of 2048 bits. Client SDK 5 cannot sign with DSA keys.",
+    .description = "Generates a 2048-bit DSA key pair. Client SDK 5 can't sign with DSA keys.",
     OPTIONS(gen_dsa_options),
-    EXAMPLE("Generate a DSA pair", "genDSAKeyPair -m 2048 -l dsa"),
+    EXAMPLE("Generate a DSA key pair", "genDSAKeyPair -m 2048 -l dsa"),
     .roles = KMU_CU,
     .progress = "Generating the key pair",
     .data = KMU_CALL("Cfm3GenerateKeyPair:", KMU_NODES),
@@ -227,10 +229,11 @@ static const struct option_spec gen_ecc_options[] = {
 const struct command kmu_gen_ecc = {
     .path = "genECCKeyPair",
     .summary = "Generates an ECC Key Pair",
-    .description = "Generates a pair that signs and verifies. HSMs accept the curves 2 (P-256), 13 "
-		   "(P-224), 14 (P-384), 15 (P-521) and 16 (secp256k1).",
+    .description =
+	"Generates an elliptic curve key pair for signing and verifying. HSMs accept the curve IDs "
+	"2 (P-256), 13 (P-224), 14 (P-384), 15 (P-521), and 16 (secp256k1).",
     OPTIONS(gen_ecc_options),
-    EXAMPLE("Generate a pair on P-384", "genECCKeyPair -i 14 -l p384"),
+    EXAMPLE("Generate a P-384 key pair", "genECCKeyPair -i 14 -l p384"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm3GenerateKeyPair", KMU_NODES),
     .check = kmu_check_new_key,
@@ -250,7 +253,7 @@ static int list_curves(struct command_context *context UNUSED, const struct args
 const struct command kmu_list_curves = {
     .path = "listECCCurveIds",
     .summary = "List HSM supported ECC CurveIds",
-    .description = "Lists the numbers that genECCKeyPair takes for -i.",
+    .description = "Lists the curve IDs that you can pass to 'genECCKeyPair -i'.",
     EXAMPLE("List the curves", "listECCCurveIds"),
     .run = list_curves,
 };

@@ -31,7 +31,8 @@ static int get_hsm_info(struct command_context *context, const struct args *args
 const struct command kmu_get_hsm_info = {
     .path = "getHSMInfo",
     .summary = "Gets the HSM Information",
-    .description = "Shows the model, serial number, FIPS state and versions of one HSM.",
+    .description =
+	"Shows the model, serial number, FIPS state, and versions of one HSM in the cluster.",
     EXAMPLE("Show the hardware", "getHSMInfo"),
     .needs = KMU_CLUSTER,
     .data = KMU_CALL("Cfm3GetHSMInfo"),
@@ -50,7 +51,8 @@ static int get_partition_info(struct command_context *context, const struct args
 const struct command kmu_get_partition_info = {
     .path = "getPartitionInfo",
     .summary = "Gets the Partition Information",
-    .description = "Shows how many users and keys one HSM has and can have, and its M values.",
+    .description = "Shows the current and maximum number of users and keys on one HSM in the "
+		   "cluster. Also shows the quorum minimum values (M values).",
     EXAMPLE("Show how full the HSM is", "getPartitionInfo"),
     .needs = KMU_CLUSTER,
     .data = KMU_CALL("Cfm3GetPartitionInfo"),
@@ -81,7 +83,8 @@ static int list_users(struct command_context *context, const struct args *args U
 const struct command kmu_list_users = {
     .path = "listUsers",
     .summary = "Lists all users of a partition",
-    .description = "Lists the users of one HSM, with the IDs that -u takes in other commands.",
+    .description = "Lists the users on one HSM in the cluster. You can pass the listed user IDs to "
+		   "the -u option of other commands.",
     EXAMPLE("List the users", "listUsers"),
     .needs = KMU_CLUSTER,
     .data = KMU_CALL("Cfm3ListUsers"),
@@ -108,7 +111,7 @@ static const struct option_spec cert_options[] = {
 const struct command kmu_get_cert = {
     .path = "getCert",
     .summary = "Gets Partition Certificates stored on HSM",
-    .description = "Writes a certificate of the cluster to a PEM file.",
+    .description = "Writes one of the cluster's certificates to a PEM file.",
     OPTIONS(cert_options),
     EXAMPLE("Save the customer's root certificate", "getCert -f root.crt -s 4"),
     .roles = KMU_CU | KMU_CO,

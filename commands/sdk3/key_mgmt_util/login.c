@@ -46,7 +46,8 @@ static const struct option_spec login_options[] = {
 const struct command kmu_login = {
     .path = "loginHSM",
     .summary = "Login to the HSM",
-    .description = "Logs in to all HSMs of the cluster. Most commands need a crypto user (CU).",
+    .description = "Logs in to all HSMs in the cluster. Most commands require you to log in as a "
+		   "crypto user (CU).",
     OPTIONS(login_options),
     EXAMPLE("Log in as the crypto user alice", "loginHSM -u CU -s alice -p Passw0rd!"),
     .needs = KMU_CLUSTER | KMU_SKIP_FAULTS,
@@ -69,7 +70,7 @@ static int logout(struct command_context *context, const struct args *args UNUSE
 const struct command kmu_logout = {
     .path = "logoutHSM",
     .summary = "Logout from the HSM",
-    .description = "Ends the login, and deletes its session keys.",
+    .description = "Logs out, and deletes the session keys that you created while logged in.",
     EXAMPLE("Log out", "logoutHSM"),
     .needs = KMU_SKIP_FAULTS,
     .roles = KMU_CU | KMU_CO,
@@ -95,7 +96,7 @@ static int login_status(struct command_context *context, const struct args *args
 const struct command kmu_login_status = {
     .path = "loginStatus",
     .summary = "Gets the Login Information",
-    .description = "Shows the type and the name of the user who is logged in.",
+    .description = "Shows the type and name of the logged-in user.",
     EXAMPLE("Show who is logged in", "loginStatus"),
     .needs = KMU_CLUSTER | KMU_SKIP_FAULTS,
     .run = login_status,

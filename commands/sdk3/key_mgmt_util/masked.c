@@ -36,8 +36,9 @@ static const struct option_spec extract_masked_options[] = {
 const struct command kmu_extract_masked = {
     .path = "extractMaskedObject",
     .summary = "Extracts a masked object",
-    .description = "Writes a token key to a file that only this cluster and its clones can open. "
-		   "The key need not be extractable. Its owner or a CO can do this.",
+    .description = "Writes a token key to an encrypted file that only this cluster and its clones "
+		   "can decrypt. The key doesn't have to be extractable. You must be the key's "
+		   "owner or a crypto officer (CO).",
     OPTIONS(extract_masked_options),
     EXAMPLE("Save key 6", "extractMaskedObject -o 6 -out masked.key"),
     .roles = KMU_CU | KMU_CO,
@@ -75,8 +76,8 @@ static const struct option_spec insert_masked_options[] = {
 const struct command kmu_insert_masked = {
     .path = "insertMaskedObject",
     .summary = "Inserts a masked object",
-    .description = "Inserts the key from a file written by extractMaskedObject, under a new "
-		   "handle. It keeps its attributes, its users and its quorum.",
+    .description = "Restores a key from a file that extractMaskedObject wrote. The key gets a new "
+		   "handle, but keeps its attributes, owner, shared users, and quorum value.",
     OPTIONS(insert_masked_options),
     EXAMPLE("Restore a key", "insertMaskedObject -f masked.key"),
     .roles = KMU_CU,

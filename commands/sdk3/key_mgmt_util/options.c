@@ -63,7 +63,7 @@ int kmu_hex(
 
 	if (!text || (bytes_from_hex(out, text, strlen(text)) && out->len == len))
 		return 0;
-	return error_raisef(err, ERR_USAGE, "-%s takes %zu hexadecimal digits", name, 2 * len);
+	return error_raisef(err, ERR_USAGE, "-%s requires %zu hexadecimal digits", name, 2 * len);
 }
 
 int kmu_modulus(const struct args *args, struct bytes *out, struct error *err)
@@ -138,7 +138,7 @@ int kmu_users_read(struct connection *connection, const struct args *args, struc
 
 		if (len == 0 || len > USER_ID_DIGITS || (at[len] != ',' && at[len] != '\0'))
 			return error_raise(
-			    err, ERR_USAGE, "-u takes user IDs from listUsers, such as 4,5");
+			    err, ERR_USAGE, "-u requires user IDs from listUsers, such as 4,5");
 		rc = add_user(connection, (unsigned)strtoul(at, NULL, 10), users, err);
 		at = at[len] == ',' ? at + len + 1 : NULL;
 	}

@@ -57,8 +57,8 @@ static const struct option_spec create_public_options[] = {
 const struct command kmu_create_public = {
     .path = "createPublicKey",
     .summary = "Creates an RSA public key",
-    .description = "Creates a public key from its numbers. The modulus is binary, or in hex as "
-		   "getAttribute writes it.",
+    .description = "Creates an RSA public key from a modulus and a public exponent. The modulus "
+		   "file can be binary, or hexadecimal as written by getAttribute.",
     OPTIONS(create_public_options),
     EXAMPLE("Create a key from a modulus", "createPublicKey -m modulus.txt -e 65537 -l partner"),
     .roles = KMU_CU,
@@ -92,7 +92,7 @@ static const struct option_spec import_public_options[] = {
 const struct command kmu_import_public = {
     .path = "importPubKey",
     .summary = "Imports RSA/DSA/EC Public key",
-    .description = "Imports the public key of a PEM file. All crypto users can use it.",
+    .description = "Imports a public key from a PEM file. All crypto users can use the key.",
     OPTIONS(import_public_options),
     EXAMPLE("Import a public key", "importPubKey -f public.pem -l partner"),
     .roles = KMU_CU,
@@ -115,7 +115,8 @@ static int export_public(struct command_context *context, const struct args *arg
 
 	if (rc == ERR_KEY_NOT_SINGLE) {
 		guess_record(GUESS_KMU_EXPORT_PUBLIC_KEY);
-		error_advise(err, "Give the handle of a public key: 'findKey -c 2' lists them.");
+		error_advise(err, "Specify the handle of a public key. To list the public keys, "
+				  "run 'findKey -c 2'.");
 	}
 	if (rc == 0)
 		rc = kmu_write(args, &pem, err);
@@ -136,7 +137,7 @@ static const struct option_spec export_public_options[] = {
 const struct command kmu_export_public = {
     .path = "exportPubKey",
     .summary = "Exports RSA/DSA/EC Public key",
-    .description = "Writes a public key as a PEM file (SubjectPublicKeyInfo).",
+    .description = "Writes a public key to a PEM file in SubjectPublicKeyInfo format.",
     OPTIONS(export_public_options),
     EXAMPLE("Export public key 8", "exportPubKey -k 8 -out public.pem"),
     .roles = KMU_CU,
@@ -172,10 +173,10 @@ static const struct option_spec get_fake_pem_options[] = {
 const struct command kmu_get_fake_pem = {
     .path = "getCaviumPrivKey",
     .summary = "Saves an RSA private key handle in fake PEM format",
-    .description = "Writes a file that looks like a private key, but holds only the handle and the "
-		   "public key.",
+    .description = "Writes a fake PEM file for a private key. The file has the format of a private "
+		   "key, but contains only the key's handle and the public key.",
     OPTIONS(get_fake_pem_options),
-    EXAMPLE("Write a file for private key 9", "getCaviumPrivKey -k 9 -out fake.pem"),
+    EXAMPLE("Write a fake PEM file for private key 9", "getCaviumPrivKey -k 9 -out fake.pem"),
     .roles = KMU_CU,
     .data = KMU_CALL("getCaviumPrivKey"),
     .run = get_fake_pem,
@@ -201,8 +202,9 @@ static const struct option_spec is_fake_pem_options[] = {
 const struct command kmu_is_fake_pem = {
     .path = "IsValidKeyHandlefile",
     .summary = "Checks if private key file has an HSM key handle or a real key",
-    .description = "Distinguishes a file written by getCaviumPrivKey from a real private key. The "
-		   "tool reports every handle as invalid.",
+    .description =
+	"Checks whether a file contains a real private key or a key handle from getCaviumPrivKey. "
+	"For a key handle, the output always says 'invalid key handle', even if the key exists.",
     OPTIONS(is_fake_pem_options),
     EXAMPLE("Check a file", "IsValidKeyHandlefile -f private.pem"),
     .run = is_fake_pem,

@@ -58,18 +58,22 @@ static const struct lines_section sections[] = {
 };
 
 static const struct manual_section manual[] = {
-    {"HANDLES", "The handle of a key is its key-reference of cloudhsm-cli, in decimal. Handles are "
-		"random: a script must read them from the answers."},
+    {"HANDLES",
+	"A key's handle is the key reference that cloudhsm-cli shows, written in decimal. Handles "
+	"are assigned randomly, so scripts must read them from the command output."},
     {"ENVIRONMENT", SDK3_ENVIRONMENT},
-    {"CAVEATS", "The header of wrapKey and masked objects use localhsm's own formats, which the "
-		"real service cannot read. The header has room for 219 bytes of label and id. "
-		"-attest checks no firmware and no signature: it reads "
-		"the new key back, and compares its boolean attributes and check value. Session "
-		"keys cannot be shared or masked. Data of less than 8 bytes cannot be wrapped "
-		"with PKCS #5 padding.\n\n"
-		"Without -timeout, the real tool waits for -min_srv HSMs forever. Here it does so "
-		"only if the estate has realistic lag, and fails at once otherwise.\n\n"
-		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
+    {"CAVEATS", "Masked objects and the header that wrapKey writes use formats that are specific "
+		"to localhsm, so AWS CloudHSM can't read them. The key's label and ID together "
+		"must fit in 219 bytes of the header.\n\n"
+		"The -attest option doesn't verify the firmware or a signature. Instead, it reads "
+		"the new key back and compares its Boolean attributes and key check value.\n\n"
+		"Session keys can't be shared or extracted as masked objects. Data shorter than 8 "
+		"bytes can't be wrapped with PKCS #5 padding.\n\n"
+		"If you specify -min_srv without -timeout, the real tool waits indefinitely for "
+		"enough HSMs. By default, localhsm fails immediately instead. To make it wait, run "
+		"'localhsm set lag realistic'.\n\n"
+		"The real key_mgmt_util is only partly documented, so the following behavior is "
+		"unconfirmed:"},
 };
 
 static const struct line_style line_style = {
@@ -87,7 +91,7 @@ const struct program key_mgmt_util = {
     .name = "key_mgmt_util",
     .version = "key_mgmt_util " SDK3_VERSION,
     .notice = SDK3_NOTICE,
-    .about = "Manage keys as Client SDK 3 of AWS CloudHSM does",
+    .about = "Manage keys with AWS CloudHSM Client SDK 3",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
     .repl_prompt = "Command:  ",

@@ -62,10 +62,11 @@ static const struct option_spec get_options[] = {
 const struct command kmu_get_token = {
     .path = "getToken",
     .summary = "Initiate an MxN service and get Token",
-    .description = "Gets a token for one operation with a key that was made with -m_value. Service "
-		   "5 signs. Service 6 wraps, unwraps, shares and changes. The token outlives the "
-		   "session. The key's users approve it with the public keys that they have "
-		   "registered in cloudhsm-cli.",
+    .description =
+	"Gets a quorum token for one operation on a key that was created with -m_value. Use "
+	"service 5 to sign with the key. Use service 6 to wrap, unwrap, share, or modify the key. "
+	"The token remains usable after the session ends. To approve the token, the key's users "
+	"must first register their public keys with cloudhsm-cli.",
     OPTIONS(get_options),
     EXAMPLE("Get a token to sign with key 11", "getToken -s 5 -k 11 -out key.token"),
     .roles = KMU_CU,
@@ -92,7 +93,8 @@ static const struct option_spec delete_options[] = {
 const struct command kmu_delete_token = {
     .path = "delToken",
     .summary = "delete Token(s)",
-    .description = "Deletes one token, or all tokens, of the user who is logged in.",
+    .description =
+	"Deletes one of your quorum tokens. If you omit the token ID, deletes all of your tokens.",
     OPTIONS(delete_options),
     EXAMPLE("Delete all your tokens", "delToken"),
     .roles = KMU_CU,
@@ -121,7 +123,8 @@ static const struct option_spec approve_options[] = {IN_OPTION("the approvals")}
 const struct command kmu_approve_token = {
     .path = "approveToken",
     .summary = "Approves an MxN service",
-    .description = "Gives the HSMs the signatures of a token.\n\n" SDK3_APPROVAL_FORMAT,
+    .description = "Submits the approvers' signatures for a quorum token to the "
+		   "HSMs.\n\n" SDK3_APPROVAL_FORMAT,
     OPTIONS(approve_options),
     EXAMPLE("Submit the signatures", "approveToken -f approval.txt"),
     .roles = KMU_CU,
@@ -144,7 +147,8 @@ static int list_tokens(struct command_context *context, const struct args *args 
 const struct command kmu_list_tokens = {
     .path = "listTokens",
     .summary = "List all Tokens in the current partition",
-    .description = "Lists the tokens that one HSM holds, with their approvers.",
+    .description =
+	"Lists the quorum tokens on one HSM in the cluster, and the users who approved each token.",
     EXAMPLE("Show tokens and their approvers", "listTokens"),
     .roles = KMU_CU | KMU_CO,
     .data = KMU_CALL("Cfm3ListTokens"),

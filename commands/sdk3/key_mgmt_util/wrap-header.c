@@ -28,7 +28,9 @@ int kmu_header_write(
 	if (file->len > WRAP_HEADER_LEN) {
 		int rc = error_raise(err, ERR_KEY_LABEL);
 
-		error_advise(err, "The header has room for a label of %zu bytes. Use -noheader.",
+		error_advise(err,
+		    "The label must be at most %zu bytes long to fit in the file's header. Use "
+		    "-noheader to omit the header.",
 		    strlen(key->label) - (file->len - WRAP_HEADER_LEN));
 		return rc;
 	}

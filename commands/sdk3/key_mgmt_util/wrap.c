@@ -67,7 +67,7 @@ static int check_mechanism(const struct args *args, struct error *err)
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(rules); i++)
 		rc = kmu_only_with(args, rules[i].option, rules[i].is_valid, rules[i].needs, err);
 	if (rc == 0 && no_header && m == WRAP_AES_GCM && !args_has_by_name(args, "iv_file"))
-		rc = error_raise(err, ERR_USAGE, "-m 10 with -noheader needs -iv_file");
+		rc = error_raise(err, ERR_USAGE, "-m 10 with -noheader requires -iv_file");
 	return rc;
 }
 
@@ -207,11 +207,12 @@ static const struct option_spec wrap_key_options[] = {
 const struct command kmu_wrap_key = {
     .path = "wrapKey",
     .summary = "Wraps a key from from HSM using the specified handle",
-    .description = "Writes a secret or private key to a file, encrypted. You must own the key, and "
-		   "it must be extractable. Only unWrapKey of localhsm reads the header: use "
-		   "-noheader for any other tool.",
+    .description = "Encrypts a secret or private key with a wrapping key, and writes the result to "
+		   "a file. You must own the key, and it must be extractable. By default, the file "
+		   "begins with a header that only localhsm's unWrapKey can read. To unwrap the "
+		   "key with any other tool, specify -noheader.",
     OPTIONS(wrap_key_options),
-    EXAMPLE("Wrap key 7 under AES key 6", "wrapKey -k 7 -w 6 -m 4 -out wrapped.key"),
+    EXAMPLE("Wrap key 7 with AES key 6", "wrapKey -k 7 -w 6 -m 4 -out wrapped.key"),
     .roles = KMU_CU,
     .data = KMU_CALL("Cfm2WrapKey"),
     .check = check_mechanism,
@@ -226,7 +227,7 @@ static int check_unwrap(const struct args *args, struct error *err)
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(required); i++) {
 		if (no_header && !args_has_by_name(args, required[i]))
-			return error_raise(err, ERR_USAGE, "-noheader needs -l, -kc and -kt");
+			return error_raise(err, ERR_USAGE, "-noheader requires -l, -kc, and -kt");
 		rc = kmu_only_with(args, required[i], no_header, "-noheader", err);
 	}
 	if (rc == 0)
@@ -254,7 +255,8 @@ static int key_of_options(struct kmu_app *app, struct transfer *transfer, struct
 	kmu_print_success(app, reply);
 	app->call.name = "Cfm2UnWrapWithTemplate3";
 	if (args_has_by_name(args, "iv_file") && transfer->iv.len != WRAP_IV_LEN)
-		return error_raise(err, ERR_DATA_LENGTH, "the file of -iv_file must have 12 bytes");
+		return error_raise(
+		    err, ERR_DATA_LENGTH, "the IV file (-iv_file) must contain exactly 12 bytes");
 	transfer->parameters.iv = transfer->iv.data;
 	return kmu_new_key(app, args, kmu_type(args, "kt"), kmu_class(args, "kc"), key, err);
 }
@@ -303,8 +305,9 @@ static const struct option_spec unwrap_key_options[] = {
 const struct command kmu_unwrap_key = {
     .path = "unWrapKey",
     .summary = "UnWraps a key into HSM using the specified handle",
-    .description = "Imports a wrapped key. Its label, ID, type and uses come from the header of "
-		   "wrapKey. For a file without a header, give -noheader, -l, -kc and -kt.",
+    .description = "Imports a wrapped key. The key's label, ID, type, and usage attributes are "
+		   "read from the header that wrapKey writes. If the file has no header, specify "
+		   "-noheader, -l, -kc, and -kt.",
     OPTIONS(unwrap_key_options),
     EXAMPLE("Unwrap a file from wrapKey with AES key 6", "unWrapKey -f wrapped.key -w 6 -m 4"),
     .roles = KMU_CU,

@@ -17,8 +17,8 @@ static int check_partition(
 	if (!appliance->policies[LUNA_ALLOW_CLONING] ||
 	    !appliance->policies[LUNA_ALLOW_REPLICATION])
 		return luna_refuse(err, LUNA_CKR_FUNCTION_REJECTED,
-		    "cloning needs policies 7 and 16 of the HSM at %s; see 'hsm showPolicies' of "
-		    "lunash",
+		    "cloning requires HSM policies 7 and 16 to be on at %s; run 'hsm showPolicies' "
+		    "in lunash to check them",
 		    appliance->address);
 	if (!object || !luna_is_sensitive(&object->attributes))
 		return 0;
@@ -47,7 +47,7 @@ int luna_check_cloning(const struct luna_partition *source, const struct luna_pa
 		rc = check_partition(target, object, err);
 	if (rc == 0 && differs)
 		rc = luna_refuse(err, LUNA_CKR_FUNCTION_REJECTED,
-		    "the partitions %" PRIu64 " and %" PRIu64 " need the same %s", source->serial,
+		    "partitions %" PRIu64 " and %" PRIu64 " must have the same %s", source->serial,
 		    target->serial, differs);
 	return rc;
 }

@@ -56,7 +56,7 @@ static int decode(
 	for (size_t i = 0; rc == 0 && i < LUNA_GROUP_MAX && !bytes_reader_at_end(&reader); i++)
 		rc = read_member(store, &reader, group, err);
 	if (rc == 0 && !bytes_reader_at_end(&reader))
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "an HA group");
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a Luna HA group record is malformed");
 	return rc;
 }
 

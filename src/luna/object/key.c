@@ -20,7 +20,7 @@ static int copy_key_type(
 	    &key->attributes, LUNA_CKA_KEY_TYPE, luna_number(template, LUNA_CKA_KEY_TYPE));
 	if (rc == 0 && !luna_key_sizes_of(key))
 		rc = luna_refuse(err, LUNA_CKR_MECHANISM_INVALID,
-		    "localhsm simulates only AES, DES3, generic, RSA and ECDSA keys");
+		    "localhsm simulates only AES, DES3, generic secret, RSA, and ECDSA keys");
 	return rc;
 }
 
@@ -61,7 +61,7 @@ static int check_size(const struct luna_key_sizes *sizes, size_t size, struct er
 	if (size >= sizes->min && size <= sizes->max && size % sizes->step == 0)
 		return 0;
 	return luna_refuse(err, LUNA_CKR_KEY_SIZE_RANGE,
-	    "%s keys of localhsm have %u to %u %s, in steps of %u", key_type_name(sizes->type),
+	    "localhsm supports %s keys of %u to %u %s, in steps of %u", key_type_name(sizes->type),
 	    sizes->min, sizes->max, sizes->is_pair ? "bits" : "bytes", sizes->step);
 }
 
@@ -89,7 +89,7 @@ static int check_curve(
 	if (rc == 0 && curve == CURVE_SECP256K1 && luna_is_fips(&session->members[0])) {
 		guess_record(GUESS_CKDEMO_FIPS);
 		rc = luna_refuse(err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID,
-		    "secp256k1 needs HSM policy 12, which allows non-FIPS algorithms");
+		    "secp256k1 requires HSM policy 12 (Allow non-FIPS algorithms) to be on");
 	}
 	return rc;
 }
@@ -254,8 +254,8 @@ static int create(const struct luna_session *session, const struct luna_template
 		return create_public(session, template, object, err);
 	default:
 		return luna_refuse(err, LUNA_CKR_TEMPLATE_INCONSISTENT,
-		    "only data, certificates and public keys can be created; generate or unwrap "
-		    "other keys");
+		    "only data objects, certificates, and public keys can be created from a "
+		    "template; secret and private keys must be generated or unwrapped");
 	}
 }
 

@@ -90,13 +90,13 @@ int luna_mechanism_find(const struct luna_partition *partition, const char *name
 		found++;
 	if (!(found->functions & function))
 		return luna_refuse(err, LUNA_CKR_MECHANISM_INVALID,
-		    "localhsm does not simulate %s for this operation; entry 8 of ckdemo lists the "
-		    "mechanisms",
+		    "localhsm does not simulate %s for this operation; menu item 8 in ckdemo lists "
+		    "the supported mechanisms",
 		    name);
 	if (!luna_supports(partition, found)) {
 		guess_record(GUESS_CKDEMO_FIPS);
 		return luna_refuse(err, LUNA_CKR_MECHANISM_INVALID,
-		    "%s needs HSM policy 12, which allows non-FIPS algorithms", name);
+		    "%s requires HSM policy 12 (Allow non-FIPS algorithms) to be on", name);
 	}
 	*mechanism = found;
 	return 0;

@@ -55,8 +55,8 @@ static int load(const struct luna_session *session, uint64_t handle, enum luna_c
 	if (rc != 0 ||
 	    (found && is_visible(session, object) && handle_of(session, object) == handle))
 		return rc;
-	return luna_refuse(err, missing, "the session sees no object %" PRIu64 "; %s", handle,
-	    luna_session_has_user(session) ? "list the objects for their handles"
+	return luna_refuse(err, missing, "object %" PRIu64 " was not found; %s", handle,
+	    luna_session_has_user(session) ? "list the objects to see their handles"
 					   : "log in to see private objects");
 }
 
@@ -271,7 +271,7 @@ int luna_object_get_spki(
 
 	if (rc == 0 && key.spki.len == 0)
 		rc = luna_refuse(err, LUNA_CKR_KEY_TYPE_INCONSISTENT,
-		    "object %" PRIu64 " is no public or private key", handle);
+		    "object %" PRIu64 " is not a public or private key", handle);
 	if (rc == 0)
 		bytes_append(spki, key.spki.data, key.spki.len);
 	luna_object_done(&key);

@@ -67,7 +67,7 @@ int luna_object_decode(const struct luna_row *row, struct luna_object *object, s
 	bytes_append(&object->spki, data, len);
 	data = bytes_read_blob(&reader, &len);
 	if (!bytes_reader_at_end(&reader))
-		return error_raise(err, ERR_ESTATE_ALTERED, "an object of a Luna partition");
+		return error_raise(err, ERR_ESTATE_ALTERED, "a Luna object record is malformed");
 	return check_memory(object, secret_set(&object->material, data, len), err);
 }
 
@@ -140,7 +140,7 @@ int luna_check_capacity(
 	if (rc != 0 || size <= partition->size)
 		return rc;
 	return luna_refuse(err, LUNA_CKR_DEVICE_MEMORY,
-	    "the partition %s lacks %" PRIu64
-	    " bytes; destroy objects, or run 'partition resize' of lunash",
+	    "partition %s needs %" PRIu64
+	    " more bytes of storage; destroy some objects, or run 'partition resize' in lunash",
 	    partition->name, size - partition->size);
 }

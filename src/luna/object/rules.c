@@ -90,8 +90,8 @@ static bool applies(const struct luna_template *attributes, enum luna_attribute 
 
 static int refuse_type(enum luna_attribute which, struct error *err)
 {
-	return luna_refuse(
-	    err, LUNA_CKR_ATTRIBUTE_TYPE_INVALID, "the object has no %s", rules[which].name);
+	return luna_refuse(err, LUNA_CKR_ATTRIBUTE_TYPE_INVALID, "the object has no %s attribute",
+	    rules[which].name);
 }
 
 int luna_check_readable(
@@ -101,7 +101,7 @@ int luna_check_readable(
 		return 0;
 	if (applies(attributes, which) && rules[which].change == MATERIAL)
 		return luna_refuse(err, LUNA_CKR_ATTRIBUTE_SENSITIVE,
-		    "%s of this key cannot be read", rules[which].name);
+		    "the %s attribute of this key can't be read", rules[which].name);
 	return refuse_type(which, err);
 }
 
@@ -116,7 +116,8 @@ int luna_check_policy(const struct luna_partition *partition, enum luna_partitio
 	if (partition->policies[policy])
 		return 0;
 	return luna_refuse(err, refusal,
-	    "policy %d of the partition %s is off; see 'partition showPolicies' of lunash",
+	    "policy %d is off for partition %s; run 'partition showPolicies' in lunash to see the "
+	    "policies",
 	    (int)policy, partition->name);
 }
 
@@ -186,11 +187,11 @@ static int check_attribute(enum luna_step step, const struct luna_template *temp
 		    err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID, "%s must be %s", name, expected);
 	if (!can_set(step, which, luna_flag(template, which), attributes))
 		return luna_refuse(err, LUNA_CKR_ATTRIBUTE_READ_ONLY,
-		    "%s of this object cannot be set to that value", name);
+		    "the %s attribute of this object can't be set to that value", name);
 	if (rules[which].change == AT_CREATION && luna_has(attributes, which) &&
 	    !secret_equal(&attributes->values[which], &template->values[which]))
-		return luna_refuse(
-		    err, LUNA_CKR_TEMPLATE_INCONSISTENT, "%s does not fit the key", name);
+		return luna_refuse(err, LUNA_CKR_TEMPLATE_INCONSISTENT,
+		    "the value of %s conflicts with the key", name);
 	return 0;
 }
 
@@ -243,7 +244,7 @@ int luna_apply_template(const struct luna_partition *partition, enum luna_step s
 	if (luna_is_sensitive(attributes) &&
 	    !(luna_flag(attributes, LUNA_CKA_SENSITIVE) && luna_flag(attributes, LUNA_CKA_PRIVATE)))
 		return luna_refuse(err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID,
-		    "secret and private keys need CKA_SENSITIVE and CKA_PRIVATE");
+		    "CKA_SENSITIVE and CKA_PRIVATE must be true for secret and private keys");
 	if (sets_usage && count_purposes(attributes) > 1)
 		return luna_check_policy(
 		    partition, LUNA_MULTIPURPOSE_KEYS, LUNA_CKR_TEMPLATE_INCONSISTENT, err);

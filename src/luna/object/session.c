@@ -91,7 +91,8 @@ static int find_members(struct luna_session *session, bool may_connect, struct e
 	session->n_members = kept;
 	if (kept == 0)
 		return luna_refuse(err, LUNA_CKR_DEVICE_ERROR,
-		    "the connection to %s is lost; see 'localhsm status', and open a new session",
+		    "the connection to %s was lost; check the appliance with 'localhsm status', "
+		    "and then open a new session",
 		    session->slot.label);
 	return 0;
 }
@@ -172,7 +173,7 @@ int luna_session_begin(struct luna_session *session, enum luna_required_login ne
 		    err, LUNA_CKR_USER_NOT_LOGGED_IN, "log in as Crypto Officer first");
 	if (need == LUNA_OFFICER && session->role != LUNA_CRYPTO_OFFICER)
 		return luna_refuse(err, LUNA_CKR_USER_NOT_AUTHORIZED,
-		    "the Crypto User only uses keys; log in as Crypto Officer");
+		    "the Crypto User can use keys but can't manage them; log in as Crypto Officer");
 	return 0;
 }
 
@@ -204,10 +205,11 @@ int luna_session_login(
 	if (rc != 0)
 		return rc;
 	if (session->is_logged_in)
-		return luna_refuse(err, LUNA_CKR_USER_ALREADY_LOGGED_IN, "log out first");
+		return luna_refuse(err, LUNA_CKR_USER_ALREADY_LOGGED_IN,
+		    "a user is already logged in; log out first");
 	if (session->slot.is_group && !is_user(role))
 		return luna_refuse(err, LUNA_CKR_USER_TYPE_INVALID,
-		    "an HA group has only a Crypto Officer and a Crypto User");
+		    "only the Crypto Officer or the Crypto User can log in to an HA group");
 	rc = find_members(session, true, err);
 	for (size_t i = 0; rc == 0 && i < session->n_members; i++)
 		rc = luna_partition_login(
@@ -244,7 +246,8 @@ int luna_session_change_pin(struct luna_session *session, const struct secret *o
 		return rc;
 	if (session->slot.is_group)
 		return luna_refuse(err, LUNA_CKR_FUNCTION_NOT_SUPPORTED,
-		    "change the PIN in the slot of each member of the HA group");
+		    "you can't change the PIN of an HA group; change the PIN of each partition in "
+		    "the group instead");
 	return luna_partition_change_pin(session->store, session->slot.serial,
 	    session->is_logged_in ? session->role : LUNA_CRYPTO_OFFICER, old_pin, new_pin, err);
 }
@@ -264,7 +267,8 @@ int luna_session_init_pin(struct luna_session *session, const struct secret *pin
 	    session->slot.serial, LUNA_CRYPTO_OFFICER, pin, err);
 	if (rc == ERR_LUNA_HSM_POLICY)
 		return luna_refuse(err, LUNA_CKR_FUNCTION_REJECTED,
-		    "HSM policy 15 is off; only the Crypto Officer can change the PIN");
+		    "HSM policy 15 (SO can reset partition PIN) is off, so only the Crypto Officer "
+		    "can change the PIN");
 	return rc;
 }
 

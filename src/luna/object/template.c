@@ -113,8 +113,8 @@ int luna_require(const struct luna_template *template, enum luna_attribute which
 {
 	if (luna_has(template, which))
 		return 0;
-	return luna_refuse(
-	    err, LUNA_CKR_TEMPLATE_INCOMPLETE, "the template needs %s", luna_attribute_name(which));
+	return luna_refuse(err, LUNA_CKR_TEMPLATE_INCOMPLETE, "the template must contain %s",
+	    luna_attribute_name(which));
 }
 
 int luna_curve(const struct luna_template *template, enum key_curve *curve, struct error *err)
@@ -125,7 +125,7 @@ int luna_curve(const struct luna_template *template, enum key_curve *curve, stru
 	if (*curve >= CURVE_SECP224R1 && *curve <= CURVE_SECP521R1)
 		return 0;
 	return luna_refuse(err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID,
-	    "CKA_ECDSA_PARAMS must name P-224, P-256, P-384, P-521 or secp256k1");
+	    "CKA_ECDSA_PARAMS must specify P-224, P-256, P-384, P-521, or secp256k1");
 }
 
 int luna_set_public_key(struct luna_template *to, const void *spki, size_t len, struct error *err)

@@ -41,8 +41,8 @@ static int check_key(const struct luna_use *use, enum luna_attribute permission,
 		    use->call->key, use->mechanism->name);
 	if (!luna_flag(key, permission))
 		return luna_refuse(err, LUNA_CKR_KEY_FUNCTION_NOT_PERMITTED,
-		    "set %s of key %" PRIu64 " first", luna_attribute_name(permission),
-		    use->call->key);
+		    "%s must be true for key %" PRIu64 " to allow this operation",
+		    luna_attribute_name(permission), use->call->key);
 	return 0;
 }
 
@@ -113,7 +113,8 @@ int luna_decrypt(struct luna_session *session, const struct luna_call *call, str
 		rc = luna_use_cipher(&use, KEY_TO_DECRYPT, call->data, call->len, out, err);
 	if (rc == ERR_DATA_LENGTH)
 		rc = luna_refuse(err, LUNA_CKR_ENCRYPTED_DATA_LEN_RANGE,
-		    "no ciphertext of %s has %zu bytes", call->mechanism, call->len);
+		    "the ciphertext length is invalid for %s: %zu bytes", call->mechanism,
+		    call->len);
 	luna_object_done(&use.key);
 	return rc;
 }
@@ -156,7 +157,7 @@ static int verify_mac(const struct luna_use *use, const struct bytes *given, str
 	if (rc == 0 &&
 	    (mac.len != given->len || !secret_bytes_equal(mac.data, given->data, mac.len)))
 		rc = luna_refuse(
-		    err, LUNA_CKR_SIGNATURE_INVALID, "the MAC is not that of this data and key");
+		    err, LUNA_CKR_SIGNATURE_INVALID, "the MAC doesn't match the data and the key");
 	bytes_wipe(&mac);
 	return rc;
 }

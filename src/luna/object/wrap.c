@@ -9,11 +9,12 @@ static int check_wrappable(
 {
 	if (!luna_is_class(key, LUNA_CKO_SECRET_KEY))
 		return luna_refuse(err, LUNA_CKR_KEY_NOT_WRAPPABLE,
-		    "an HSM in cloning mode wraps only secret keys; replace a private key with a "
-		    "new one on the target");
+		    "this HSM can wrap only secret keys; a private key can't be exported, so "
+		    "generate a new one on the destination");
 	if (!luna_flag(key, LUNA_CKA_EXTRACTABLE))
 		return luna_refuse(err, LUNA_CKR_KEY_UNEXTRACTABLE,
-		    "CKA_EXTRACTABLE is off; replace the key with a new one on the target");
+		    "the key can't be exported because CKA_EXTRACTABLE is false; generate a new "
+		    "key on the destination instead");
 	return luna_check_policy(
 	    &session->members[0], LUNA_SECRET_WRAPPING, LUNA_CKR_KEY_NOT_WRAPPABLE, err);
 }
@@ -45,7 +46,9 @@ int luna_wrap(struct luna_session *session, const struct luna_call *call, uint64
 		    &use, KEY_TO_ENCRYPT, key.material.data, key.material.len, out, err);
 	if (rc == ERR_DATA_LENGTH)
 		rc = luna_refuse(err, LUNA_CKR_KEY_SIZE_RANGE,
-		    "the key is too long for this RSA key; wrap it with an AES key. %s", err->text);
+		    "the key is too long to be wrapped with this RSA key; wrap it with an AES key "
+		    "instead. %s",
+		    err->text);
 	luna_object_done(&key);
 	luna_object_done(&use.key);
 	return rc;
@@ -74,7 +77,8 @@ static int decrypt_material(const struct luna_use *use, struct luna_object *key,
 	if (rc == ERR_MEMORY || (fits && rc == 0))
 		return rc;
 	return luna_refuse(err, LUNA_CKR_WRAPPED_KEY_INVALID,
-	    "check the mechanism, the unwrapping key, and the type and length of the key");
+	    "the key can't be unwrapped; check the mechanism, the unwrapping key, and the wrapped "
+	    "key's type and length");
 }
 
 static int unwrap_material(const struct luna_session *session, const struct luna_use *use,
