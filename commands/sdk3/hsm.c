@@ -33,7 +33,7 @@ static void print_hardware(struct reply *reply, const struct hsm_info *info)
 	const char *minor = info->firmware_version_minor;
 	const char padded[] = {'0', minor[0], '\0'};
 	const struct {
-		int blank_lines; /* before the row */
+		int blank_lines; /* Number of blank lines to print before the row. */
 		const char *label, *value;
 	} rows[] = {
 	    {0, "Label", "cavium"},
