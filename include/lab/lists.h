@@ -17,6 +17,7 @@
 #include "base/error.h"
 #include "base/pool.h"
 #include "lab/key.h"
+#include "localhsm/api-kms.h"
 #include "localhsm/estate.h"
 #include "localhsm/key.h"
 #include "localhsm/mtls.h"
@@ -97,7 +98,7 @@ void listed_key_record(struct pool *pool, const struct listed_key *key, struct k
 
 /* A KMS custom key store that is backed by a cluster. */
 struct listed_key_store {
-	char id[64], name[257];
+	char id[64], name[KMS_STORE_NAME_SIZE];
 	char state[32]; /* Connection state, such as "CONNECTED". Empty if unknown. */
 	char error[48]; /* Error code of a failed connection, such as "USER_LOCKED_OUT". */
 };

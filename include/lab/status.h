@@ -12,6 +12,7 @@
 #include "base/pool.h"
 #include "base/reply-node.h"
 #include "lab/check.h"
+#include "localhsm/api-kms.h"
 #include "localhsm/estate.h"
 #include "localhsm/fault.h"
 #include "localhsm/key.h"
@@ -179,7 +180,7 @@ struct status_kms {
 
 struct status_key_store {
 	char key_store_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
-	char name[257], cluster_id[RESOURCE_ID_MAX + 1];
+	char name[KMS_STORE_NAME_SIZE], cluster_id[RESOURCE_ID_MAX + 1];
 	const char *state; /* A connection state such as "CONNECTED". */
 	char error[48];    /* An error code such as "INVALID_CREDENTIALS", or "". */
 	bool is_orphaned;  /* True if the key store's cluster has been deleted. */

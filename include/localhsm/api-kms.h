@@ -16,6 +16,8 @@ struct secret;
 #define KMS_USER "kmsuser"   /* The HSM crypto user that a custom key store logs in as. */
 #define KMS_STORES_MAX 10    /* Maximum number of custom key stores in a Region. */
 #define KMS_STORE_HSMS_MIN 2 /* Minimum number of HSMs for a new custom key store. */
+/* A custom key store's name has up to 256 characters, each of up to 4 bytes in UTF-8. */
+#define KMS_STORE_NAME_SIZE (4 * 256 + 1)
 
 /* Describes one type of KMS key that can accept a given piece of imported key material. */
 struct kms_import {

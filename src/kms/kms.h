@@ -18,6 +18,7 @@
 #include "base/error.h"
 #include "base/secret.h"
 #include "base/time.h"
+#include "localhsm/api-kms.h"
 #include "localhsm/estate.h"
 #include "store/store.h"
 
@@ -509,7 +510,7 @@ struct key_store {
 	int64_t number; /* Row number, or 0 if the key store hasn't been stored yet. */
 	char region[REGION_MAX + 1];
 	char id[KMS_STORE_ID_LEN + 1];
-	char name[257];
+	char name[KMS_STORE_NAME_SIZE];
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	enum key_store_state state;
 	/* ConnectionErrorCode of a failed connection, such as "INVALID_CREDENTIALS". */

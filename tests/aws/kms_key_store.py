@@ -211,6 +211,12 @@ class KeyStoreTest(KeyStoreCase):
         self.refused("CustomKeyStoreNotFoundException", "", self.kms.connect_custom_key_store,
                      CustomKeyStoreId="cks-1234567890abcdef0")
 
+    def test_the_longest_name_is_stored_whole(self):
+        name = "\U0001F511" * 256
+        store = self.make_store(name)
+        shown, = self.kms.describe_custom_key_stores(CustomKeyStoreName=name)["CustomKeyStores"]
+        self.assertEqual((shown["CustomKeyStoreId"], shown["CustomKeyStoreName"]), (store, name))
+
     def test_random_bytes_need_a_connected_store(self):
         store = self.make_store()
         wanted = {"NumberOfBytes": 8, "CustomKeyStoreId": store}
