@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define USE_SPACE "Type a plain space instead"
-#define USE_HYPHEN "Options begin with the ASCII hyphen '-'"
+#define USE_HYPHEN "Type an ASCII hyphen ('-') instead"
 #define USE_QUOTE "Use a straight quote, ' or \", instead"
 #define REMOVE "Remove it"
 
@@ -85,7 +85,9 @@ bool confusable_report(const char *location, const char *text)
 		if (len == 0) {
 			(void)snprintf(description, sizeof(description), "the byte 0x%02X",
 			    (unsigned char)*text);
-			print_note(location, description, "Set the terminal or the file to UTF-8");
+			print_note(location, description,
+			    "Set the encoding of your terminal or "
+			    "file to UTF-8");
 			return true;
 		}
 		if (found) {
@@ -108,7 +110,8 @@ static bool report_word(const struct words *words, size_t index)
 	if (index + 1 < words->count || (strcmp(word, " ") != 0 && strcmp(word, "\t") != 0))
 		return confusable_report(location, word);
 	print_note(location, *word == ' ' ? "only U+0020 (space)" : "only U+0009 (tab)",
-	    "To continue a line, the backslash must be its last character");
+	    "To continue a command on the next line, end the line with a backslash and nothing "
+	    "after it");
 	return true;
 }
 

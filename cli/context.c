@@ -55,7 +55,8 @@ static int refuse_long_line(size_t limit, struct error *err)
 {
 	int rc = error_raisef(err, ERR_INPUT, "the line is too long: the limit is %zu bytes", limit);
 
-	error_advise(err, "Check that the input is text, with one command or answer on each line.");
+	error_advise(err, "Check that the input is text, with one command or response on each "
+	    "line.");
 	return rc;
 }
 

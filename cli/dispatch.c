@@ -305,7 +305,7 @@ static int run_command(
 		pour(&reply);
 	answer_done(&reply);
 	if (rc != 0 && err->code == ERR_OK)
-		error_raise(err, ERR_INTERNAL, "an error without a text");
+		error_raise(err, ERR_INTERNAL, "a command failed without an error message");
 	if (rc != 0) {
 		fit_hint(shell, args, err);
 		misplaced_hide(shell->program, words, parsed, err);

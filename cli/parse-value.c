@@ -39,7 +39,7 @@ static int refuse_number(struct parser *parser, const struct option_spec *option
 		snprintf(reason, sizeof(reason), "it must be %s%s in decimal digits",
 		    numbers ? numbers : "a number", numbers ? "," : "");
 	else if (numbers && too_large && option->max == UINT64_MAX)
-		snprintf(reason, sizeof(reason), "it must be %s, and %" PRIu64 " at the most",
+		snprintf(reason, sizeof(reason), "it must be %s, and at most %" PRIu64,
 		    numbers, option->max);
 	else if (numbers)
 		snprintf(reason, sizeof(reason), "it must be %s", numbers);
@@ -124,7 +124,8 @@ static int add_to_list(struct parser *parser, const struct option_spec *option, 
 
 	if (value->n_list > 0 && (option->flags & OPTION_ONE_WORD) != 0 && guess_holds(GUESS_ONE_WORD)) {
 		return refuse_value(parser, option, word, at,
-		    "one value is taken; put one that holds blanks in quotes");
+		    "this option accepts only one value; if the value contains spaces, enclose it "
+		    "in quotes");
 	}
 	list = array_grow(value->list, value->n_list, sizeof(*list));
 	if (!list)
@@ -179,7 +180,8 @@ static int set_value(struct parser *parser, const struct option_spec *option, st
 	case OPTION_HEX:
 		if (!is_hex(word))
 			return refuse_value(
-			    parser, option, word, at, "it must be 0x and hexadecimal digits");
+			    parser, option, word, at, "it must be 0x followed by hexadecimal "
+				"digits");
 		return 0;
 	case OPTION_SECRET:
 		parser->after_secret = option;

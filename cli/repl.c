@@ -133,7 +133,7 @@ static void tell_about_end(struct shell *shell)
 {
 	struct bytes answer = BYTES_INIT;
 
-	bytes_append_text(&answer, "End the session: quit, exit, or the end of input\n");
+	bytes_append_text(&answer, "To end the session, enter 'quit' or 'exit', or press Ctrl-D\n");
 	shell_write(shell, &answer, 0);
 	bytes_done(&answer);
 }

@@ -21,7 +21,7 @@ static void fault(struct reply *reply, const char *what, const char *name)
 
 	if (reply->error.code != ERR_OK)
 		return;
-	snprintf(text, sizeof(text), "the answer %s '%s'", what, name ? name : "");
+	snprintf(text, sizeof(text), "the command's output %s '%s'", what, name ? name : "");
 	error_raise(&reply->error, ERR_INTERNAL, text);
 }
 
@@ -37,11 +37,11 @@ static const struct reply_node *next_field(
 			return child;
 		}
 		if ((child->flags & REPLY_OPTIONAL) == 0) {
-			fault(reply, "lacks the field", child->name);
+			fault(reply, "is missing the field", child->name);
 			return NULL;
 		}
 	}
-	fault(reply, "has no place here for the field", name);
+	fault(reply, "has the unexpected field", name);
 	return NULL;
 }
 
@@ -52,7 +52,7 @@ static const struct reply_node *declared_node(struct reply *reply, const char *n
 
 	if (reply->depth == 0) {
 		if (reply->filled || !reply->root || name) {
-			fault(reply, "has a second root", name);
+			fault(reply, "has a second root value named", name);
 			return NULL;
 		}
 		reply->filled = true;
@@ -63,7 +63,7 @@ static const struct reply_node *declared_node(struct reply *reply, const char *n
 		return next_field(reply, level, name);
 	/* A field of a map has a name, an element of an array has none. */
 	if (named == (level->node->type == REPLY_ARRAY) || level->node->n_children != 1) {
-		fault(reply, "has no place here for the field", name);
+		fault(reply, "has the unexpected field", name);
 		return NULL;
 	}
 	return level->node->children;
@@ -89,7 +89,7 @@ static const struct reply_node *place(
 	if (!node)
 		return NULL;
 	if (!takes(node, type)) {
-		fault(reply, "has another type in the field", name);
+		fault(reply, "has the wrong type in the field", name);
 		return NULL;
 	}
 	*written = root && reply->envelope ? "data" : name;
@@ -104,7 +104,7 @@ static bool open_level(
 	if (!node)
 		return false;
 	if (reply->depth == ANSWER_DEPTH) {
-		fault(reply, "nests too deeply at the field", name);
+		fault(reply, "is nested too deeply at the field", name);
 		return false;
 	}
 	reply->levels[reply->depth++] = (struct answer_level){.node = node};
@@ -150,7 +150,7 @@ static bool close_level(struct reply *reply)
 	if (reply->error.code != ERR_OK)
 		return false;
 	if (reply->depth == 0) {
-		fault(reply, "is closed once too often", NULL);
+		fault(reply, "closes an object or array that is not open", NULL);
 		return false;
 	}
 	level = &reply->levels[reply->depth - 1];
@@ -159,7 +159,7 @@ static bool close_level(struct reply *reply)
 		const struct reply_node *child = &level->node->children[level->next];
 
 		if ((child->flags & REPLY_OPTIONAL) == 0) {
-			fault(reply, "lacks the field", child->name);
+			fault(reply, "is missing the field", child->name);
 			return false;
 		}
 	}
@@ -359,10 +359,11 @@ struct json *answer_take_tree(struct reply *reply, struct error *err)
 int answer_finish(struct reply *reply, struct error *err)
 {
 	if (reply->depth != 0)
-		fault(reply, "is left open at", reply->levels[reply->depth - 1].node->name);
+		fault(reply, "has an unclosed object or array named",
+		    reply->levels[reply->depth - 1].node->name);
 	if (!reply->filled && reply->envelope &&
 	    (!reply->root || (reply->root->flags & REPLY_OPTIONAL) == 0))
-		fault(reply, "lacks its", "data");
+		fault(reply, "is missing the field", "data");
 	if (reply->error.code == ERR_OK && reply->envelope && !reply->is_document)
 		json_write_end(&reply->writer);
 	if (reply->error.code == ERR_OK && bytes_failed(&reply->body))

@@ -175,9 +175,8 @@ static int check_end(const struct lexer *lexer, struct error *err)
 		    lexer->quote == ESCAPES ? "'" : "");
 	if (lexer->fault)
 		return error_raisef(err, ERR_USAGE,
-		    "%.*s in $'' is no character: there are \\n, \\t, \\r, \\\\, \\', \\xHH and "
-		    "\\uHHHH, "
-		    "and none for NUL",
+		    "%.*s is not a valid escape sequence in $'...' quotes. Use \\n"
+		    ", \\t, \\r, \\\\, \\', \\xHH, or \\uHHHH. NUL characters are not allowed",
 		    (int)lexer->fault_len, lexer->fault);
 	return 0;
 }

@@ -174,22 +174,24 @@ static void append_rules(const struct option_spec *option, struct bytes *text)
 	if ((option->flags & OPTION_REQUIRED) != 0)
 		bytes_append_text(text, " Required.");
 	if (option->one_of != 0)
-		bytes_append_text(text, " Give exactly one of its alternatives.");
+		bytes_append_text(text, " You must specify either this option or one of its "
+		    "alternatives.");
 	if (option->type == OPTION_U64 && !option->numbers)
-		bytes_append_format(text, " A number from %llu to %llu.",
+		bytes_append_format(text, " The value must be a number from %llu to %llu.",
 		    (unsigned long long)option->min, (unsigned long long)option->max);
 	if ((option->flags & OPTION_ONE_WORD) != 0 || (adds_up && (option->flags & OPTION_REPEATS) != 0))
-		bytes_append_text(text, " Takes one word.");
+		bytes_append_text(text, " This option accepts one value.");
 	else if (adds_up)
-		bytes_append_text(text, " Takes several words, and may be repeated.");
+		bytes_append_text(text, " This option accepts several values, and can be "
+		    "repeated.");
 	else if (option->type == OPTION_LIST)
-		bytes_append_text(text, " Takes several words.");
+		bytes_append_text(text, " This option accepts several values.");
 	if ((option->flags & OPTION_ANY_CASE) != 0)
-		bytes_append_text(text, " Case-insensitive.");
+		bytes_append_text(text, " The value is case-insensitive.");
 	if (option->default_text)
 		bytes_append_format(text, " The default is %s.", option->default_text);
 	if ((option->flags & OPTION_LATER) != 0)
-		bytes_append_text(text, " Not simulated by this version.");
+		bytes_append_text(text, " This version of localhsm doesn't simulate this option.");
 }
 
 static void append_option(const struct option_spec *option, struct bytes *out)
@@ -280,17 +282,18 @@ void man_answer(const struct command *command, struct bytes *out)
 
 	if (!command->reply)
 		return;
-	bytes_append_text(out, ".Sh ANSWER\n");
+	bytes_append_text(out, ".Sh OUTPUT\n");
 	if (!format->has_envelope) {
-		bytes_append_text(out, "The answer is JSON of this form:\n");
+		bytes_append_text(out, "The output is JSON with the following structure:\n");
 		append_node(command->reply, "", 0, &tree);
 	} else {
 		bytes_append_text(out,
-		    "The answer is a JSON object of this form.\n"
-		    "On failure error_code is 1, and data is a string that says why.\n");
+		    "The output is a JSON object with the following structure.\n"
+		    "If the command fails, error_code is 1 and data contains the error message.\n");
 		if (command->is_text)
 			bytes_append_text(
-			    out, "With any other format, errors are text on standard error.\n");
+			    out, "If the output format isn't JSON, errors are printed on standard "
+				"error.\n");
 		bytes_append_text(&tree, "error_code: number\n");
 		append_node(command->reply, "data", 0, &tree);
 	}

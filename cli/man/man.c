@@ -88,13 +88,14 @@ static void append_exit_status(const struct statuses *statuses, struct bytes *ou
 	bytes_append_text(out, ".Sh EXIT STATUS\n.Bl -tag -width Ds\n");
 	append_status("0",
 	    statuses->session
-		? "Success. A session exits with this status even if some of its commands failed."
+		? "Success. An interactive session exits with status 0 even if some of its "
+		    "commands failed."
 		: "Success.",
 	    out);
 	append_status("1",
-	    statuses->plain ? "The command failed, and the answer says why. If the command could "
-			      "not start or write its answer, the reason is on standard error."
-			    : "The command could not start, or could not write its answer.",
+	    statuses->plain ? "The command failed. The reason is in the command's output or on "
+		"standard error."
+			    : "The command couldn't start, or couldn't write its output.",
 	    out);
 	if (statuses->plain)
 		append_status("2", "The command line is invalid.", out);

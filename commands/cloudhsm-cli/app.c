@@ -370,6 +370,6 @@ const char *app_first_step(void *context)
 	if (host_find(&app->host, HOME_READ, &ignored) != 0 ||
 	    config_state_at(app->host.home.client) == CONFIG_CONFIGURED)
 		return NULL;
-	return "No cluster is configured here yet. Run 'localhsm up' to create one, or see "
-	    "'localhsm --help'.";
+	return "No cluster is configured yet. Run 'localhsm up' to create one, or see 'localhsm "
+	    "--help'.";
 }

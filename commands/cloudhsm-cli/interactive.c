@@ -51,23 +51,22 @@ const struct command command_interactive = {
     .path = "interactive",
     .summary = "Start an interactive session",
     .description =
-	"Connects to the cluster and reads commands from standard input until quit, exit or the "
-	"end of the input. help lists the commands, help <COMMAND> explains one. A command that "
-	"fails does not end the session, and does not change the exit status of the session, which "
-	"is 0.\n\n"
-	"On a terminal, you can edit lines as in bash, complete commands and values with Tab, "
-	    "and recall earlier lines with the Up key. See LINE EDITING in cloudhsm-cli(1). A "
-	    "session is not a shell: it doesn't support comments, pipes, or redirection, and "
-	    "doesn't expand ~ or variables. A backslash at the end of a line continues the "
-	    "command on the next line. Words may be "
-	"quoted with ' or \", and in $'' any character can be written as in bash: $'\\n"
-	"' is a line break, $'\\u20ac' a euro sign.\n\n"
-	"A session begins logged out: the credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN are for "
-	"single commands only. Each cluster has its own login, which lasts until logout or the "
-	"end of the session. When several clusters are configured, the prompt shows who is logged "
-	"in to the default one.\n\n"
-	"The session does not start when no HSM of the cluster can be reached. Once it has "
-	"started, it notices HSMs that come and go.",
+	"Connects to the cluster and runs commands from standard input. The session continues "
+	"until you enter 'quit' or 'exit', or until the input ends. Enter 'help' to list the "
+	"commands, or 'help <COMMAND>' to learn about one. A failed command doesn't end the "
+	"session. The session exits with status 0 even if some commands failed.\n\n"
+	"On a terminal, you can edit lines as in bash, complete commands and values with Tab, and "
+	"recall earlier lines with the Up key. See LINE EDITING in cloudhsm-cli(1). A session is "
+	"not a shell: it doesn't support comments, pipes, or redirection, and doesn't expand ~ or "
+	"variables. A backslash at the end of a line continues the command on the next line. You "
+	"can enclose an argument in single or double quotes. As in bash, $'...' quotes support "
+	"escape sequences, such as $'\\n' for a newline and $'\\u20ac' for a euro sign.\n\n"
+	"You aren't logged in when the session starts, because sessions ignore CLOUDHSM_ROLE and "
+	"CLOUDHSM_PIN. You log in to each cluster separately, and each login lasts until you log "
+	"out or end the session. If several clusters are configured, the prompt shows who is "
+	"logged in to the default cluster.\n\n"
+	"The session starts only if at least one of the cluster's HSMs is reachable. While the "
+	"session is running, it detects HSMs that are added or removed.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

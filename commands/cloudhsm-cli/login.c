@@ -65,18 +65,19 @@ const struct command command_login = {
     .path = "login",
     .summary = "Login to your cluster",
     .description =
-	"Logs in to every HSM of the cluster. The login lasts until logout or the end of the "
-	"session; log out before you log in as another user. A session may be logged in to "
-	"several clusters at once, each with --cluster-id.\n\n"
-	"Usernames are case-insensitive and shown in lower case; the role and the password have "
-	"to match exactly. A wrong password, an unknown user, a wrong role and a locked user all "
-	"give the same error. An HSM locks a user after more than five wrong passwords, and one "
-	"HSM is enough to keep the user out, until an admin sets a new password with user "
-	"change-password. Each HSM counts failures separately.\n\n"
-	"As a single command, login only checks whether the password is right, since the login "
-	"ends with the process. Single commands take CLOUDHSM_ROLE and CLOUDHSM_PIN from the "
-	"environment instead, which login ignores.\n\n"
-	"Users with a second factor log in with login mfa-token-sign.",
+	"Logs in to every HSM in the cluster. The login lasts until you log out or end the "
+	"session. To switch to another user, log out first. To log in to several clusters in one "
+	"session, run this command once for each, with --cluster-id.\n\n"
+	"Usernames are case-insensitive, and are displayed in lowercase. The role and password "
+	"must match exactly. You get the same error for a wrong password, an unknown user, a wrong "
+	"role, and a locked user.\n\n"
+	"Each HSM counts failed logins separately, and locks a user after more than five wrong "
+	"passwords. A user who is locked on any HSM can't log in. To unlock the user, an admin "
+	"must set a new password with 'user change-password'.\n\n"
+	"Outside an interactive session, this command only checks the password, because the login "
+	"ends when the process exits. Other single commands log in with CLOUDHSM_ROLE and "
+	"CLOUDHSM_PIN, but this command ignores those variables.\n\n"
+	"Users who have multi-factor authentication (MFA) must use 'login mfa-token-sign'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
@@ -143,17 +144,22 @@ const struct command command_login_mfa_token_sign = {
     .path = "login mfa-token-sign",
     .summary = "Login with token-sign mfa",
     .description =
-	"Logs in with a password and a second factor. The options of login come before "
-	"mfa-token-sign. The command writes a file with a value for each HSM, and asks for the "
-	"path of the signed file. Before you answer, decode each unsigned value and sign it with "
-	"the key that user change-mfa token-sign has registered (openssl pkeyutl -sign -inkey "
-	"user.key -pkeyopt digest:sha256), and put the signatures into signed, in base64. "
-	"localhsm approve does that.\n\n"
-	"A session that reads a file or a pipe takes its next line as the path; an empty one "
-	"means the file that --token names. A wrong signature is reported and counted like a "
-	"wrong password; a file that lacks one of the signatures is refused before anything is "
-	"counted. The login does not extend to HSMs that join or come back later, and changes do "
-	"not reach them until you log in again: warnings name them.",
+	"Logs in with a password and multi-factor authentication (MFA). Put the login options, "
+	"such as --username, before mfa-token-sign.\n\n"
+	"The command writes a file that contains one token for each HSM, and then prompts for the "
+	"path of the signed file. Before you respond, decode each 'unsigned' value in the file "
+	"from base64. Sign the result with the private key whose public key you registered with "
+	"'user change-mfa token-sign'. For example, use 'openssl pkeyutl -sign -inkey user.key "
+	"-pkeyopt digest:sha256'. Store each signature in the corresponding 'signed' field, in "
+	"base64. The 'localhsm approve' command can do these steps for you.\n\n"
+	"If the session reads commands from a file or pipe, the next line of input is used as the "
+	"path. An empty line selects the file that you specified with --token.\n\n"
+	"A wrong signature counts as a failed login, and causes the same error as a wrong "
+	"password. A file with a missing signature is rejected, but doesn't count as a failed "
+	"login.\n\n"
+	"An MFA login doesn't extend to HSMs that are added or reconnected later. Your changes "
+	"don't reach those HSMs until you log in again. A warning lists any HSMs that a change "
+	"missed.",
     .options = mfa_options,
     .n_options = ARRAY_LENGTH(mfa_options),
     .examples = mfa_examples,

@@ -30,8 +30,8 @@ const struct command command_logout = {
     .path = "logout",
     .summary = "Logout of your cluster",
     .description =
-	"Ends the login to the cluster on every HSM. The session keys of that login are deleted. "
-	"Logins to other clusters are not affected.",
+	"Logs out of every HSM in the cluster. Any session keys that you created during the login "
+	"are deleted. Logins to other clusters are not affected.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -21,8 +21,8 @@ extern const struct option_choice role_choices[ROLE_CHOICES];
 #define CLUSTER_ID_OPTION                                                                          \
 	{                                                                                          \
 		.name = "cluster-id", .type = OPTION_STRING,                                       \
-		.help = "Configured cluster to run against. The default is the cluster of the "    \
-			"interactive session, or the only one",                                    \
+		.help = "ID of the cluster to use. The default is the interactive session's "      \
+			"cluster, or the only configured cluster",                                 \
 		.flags = OPTION_NOT_EMPTY, .complete = complete_cluster_id,                        \
 	}
 
@@ -61,29 +61,30 @@ extern const struct option_choice role_choices[ROLE_CHOICES];
 
 #define APPROVAL_OPTION                                                                            \
 	APPROVAL_FILE_OPTION("approval", "APPROVAL",                                               \
-	    "File with the signed quorum token that approves the operation")
+	    "Signed quorum token file that approves the operation")
 
 /* The two of a command that copies something. what: "the key". */
 #define SOURCE_CLUSTER_OPTION(what)                                                                \
 	{                                                                                          \
 		.name = "source-cluster-id", .type = OPTION_STRING,                                \
-		.help = "Configured cluster that has " what,                                       \
+		.help = "ID of the cluster that contains " what,                                   \
 		.flags = OPTION_REQUIRED | OPTION_NOT_EMPTY, .complete = complete_cluster_id,      \
 	}
 #define DESTINATION_CLUSTER_OPTION(what)                                                           \
 	{                                                                                          \
 		.name = "destination-cluster-id", .type = OPTION_STRING,                           \
-		.help = "Configured cluster that receives " what,                                  \
+		.help = "ID of the cluster that receives " what,                                   \
 		.flags = OPTION_REQUIRED | OPTION_NOT_EMPTY, .complete = complete_cluster_id,      \
 	}
 
 /* Paragraph of commands that the quorum of a service may guard. */
 #define APPROVAL_TEXT(service)                                                                     \
-	"If the quorum value of the service " service                                              \
-	" is above 1 (see quorum token-sign list-quorum-values), --approval names a token file "   \
-	"for that service. Generate it in the same login with quorum token-sign generate, and "    \
-	"have that many registered admins sign it. The token is used up when the command "         \
-	"succeeds."
+	"This command requires approval if the quorum value of the '" service                      \
+	"' service is greater than 1. To check the value, run 'quorum token-sign "                 \
+	"list-quorum-values'. To get approval, run 'quorum token-sign generate' in the same "      \
+	"login session, and have the required number of registered admins sign the token file. "   \
+	"Then pass the signed file with --approval. A token can approve only one successful "      \
+	"command."
 
 /* The role that a ROLE_OPTION was given. */
 enum user_role option_role(const struct args *args, unsigned option);

@@ -14,7 +14,7 @@ static const struct command *const commands[] = {
 static const struct command_group groups[] = {
     {"cluster", "Manage a cluster and its HSMs"},
     {"cluster mtls", "Manage mutual TLS between clients and the HSM cluster"},
-    {"crypto", "Sign and verify with keys of the HSM cluster"},
+    {"crypto", "Sign and verify with keys in the HSM cluster"},
     {"crypto sign", "Sign data with a private key"},
     {"crypto verify", "Verify a signature with a public key"},
     {"key", "Manage keys in the HSM cluster"},
@@ -36,7 +36,7 @@ const struct program cloudhsm_cli = {
     .version = "cloudhsm-cli 5.18.1",
     .notice = "This is localhsm " LOCALHSM_VERSION ", a simulation of AWS CloudHSM on this "
 	      "machine: no real HSM is reached",
-    .about = "Manage users and keys of AWS CloudHSM clusters, as localhsm simulates them",
+    .about = "Manage users and keys in AWS CloudHSM clusters that localhsm simulates",
     .commands = commands,
     .n_commands = ARRAY_LENGTH(commands),
     .groups = groups,

@@ -19,8 +19,8 @@ void warn_of_no_effect(
 		if (!mark || (option->together != 0 && option->together == warned_group))
 			continue;
 		warned_group = option->together;
-		bytes_append_format(
-		    &text, "--%s has no effect here: %s", option->name, mark + strlen(NO_EFFECT));
+		bytes_append_format(&text, "--%s has no effect in localhsm, because %s",
+		    option->name, mark + strlen(NO_EFFECT));
 		if (!bytes_failed(&text))
 			context_warn(context, bytes_text(&text));
 		bytes_done(&text);

@@ -11,7 +11,7 @@
  * Marks an option as having no effect. Put it in the option's help, between the description of the
  * AWS behavior and the reason.
  */
-#define NO_EFFECT ". It has no effect here: "
+#define NO_EFFECT ". This option has no effect in localhsm, because "
 
 /*
  * Prints a warning for each specified option that has no effect. Options that must be used together

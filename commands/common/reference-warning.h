@@ -6,8 +6,9 @@
 #define LOCALHSM_COMMANDS_COMMON_REFERENCE_WARNING_H
 
 #define REFERENCE_PEM_WARNING                                                                      \
-	"Without the CloudHSM engine or provider, a program may make invalid signatures with "     \
-	"this file and report no error. 'cloudhsm-cli key generate-file --encoding "               \
-	"cloudhsm-reference-pem' writes a safe file, which only the provider reads."
+	"A program that uses this file without the CloudHSM OpenSSL engine or provider may "       \
+	"create invalid signatures and report no error. To avoid this risk, create the file with " \
+	"'cloudhsm-cli key generate-file --encoding cloudhsm-reference-pem'. Only the provider "   \
+	"can read that format."
 
 #endif

@@ -26,13 +26,14 @@ static const struct option_spec options[] = {
 	.complete = complete_clusters,
 	.type = OPTION_STRING,
 	.flags = OPTION_REQUIRED,
-	.help = "The cluster to add. Its HSMs are looked up and written to the file"},
+	.help = "ID of the cluster to add. The addresses of its HSMs are saved in the "
+		"configuration file"},
     [OPT_ENDPOINT] = ENDPOINT_OPTION,
     [OPT_REGION] = REGION_OPTION,
     [OPT_CA] = {.name = "hsm-ca-cert",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.default_text = "etc/customerCA.crt of the client host",
+	.default_text = "etc/customerCA.crt in the client directory",
 	.help = "Certificate of the CA that signed the cluster's certificate"},
     [OPT_MTLS_CERTIFICATE] = MTLS_CERTIFICATE_OPTION,
     [OPT_MTLS_KEY] = MTLS_KEY_OPTION,
@@ -111,22 +112,22 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = app_save(app, err);
 	if (rc == 0 && named)
-		context_warn(context, "The cluster that was set with -a has been given its id. AWS "
-				      "documents add-cluster "
-				      "only for clusters that were set with --cluster-id: use that "
-				      "in scripts for the "
-				      "service");
+		context_warn(context, "The existing cluster was configured with -a, so localhsm "
+		    "looked up and saved its ID. AWS documents add-cluster only for clusters that "
+		    "were configured with --cluster-id. Use --cluster-id in scripts that will run "
+		    "on AWS");
 	return rc;
 }
 
 const struct command command_add_cluster = {
     .path = "add-cluster",
     .summary = "Add a cluster to the configuration",
-    .description = "Adds a cluster to the configuration file, so that one client host can use "
-		   "several clusters. If the file has a cluster that was configured with -a, its "
-		   "id is looked up in the estate and added too.\n\n"
-		   "After that, cloudhsm-cli commands need --cluster-id. If the cluster has a "
-		   "different CA, give its certificate with --hsm-ca-cert.",
+    .description = "Adds a cluster to the configuration file, so that cloudhsm-cli can use several "
+		   "clusters. If the existing cluster was configured with -a, its ID is looked up "
+		   "and saved too.\n\n"
+		   "When several clusters are configured, cloudhsm-cli commands require "
+		   "--cluster-id. If the new cluster has a different CA, specify the CA's "
+		   "certificate with --hsm-ca-cert.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
@@ -138,11 +139,11 @@ const struct command command_add_cluster = {
 const struct command command_add_cluster_pkcs11 = {
     .path = "add-cluster",
     .summary = "Add a cluster to the configuration",
-    .description = "Adds a cluster to the configuration file of the PKCS #11 library, where it "
-		   "appears as another slot. If the file has a cluster that was configured with "
-		   "-a, its id is looked up in the estate and added too.\n\n"
-		   "The CA file that localhsm up wrote for the cluster is found automatically. Use "
-		   "--hsm-ca-cert for any other file.",
+    .description = "Adds a cluster to the configuration file of the PKCS #11 library. Applications "
+		   "see each cluster as a separate slot. If the existing cluster was configured "
+		   "with -a, its ID is looked up and saved too.\n\n"
+		   "If you created the cluster with 'localhsm up', its CA certificate is found "
+		   "automatically. Otherwise, specify the certificate with --hsm-ca-cert.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -47,9 +47,9 @@ int app_save(struct app *app, struct error *err)
 
 	if (rc == ERR_CONFIG_WRITE && home_is_shared(&app->host.home) && geteuid() != 0)
 		error_advise(err,
-		    "This configuration is for all users of this machine: run the command with "
-		    "sudo. For a client of your own, begin with '{configure} --cluster-id "
-		    "<CLUSTER ID>' or '{up}'.");
+		    "This configuration is shared by all users of this machine, so you must run "
+		    "the command with sudo. To create a private configuration instead, run "
+		    "'{configure} --cluster-id <CLUSTER ID>' or '{up}'.");
 	return rc;
 }
 

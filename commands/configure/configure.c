@@ -51,19 +51,20 @@ enum jce_option {
 
 static const struct option_choice log_types[] = {
     {.value = "term", .help = "Standard error"},
-    {.value = "file", .help = "The file that --log-file names"},
+    {.value = "file", .help = "The file that --log-file specifies"},
 };
 static const struct option_choice log_levels[] = {{.value = "error"}, {.value = "warn"},
     {.value = "info"}, {.value = "debug"}, {.value = "trace"}};
 static const struct option_choice log_rotations[] = {
-    {.value = "never", .help = "Always the same file"},
-    {.value = "hourly", .help = "A new file every hour (UTC)"},
-    {.value = "daily", .help = "A new file every day (UTC)"},
-    {.value = "weekly", .help = "A new file every Sunday (UTC). Strict mode rejects this value"},
+    {.value = "never", .help = "Always write to the same file"},
+    {.value = "hourly", .help = "Start a new file every hour (UTC)"},
+    {.value = "daily", .help = "Start a new file every day (UTC)"},
+    {.value = "weekly",
+	.help = "Start a new file every Sunday (UTC). Strict mode rejects this value"},
 };
 static const struct option_choice retry_modes[] = {
-    {.value = "off", .help = "Fail at once"},
-    {.value = "standard", .help = "Retry the request up to three times, which is the default"},
+    {.value = "off", .help = "Fail immediately"},
+    {.value = "standard", .help = "Retry the request up to three times. This is the default"},
 };
 
 static const struct option_choice wrap_mappings[] = {
@@ -72,7 +73,7 @@ static const struct option_choice wrap_mappings[] = {
     {.value = "zero-pad", .help = "CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD"},
 };
 
-#define VALIDATION_NOTE NO_EFFECT "keys are always checked at the start"
+#define VALIDATION_NOTE NO_EFFECT "this client always validates keys"
 static const struct option_spec common_options[] = {
 #include "commands/configure/configure-options.def"
 };
@@ -87,13 +88,13 @@ static const struct option_spec options[] = {
 	.help = "Allow applications to store certificates in the HSMs"},
     [OPT_DISABLE_CERTIFICATES] = {.name = "disable-certificate-storage",
 	.type = OPTION_FLAG,
-	.help = "Do not allow applications to store certificates, which is the default"},
+	.help = "Don't allow applications to store certificates. This is the default"},
     [OPT_ENABLE_ECDH_WITHOUT_KDF] = {.name = "enable-ecdh-without-kdf",
 	.type = OPTION_FLAG,
 	.help = "Allow CKD_NULL with CKM_ECDH1_DERIVE"},
     [OPT_DISABLE_ECDH_WITHOUT_KDF] = {.name = "disable-ecdh-without-kdf",
 	.type = OPTION_FLAG,
-	.help = "Refuse CKD_NULL with CKM_ECDH1_DERIVE, which is the default"},
+	.help = "Reject CKD_NULL with CKM_ECDH1_DERIVE. This is the default"},
     [OPT_AES_KEY_WRAP] = {.name = "aes-key-wrap-mapping",
 	CHOICES(wrap_mappings),
 	.help = "Mechanism that CKM_AES_KEY_WRAP maps to. Without a mapping, applications cannot "
@@ -109,17 +110,18 @@ static const struct option_spec jce_options[] = {
     [OPT_DISABLE_EXTRACTION] = {.name = "disable-clear-key-extraction-in-software",
 	.type = OPTION_FLAG,
 	.flags = OPTION_HIDDEN,
-	.help = "Do not allow applications to read keys in the clear, which is the default"},
+	.help = "Don't allow applications to read keys in the clear. This is the default"},
     [OPT_ENABLE_PLAIN_ECDH] = {.name = "enable-ecdh-without-kdf",
 	.type = OPTION_FLAG,
-	.help = "Offer the KeyAgreement ECDH, whose secret applications can read"},
+	.help = "Enable the ECDH KeyAgreement algorithm, which returns the shared secret to the "
+		"application"},
     [OPT_DISABLE_PLAIN_ECDH] = {.name = "disable-ecdh-without-kdf",
 	.type = OPTION_FLAG,
-	.help = "Offer ECDH only with a key derivation function, which is the default"},
+	.help = "Allow ECDH only with a key derivation function. This is the default"},
 };
 
 static const struct example examples[] = {
-    {"Connect to one cluster by its id", "--cluster-id <CLUSTER_ID>"},
+    {"Connect to one cluster by its ID", "--cluster-id <CLUSTER_ID>"},
     {"Connect to one cluster by the addresses of its HSMs", "-a 10.0.0.1 10.0.0.2"},
     {"Work with a cluster that has a single HSM", "--disable-key-availability-check"},
     {"Log debug messages, with a new file each day",
@@ -183,11 +185,11 @@ static int check_address(const char *address, struct error *err)
 	/* As scripts have them from a query, in quotes. */
 	if (address[strcspn(address, ", \t\n")])
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '-a <HSM_ENI_IP>...': each address is a word of its "
-		    "own, as in -a 10.0.1.4 10.0.2.4",
+		    "invalid value '%s' for '-a <HSM_ENI_IP>...': pass each address as a separate "
+		    "argument, as in -a 10.0.1.4 10.0.2.4",
 		    address);
 	return error_raisef(err, ERR_USAGE,
-	    "invalid value '%s' for '-a <HSM_ENI_IP>...': not an address or host name", address);
+	    "invalid value '%s' for '-a <HSM_ENI_IP>...': not an IP address or host name", address);
 }
 
 bool configure_names_cluster(const struct args *args)
@@ -357,16 +359,16 @@ const struct command command_configure = {
     .path = "",
     .summary = "Configure which cluster CloudHSM CLI connects to, and how",
     .description =
-	"Writes etc/cloudhsm-cli.cfg, the configuration file of this client host. Settings that "
-	"you do not specify are kept, including those that localhsm does not know. If there is no "
-	"file yet, it is created with AWS's defaults.\n\n"
-	"Name a cluster by the addresses of its HSMs (-a) or by its id (--cluster-id), which "
-	"is looked up in the estate. Certificates and keys are not copied: the file holds "
-	"their absolute paths. A certificate or key file that is missing or empty causes only a "
-	"warning, so you can configure a container image before you mount the file.\n\n"
-	"On success, only warnings are printed. If an option is refused, nothing is changed. Once "
-	"the "
-	"file has several clusters, change them with add-cluster and remove-cluster.",
+	"Updates etc/cloudhsm-cli.cfg, the configuration file of cloudhsm-cli. Settings that you "
+	"don't specify are unchanged, including settings that localhsm doesn't recognize. If the "
+	"file doesn't exist, it is created with AWS's defaults.\n\n"
+	"Specify the cluster either by its HSMs' IP addresses (-a) or by its ID (--cluster-id). "
+	"Certificate and key files aren't copied. The configuration stores only their absolute "
+	"paths. A missing or empty certificate or key file causes only a warning, so you can "
+	"configure a container image before you mount the file.\n\n"
+	"On success, the command prints nothing except warnings. If any option is rejected, the "
+	"configuration file is unchanged. If the file contains several clusters, use add-cluster "
+	"and remove-cluster to change them.",
     .options = common_options,
     .n_options = ARRAY_LENGTH(common_options),
     .examples = examples,
@@ -380,19 +382,18 @@ const struct command command_configure_pkcs11 = {
     .path = "",
     .summary = "Configure which clusters the PKCS #11 library connects to, and how",
     .description =
-	"Writes the configuration file of the PKCS #11 library on this client host, "
-	"etc/cloudhsm-pkcs11.cfg. Settings that you do not specify are kept, including those that "
-	"localhsm does not know. If there is no file yet, it starts as a copy of "
-	"etc/cloudhsm-cli.cfg, which the library uses until then.\n\n"
-	"Name a cluster by the addresses of its HSMs (-a) or by its id (--cluster-id), which "
-	"is looked up in the estate. Certificates and keys are not copied: the file holds "
-	"their absolute paths. A certificate or key file that is missing or empty causes only a "
-	"warning, so you can configure a container image before you mount the file.\n\n"
-	"On success, only warnings are printed. If an option is refused, nothing is changed. Once "
-	"the "
-	"file has several clusters, change them with add-cluster and remove-cluster. Applications "
-	"read "
-	"the file in C_Initialize.",
+	"Updates etc/cloudhsm-pkcs11.cfg, the configuration file of the PKCS #11 library. Settings "
+	"that you don't specify are unchanged, including settings that localhsm doesn't recognize. "
+	"If the file doesn't exist, it is created as a copy of etc/cloudhsm-cli.cfg. Until the "
+	"file exists, the library uses etc/cloudhsm-cli.cfg.\n\n"
+	"Specify the cluster either by its HSMs' IP addresses (-a) or by its ID (--cluster-id). "
+	"Certificate and key files aren't copied. The configuration stores only their absolute "
+	"paths. A missing or empty certificate or key file causes only a warning, so you can "
+	"configure a container image before you mount the file.\n\n"
+	"On success, the command prints nothing except warnings. If any option is rejected, the "
+	"configuration file is unchanged. If the file contains several clusters, use add-cluster "
+	"and remove-cluster to change them. The library reads the file when an application calls "
+	"C_Initialize.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
@@ -406,15 +407,16 @@ const struct command command_configure_pkcs11 = {
 #define LIBRARY_COMMAND(library, program)                                                          \
 	.path = "", .summary = "Configure which cluster " library " connects to, and how",         \
 	.description =                                                                             \
-	    "Writes the configuration file of " library " on this client host, "                   \
-	    "etc/cloudhsm-" program                                                                \
-	    ".cfg. Settings that you do not specify are kept. If there is no file yet, it starts " \
-	    "as a copy of etc/cloudhsm-cli.cfg, which the library uses until then.\n\n"            \
-	    "Name the cluster by the addresses of its HSMs (-a) or by its id "                     \
-	    "(--cluster-id). If the copy has several clusters, --cluster-id chooses "              \
-	    "one of them.\n\n"                                                                     \
-	    "On success, only warnings are printed. If an option is refused, nothing is "          \
-	    "changed. Restart applications after a change.",                                       \
+	    "Updates the configuration file of " library ", etc/cloudhsm-" program                 \
+	    ".cfg. Settings that you don't specify are unchanged. If the file doesn't exist, it "  \
+	    "is created as a copy of etc/cloudhsm-cli.cfg. Until the file exists, the library "    \
+	    "uses etc/cloudhsm-cli.cfg.\n\n"                                                       \
+	    "Specify the cluster either by its HSMs' IP addresses (-a) or by its ID "              \
+	    "(--cluster-id). If the copied file contains several clusters, use --cluster-id to "   \
+	    "choose the one to keep.\n\n"                                                          \
+	    "On success, the command prints nothing except warnings. If any option is rejected, "  \
+	    "the configuration file is unchanged. Restart your applications after you change the " \
+	    "configuration.",                                                                      \
 	.examples = examples, .n_examples = ARRAY_LENGTH(examples), .style = ANSWER_SILENT,        \
 	.check = check, .run = run_for_one
 

@@ -3,22 +3,24 @@
 
 const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"ENVIRONMENT",
-	"LOCALHSM_CLIENT\tThe directory of the client host to configure. The default is the user's "
-	"own client host (the client directory in the estate), if a cluster is configured there. "
-	"Otherwise it is the installation prefix, such as /opt/cloudhsm, if the user can write to "
-	"its etc and run directories. If neither applies, the user's own client host is created.\n"
-	"LOCALHSM_HOME\tThe directory of the estate in which --cluster-id is looked up. The "
-	"default is $XDG_STATE_HOME/localhsm or ~/.local/state/localhsm.\n\n"
-	"Under sudo without LOCALHSM_HOME, ~ is the home directory of the user who called sudo, "
-	"and new files belong to that user. If sudo has dropped a variable that named another "
-	"directory, the program refuses to run, and prints the command that keeps it, such as sudo "
-	"-E."},
+	"LOCALHSM_CLIENT\tThe client directory, which contains the configuration and logs. By "
+	"default, the program uses your private client directory ($LOCALHSM_HOME/client) if a "
+	"cluster is configured there. Otherwise, it uses the installation prefix, such as "
+	"/opt/cloudhsm, if you can write to the prefix's etc and run directories. If neither "
+	"applies, the program creates your private client directory.\n"
+	"LOCALHSM_HOME\tThe directory of the simulated AWS account (the estate) in which clusters "
+	"are looked up. The default is $XDG_STATE_HOME/localhsm or ~/.local/state/localhsm.\n\n"
+	"If you run the program with sudo and LOCALHSM_HOME is unset, it uses your home directory "
+	"instead of root's. New files then belong to you. If sudo removed a variable that selects "
+	"a different directory, the program exits with an error. The error shows how to preserve "
+	"the variable, for example with 'sudo -E'."},
     {"FILES",
-	"etc/cloudhsm-cli.cfg\tThe configuration, in JSON, in the client host's directory. You may "
-	"edit it: settings that localhsm does not know are kept.\n"
+	"etc/cloudhsm-cli.cfg\tThe JSON configuration file. The path is relative to the client "
+	"directory. You can edit the file by hand, and localhsm keeps any settings that it doesn't "
+	"recognize.\n"
 	"etc/customerCA.crt\tThe default CA certificate, for clusters configured without "
-	"--hsm-ca-cert. If the user's own client host has no such file, the one under the "
-	"installation prefix is used.\n"
-	"run/cloudhsm-cli.log\tThe log, unless --log-file names another file. With rotation, the "
-	"time is added to the name: cloudhsm-cli.log.2026-11-20."},
+	"--hsm-ca-cert. If your private client directory doesn't contain this file, the file under "
+	"the installation prefix is used.\n"
+	"run/cloudhsm-cli.log\tThe default log file, which --log-file overrides. If logs are "
+	"rotated, a timestamp is appended to the name, as in cloudhsm-cli.log.2026-11-20."},
 };

@@ -12,12 +12,12 @@ enum together { MTLS = 1, TUNNEL };
 #define ENDPOINT_OPTION                                                                            \
 	{                                                                                          \
 		.name = "endpoint", .type = OPTION_STRING, .metavar = "URL",                       \
-		.help = "API endpoint" NO_EFFECT "the cluster is looked up in the estate",         \
+		.help = "API endpoint" NO_EFFECT "clusters are looked up in the simulator",        \
 	}
 #define REGION_OPTION                                                                              \
 	{                                                                                          \
 		.name = "region", .complete = complete_regions, .type = OPTION_STRING,             \
-		.default_text = "as in AWS CLI", .help = "Region of the cluster",                  \
+		.default_text = "the AWS CLI's default Region", .help = "Region of the cluster",   \
 	}
 #define MTLS_CERTIFICATE_OPTION                                                                    \
 	{                                                                                          \
@@ -27,7 +27,9 @@ enum together { MTLS = 1, TUNNEL };
 #define MTLS_KEY_OPTION                                                                            \
 	{                                                                                          \
 		.name = "client-key-hsm-tls-file", .type = OPTION_PATH, .metavar = "FILE",         \
-		.together = MTLS, .help = "Unencrypted private key for that certificate",          \
+		.together = MTLS,                                                                  \
+		.help = "Unencrypted private key for the mutual TLS client "                       \
+			"certificate",                                                             \
 	}
 
 #endif

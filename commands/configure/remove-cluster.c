@@ -12,11 +12,11 @@ static const struct option_spec options[] = {
 	.complete = complete_configured,
 	.type = OPTION_STRING,
 	.flags = OPTION_REQUIRED,
-	.help = "The cluster to remove"},
+	.help = "ID of the cluster to remove"},
 };
 
 static const struct example examples[] = {
-    {"Forget a cluster that has been replaced", "remove-cluster --cluster-id <CLUSTER_ID>"},
+    {"Remove a cluster that has been replaced", "remove-cluster --cluster-id <CLUSTER_ID>"},
 };
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply UNUSED,
@@ -31,10 +31,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 const struct command command_remove_cluster = {
     .path = "remove-cluster",
     .summary = "Remove a cluster from the configuration",
-    .description = "Removes a cluster from the configuration file of this client host. The cluster "
-		   "itself is not changed, and may already be deleted.\n\n"
-		   "After the last cluster is removed, no server is configured, as on a new client "
-		   "host. The log settings are kept.",
+    .description = "Removes a cluster from the configuration file. The cluster itself isn't "
+		   "affected. You can also remove a cluster that has already been deleted.\n\n"
+		   "If you remove the last cluster, the client has no HSM addresses, as after a "
+		   "new installation. The log settings are kept.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

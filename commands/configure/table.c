@@ -14,8 +14,8 @@ static const struct mistake mistakes[] = {
 };
 
 static const struct mistake one_cluster_mistakes[] = {
-    {"add-cluster", "--cluster-id <CLUSTER ID>; this library uses one cluster"},
-    {"remove-cluster", "--cluster-id <CLUSTER ID>; this library uses one cluster"},
+    {"add-cluster", "--cluster-id <CLUSTER ID>; this library supports only one cluster"},
+    {"remove-cluster", "--cluster-id <CLUSTER ID>; this library supports only one cluster"},
 };
 
 #define ONE_CLUSTER \
@@ -38,17 +38,19 @@ const struct program configure_cli = {
 };
 
 #define LIBRARY_ENVIRONMENT                                                                        \
-	"LOCALHSM_CLIENT, LOCALHSM_HOME\tAs for configure-cli(1).\n"                               \
-	"CLOUDHSM_CONFIG_FILENAME\tAn alternative configuration file for applications. The "       \
-	"library reads it, but this program does not write it."
+	"LOCALHSM_CLIENT, LOCALHSM_HOME\tThese variables are described in configure-cli(1).\n"     \
+	"CLOUDHSM_CONFIG_FILENAME\tThe path of a configuration file that the library reads "       \
+	"instead of the default file. This program ignores the variable, and always writes the "   \
+	"default file."
 
 #define LIBRARY_FILES(program)                                                                     \
 	"etc/cloudhsm-" program                                                                    \
-	".cfg\tThe configuration, in JSON, in the client host's directory.\n"                      \
-	"etc/cloudhsm-cli.cfg\tThe configuration that the library uses if it has none of its "     \
-	"own.\n"                                                                                   \
-	"run/cloudhsm-" program ".log\tThe library's log, unless --log-file names another file. "  \
-	"With rotation, the time is added to the name."
+	".cfg\tThe library's JSON configuration file. The path is relative to the client "         \
+	"directory.\n"                                                                             \
+	"etc/cloudhsm-cli.cfg\tThe configuration that the library uses if its own file doesn't "   \
+	"exist.\n"                                                                                 \
+	"run/cloudhsm-" program ".log\tThe library's default log file, which --log-file "          \
+	    "overrides. If logs are rotated, a timestamp is appended to the name."
 
 /* The members of struct program. */
 #define LIBRARY_PROGRAM(library, program, table, sections)                                         \
@@ -92,9 +94,9 @@ static const struct command *const provider_commands[] = {&command_configure_ope
 static const struct manual_section provider_sections[] = {
     {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
     {"FILES", LIBRARY_FILES(CONFIG_OPENSSL_PROVIDER)},
-    {"NOTES", "On Debian 12, an OpenSSL configuration that includes the system's openssl.cnf loads "
-	      "no provider until you add 'providers = provider_sect' under [openssl_init]. Check "
-	      "it with 'openssl list -providers'."},
+    {"NOTES", "On Debian 12, the system's openssl.cnf doesn't load providers. If your OpenSSL "
+	"configuration includes that file, add 'providers = provider_sect' under [openssl_init]. "
+	"To check the result, run 'openssl list -providers'."},
 };
 
 const struct program configure_openssl_provider = {
@@ -108,7 +110,8 @@ static const struct manual_section pkcs11_sections[] = {
     {"ENVIRONMENT", LIBRARY_ENVIRONMENT},
     {"FILES",
 	LIBRARY_FILES(
-	    CONFIG_PKCS11) " A function that fails logs the cause, and then its return code."},
+	    CONFIG_PKCS11) " When a PKCS #11 function fails, the library logs the cause and the "
+		"return code."},
 };
 
 const struct program configure_pkcs11 = {

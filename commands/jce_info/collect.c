@@ -29,7 +29,7 @@ static void add_file(struct bytes *out, const char *path)
 	if (file_read_regular(path, FILE_MAX, &contents, &failure) == 0)
 		bytes_append(out, bytes_text(&contents), contents.len);
 	else
-		bytes_append_format(out, "Left out: %s\n", failure.text);
+		bytes_append_format(out, "This file couldn't be included: %s\n", failure.text);
 	bytes_done(&contents);
 }
 

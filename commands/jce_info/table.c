@@ -22,10 +22,13 @@ static const struct option_spec options[] = {
     [OPT_FILE] = {.name = "file",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Write this file instead of a new one in /tmp. AWS's tool may lack this option"},
+	.help = "Save the report in this file instead of a new file in /tmp. AWS's jce_info might "
+		"not have this option"},
 };
 
-static const struct example examples[] = {{"Save the information here", "--file support.txt"}};
+static const struct example examples[] = {{"Save the report in the current "
+					   "directory",
+    "--file support.txt"}};
 
 static int save(
     struct command_context *context, const char *path, const struct bytes *text, struct error *err)
@@ -94,11 +97,12 @@ static const struct command command = {
     .path = "",
     .summary = "Save the configuration and the logs of the JCE provider in one file",
     .description =
-	"Writes a text file for a support request, and prints its path. The file has the versions "
-	"of the provider and of the system, the configuration, and the logs. It has no keys or "
-	"passwords, and only you can read it. If a file cannot be read, its section says why.\n\n"
-	"AWS's tool collects the same information. The name and the format of its file are not "
-	"documented, and may differ.",
+	"Saves a text report for a support request, and prints the report's path. The report "
+	"contains the versions of the JCE provider and the operating system, and the provider's "
+	"configuration and logs. It contains no keys or passwords, and only you can read it. If a "
+	"file can't be read, the report contains the error message instead.\n\n"
+	"AWS's jce_info collects the same information. AWS doesn't document the name or format of "
+	"its report, so they may differ from localhsm's.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
@@ -111,8 +115,9 @@ static const struct command *const commands[] = {&command};
 
 static const struct manual_section sections[] = {
     {"ENVIRONMENT",
-	"LOCALHSM_CLIENT, LOCALHSM_HOME, CLOUDHSM_CONFIG_FILENAME\tAs for configure-jce(1).\n"
-	"TMPDIR\tThe directory of the file, in place of /tmp."},
+	"LOCALHSM_CLIENT, LOCALHSM_HOME, CLOUDHSM_CONFIG_FILENAME\tThese variables are described "
+	"in configure-jce(1).\n"
+	"TMPDIR\tThe directory in which to save the report. The default is /tmp."},
 };
 
 const struct program jce_info = {

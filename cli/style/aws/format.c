@@ -18,8 +18,8 @@
 #define REASON_MAX 200
 
 static const struct exit_status statuses[] = {
-    {"252", "The command line of the operation is invalid."},
-    {"254", "The service refused the operation."},
+    {"252", "The command's arguments are invalid."},
+    {"254", "The simulated AWS service returned an error."},
     {"255", "The operation failed for another reason."},
     {NULL},
 };
@@ -39,7 +39,7 @@ static const struct option_spec aws_options[] = {
 	{
 	    .name = "query",
 	    .type = OPTION_STRING,
-	    .help = "A JMESPath expression that selects from the answer",
+	    .help = "A JMESPath expression that filters the output",
 	    .flags = OPTION_ANYWHERE,
 	},
     [AWS_OUTPUT] =
@@ -57,14 +57,14 @@ static const struct option_spec aws_options[] = {
 	{
 	    .name = "no-cli-pager",
 	    .type = OPTION_FLAG,
-	    .help = "Accepted for compatibility: localhsm never starts a pager",
+	    .help = "Accepted for compatibility with the AWS CLI. localhsm never starts a pager",
 	    .flags = OPTION_ANYWHERE,
 	},
     [AWS_NO_PAGINATE] =
 	{
 	    .name = "no-paginate",
 	    .type = OPTION_FLAG,
-	    .help = "Show only the first page of a list, as the service sends it",
+	    .help = "Print only the first page of results",
 	    .flags = OPTION_ANYWHERE,
 	},
 };

@@ -55,8 +55,9 @@ void lines_man_commands(const struct program *program, struct bytes *out)
 	struct bytes syntax = BYTES_INIT;
 
 	bytes_append_format(out,
-	    ".Pp\nA command or an answer on standard input can have up to %zu bytes.\n"
-	    "A longer line ends the program with an error.\n",
+	    ".Pp\n"
+	    "Each line of standard input can be up to %zu bytes long.\n"
+	    "If a line is longer, the program exits with an error.\n",
 	    INPUT_LINES_MAX);
 	if (program->n_commands > 0)
 		bytes_append_text(out, ".Sh COMMANDS\n");

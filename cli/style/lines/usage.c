@@ -22,7 +22,7 @@ static void append_word(const struct parsed *parsed, struct bytes *out)
 static void append_no_command(
     const struct program *program UNUSED, const struct parsed *parsed UNUSED, struct bytes *out)
 {
-	bytes_append_text(out, "a command is missing");
+	bytes_append_text(out, "no command was specified");
 }
 
 /*
@@ -47,11 +47,11 @@ static void append_wrong_option(const struct parsed *parsed, struct bytes *out)
 
 	lines_append_option(usage->option, out);
 	if (usage->fault == USAGE_VALUE_MISSING) {
-		bytes_append_text(out, " needs a value");
+		bytes_append_text(out, " requires a value");
 	} else if (usage->fault == USAGE_UNEXPECTED_VALUE) {
-		bytes_append_text(out, " takes no value");
+		bytes_append_text(out, " doesn't accept a value");
 	} else if (usage->fault == USAGE_REPEATED) {
-		bytes_append_text(out, " is given twice");
+		bytes_append_text(out, " was specified more than once");
 	} else {
 		bytes_append_text(out, " cannot be used with ");
 		lines_append_option(usage->other, out);
@@ -119,6 +119,6 @@ int lines_usage(const struct program *program, const struct words *words,
 	if (parsed->args.command)
 		lines_append_syntax(program, parsed->args.command, out);
 	else
-		bytes_append_text(out, "'help' lists the commands.\n");
+		bytes_append_text(out, "Use 'help' to list the commands.\n");
 	return USAGE_EXIT;
 }

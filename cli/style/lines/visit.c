@@ -48,7 +48,7 @@ static int raise_usage_error(
 	if (parsed->outcome == PARSE_USAGE)
 		lines_append_usage_error(program, parsed, &text);
 	else
-		bytes_append_text(&text, "it only shows help");
+		bytes_append_text(&text, "the command only prints help");
 	rc = error_raise(err, ERR_USAGE, bytes_text(&text));
 	bytes_done(&text);
 	return rc;

@@ -70,8 +70,8 @@ static void advise_policy(const struct args *args, struct error *err)
 	    strcmp(path, "key wrap rsa-pkcs") == 0 || strcmp(path, "key unwrap rsa-pkcs") == 0;
 
 	error_advise(err,
-	    "%s, or use a cluster that allows this. See localhsm-policy(7) for what each HSM type "
-	    "and mode allows.",
+	    "%s, or use a cluster whose HSM type and mode allow this operation. For the "
+	    "restrictions, see localhsm-policy(7).",
 	    is_pkcs_wrap ? "Wrap the key with rsa-oaep or rsa-aes instead"
 			 : "Choose another algorithm or setting");
 }

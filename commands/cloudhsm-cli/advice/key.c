@@ -306,7 +306,7 @@ static void advise_change(const struct args *args, const struct named_key *key, 
 		return;
 	}
 	if (attribute == ATTR_EXTRACTABLE && !key_view_flag(&key->view, attribute))
-		reason = "a key that is not extractable stays that way";
+		reason = "a nonextractable key can never be made extractable";
 	else if (attribute == ATTR_WRAP_WITH_TRUSTED || attribute == ATTR_TOKEN)
 		reason = "this attribute can only be changed from false to true";
 	else if ((key_attribute_rows[attribute].traits & SET_BY_OWNER) == 0)

@@ -47,12 +47,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 const struct command command_cluster_activate = {
     .path = "cluster activate",
     .summary = "Activate a cluster",
-    .description = "Sets the password of the first admin of a cluster that has been initialized "
-		   "and has an HSM. The user admin, until then an unactivated-admin, becomes an "
-		   "admin, the state of the cluster becomes ACTIVE and a backup is made. A cluster "
-		   "can be activated once; one that was made from a backup needs no activation.\n\n"
-		   "No login is needed, and the credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN are "
-		   "ignored. The password must have " PASSWORD_TEXT ", none of them a colon.",
+    .description = "Activates a cluster by setting the password of its first admin. The cluster "
+		   "must be initialized and have an HSM. Activation changes the role of the user "
+		   "named admin from unactivated-admin to admin. It also changes the cluster's "
+		   "state to ACTIVE, and creates a backup. You can activate a cluster only once. A "
+		   "cluster that was created from a backup doesn't need to be activated.\n\n"
+		   "This command doesn't require a login, and ignores CLOUDHSM_ROLE and "
+		   "CLOUDHSM_PIN. The password must have " PASSWORD_TEXT ", and can't contain a "
+		   "colon.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -77,11 +77,11 @@ const struct command command_cluster_hsm_info = {
     .path = "cluster hsm-info",
     .summary = "List info about each HSM in the cluster",
     .description =
-	"Lists the vendor, model, versions and FIPS state of each HSM of the cluster that "
-	"answers. No login is needed.\n\n"
-	"All values are strings. The service shows neither the HSM's id nor its address here; "
-	"localhsm status does. AWS does not publish the model and versions of an hsm2m.medium: "
-	"those values are our guess, and scripts should not depend on them.",
+	"Lists the vendor, model, versions, and FIPS state of each reachable HSM in the cluster. "
+	"This command doesn't require a login.\n\n"
+	"All values are strings. As on AWS, the output doesn't include HSM IDs or IP addresses. To "
+	"see those, run 'localhsm status'. AWS doesn't publish the model and version strings for "
+	"hsm2m.medium. localhsm guesses these values, so your scripts shouldn't depend on them.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

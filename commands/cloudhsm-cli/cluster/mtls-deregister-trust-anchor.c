@@ -23,7 +23,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "certificate-reference",
 	    .type = OPTION_LIST,
-	    .help = "Reference of the trust anchor, in hexadecimal (0x01) or decimal digits",
+	    .help = "Reference of the trust anchor, as a hexadecimal (0x01) or decimal number",
 	    .flags = OPTION_REQUIRED | OPTION_ONE_TOKEN | OPTION_ONE_WORD,
 	},
     [OPT_APPROVAL] = APPROVAL_OPTION,
@@ -93,11 +93,11 @@ const struct command command_cluster_mtls_deregister_trust_anchor = {
     .path = "cluster mtls deregister-trust-anchor",
     .summary = "Deregister a trust anchor for mutual TLS with the cluster",
     .description =
-	"Removes a trust anchor from every HSM of the cluster. Connections of clients whose "
-	"certificate verified under it are dropped, with their logins. If the cluster accepts "
-	"only clients with a certificate, removing the last anchor locks out all clients. To "
-	"recover, create a new cluster from an earlier backup that still has the "
-	"anchor.\n\n" APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,
+	"Removes a trust anchor from every HSM in the cluster. Clients whose certificates depend "
+	"on that trust anchor are disconnected and logged out. If the cluster enforces mutual TLS, "
+	"removing the last trust anchor locks out all clients. To recover, create a new cluster "
+	"from an earlier backup that still contains the trust anchor.\n\n"
+	APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -38,9 +38,11 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 const struct command command_cluster_mtls_get_enforcement = {
     .path = "cluster mtls get-enforcement",
     .summary = "Get the status of mutual TLS enforcement",
-    .description = "Answers \"cluster\" when the HSMs accept only clients with a certificate that "
-		   "verifies under a trust anchor, \"none\" when they accept others, too, and "
-		   "\"inconsistent\" when they disagree.\n\n" MTLS_TEXT,
+    .description = "Shows whether the cluster enforces mutual TLS. The level \"cluster\" means "
+		   "that every client must present a certificate that chains to a registered trust "
+		   "anchor. The level \"none\" means that clients can also connect without a "
+		   "certificate. The level \"inconsistent\" means that the HSMs have different "
+		   "settings.\n\n" MTLS_TEXT,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

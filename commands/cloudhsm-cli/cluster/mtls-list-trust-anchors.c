@@ -46,10 +46,12 @@ const struct command command_cluster_mtls_list_trust_anchors = {
     .path = "cluster mtls list-trust-anchors",
     .summary = "List the trust anchors for mutual TLS with the cluster",
     .description =
-	"Lists the CA certificates that verify clients, with the reference that cluster mtls "
-	"deregister-trust-anchor takes. cluster-coverage is \"full\" when every HSM of the "
-	"cluster has the anchor, otherwise \"inconsistent\": register it again to repair that. No "
-	"login is needed.\n\n" MTLS_TEXT,
+	"Lists the trust anchors, which are the CA certificates that the HSMs use to verify "
+	"clients. Each has a reference that you can pass to 'cluster mtls "
+	"deregister-trust-anchor'. This command doesn't require a login.\n\n"
+	"The cluster-coverage field is \"full\" if every HSM has the trust anchor, and "
+	"\"inconsistent\" otherwise. To fix inconsistent coverage, register the trust anchor "
+	"again.\n\n" MTLS_TEXT,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

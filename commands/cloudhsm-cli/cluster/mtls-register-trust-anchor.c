@@ -22,15 +22,15 @@ static const struct option_spec options[] = {
 	{
 	    .name = "path",
 	    .type = OPTION_LIST,
-	    .help = "PEM file with the trust anchor. Several files form one chain, in the order "
-		    "given",
+	    .help = "PEM file that contains the trust anchor. If you specify several files, they "
+		    "are combined in order into one certificate chain",
 	    .flags = OPTION_REQUIRED,
 	},
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };
 
 static const struct example examples[] = {
-    {"Trust the clients that a root CA has signed",
+    {"Trust client certificates that a root CA has issued",
 	"cluster mtls register-trust-anchor --path root.crt"},
 };
 
@@ -70,18 +70,22 @@ const struct command command_cluster_mtls_register_trust_anchor = {
     .path = "cluster mtls register-trust-anchor",
     .summary = "Register a trust anchor for mutual TLS with the cluster",
     .description =
-	"Gives every HSM of the cluster a CA certificate that verifies clients: a self-signed "
-	"root, or a chain in order from the one that signs clients up to a self-signed root. It "
-	"must be PEM of at most 6,980 bytes. Keys must be EC P-256, P-384 or P-521, or RSA of "
-	"2048, 3072 or 4096 bits. A cluster has at most two anchors. The files may be pipes, and "
-	"may contain text around the certificates.\n\n"
-	"From then on a client that presents a certificate must present one that verifies "
-	"under an anchor: see configure-cli --client-cert-hsm-tls-file and "
-	"--client-key-hsm-tls-file. Clients without one are accepted until cluster mtls "
-	"set-enforcement says otherwise.\n\n"
-	"Anchors are not synchronized automatically. To give one to an HSM that lacks it, register "
-	"it again: the command fails, saying that the anchor is already installed, but the HSM "
-	"gets it, as cluster mtls list-trust-anchors shows.\n\n" APPROVAL_TEXT(
+	"Registers a trust anchor on every HSM in the cluster. The HSMs use trust anchors to "
+	"verify client certificates. A trust anchor is either a self-signed root certificate or a "
+	"certificate chain. A chain must start with the CA that issues client certificates, and "
+	"end with a self-signed root.\n\n"
+	"The trust anchor must be in PEM format, and can be up to 6,980 bytes long. The "
+	"certificates must use P-256, P-384, or P-521 EC keys, or 2048-bit, 3072-bit, or 4096-bit "
+	"RSA keys. A cluster can have up to two trust anchors. The input files can be pipes, and "
+	"any text outside the certificates is ignored.\n\n"
+	"After you register a trust anchor, the HSMs reject client certificates that don't chain "
+	"to a trust anchor. To configure a client's certificate, run configure-cli with "
+	"--client-cert-hsm-tls-file and --client-key-hsm-tls-file. Clients can still connect "
+	"without a certificate until you run 'cluster mtls set-enforcement'.\n\n"
+	"Trust anchors aren't synchronized between HSMs automatically. If an HSM is missing a "
+	"trust anchor, register the trust anchor again. The command reports an error that the "
+	"trust anchor is already installed, but it still updates that HSM. To confirm the result, "
+	"run 'cluster mtls list-trust-anchors'.\n\n" APPROVAL_TEXT(
 	    "cluster") "\n\n" MTLS_TEXT,
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -15,6 +15,6 @@ extern const struct reply_node anchor_fields[ANCHOR_FIELDS];
 void reply_anchor(struct reply *reply, const char *name, const struct mtls_anchor *anchor);
 
 /* A paragraph for the description of every 'cluster mtls' command. */
-#define MTLS_TEXT "For hsm2m.medium clusters only."
+#define MTLS_TEXT "Only hsm2m.medium clusters support this command."
 
 #endif

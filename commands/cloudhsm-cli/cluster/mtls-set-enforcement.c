@@ -15,7 +15,7 @@ enum option { OPT_CLUSTER_ID, OPT_LEVEL, OPT_APPROVAL };
 /* In the order of enum mtls_level. */
 static const struct option_choice levels[] = {
     {.value = "none", .help = "Accept clients with and without a certificate"},
-    {.value = "cluster", .help = "Accept only clients with a certificate under a trust anchor"},
+    {.value = "cluster", .help = "Accept only clients whose certificate chains to a trust anchor"},
 };
 
 static const struct option_spec options[] = {
@@ -64,14 +64,14 @@ const struct command command_cluster_mtls_set_enforcement = {
     .path = "cluster mtls set-enforcement",
     .summary = "Set mutual TLS enforcement level",
     .description =
-	"Sets whether the HSMs accept clients without a certificate. With --level cluster, "
-	"connections of such clients are dropped, with their logins, and new ones fail: Error: "
-	"\"HSM is disconnected\".\n\n"
-	"Only the user whose name is admin may do so, over a connection that uses a client "
-	"certificate: register a trust anchor, run configure-cli with --client-cert-hsm-tls-file "
-	"and --client-key-hsm-tls-file, and start again. Other admins get the text \"An Admin "
-	"must be logged in to set policy on an HSM\", as they do from the "
-	"service.\n\n" APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,
+	"Sets whether the HSMs accept clients that have no certificate. With --level cluster, such "
+	"clients are disconnected and logged out. Their new connections fail with the error \"HSM "
+	"is disconnected\".\n\n"
+	"Only the user named admin can run this command. As on AWS, other admins get the error "
+	"\"An Admin must be logged in to set policy on an HSM\". Your own connection must already "
+	"use a client certificate. To set that up, register a trust anchor, run configure-cli with "
+	"--client-cert-hsm-tls-file and --client-key-hsm-tls-file, and restart cloudhsm-cli.\n\n"
+	APPROVAL_TEXT("cluster") "\n\n" MTLS_TEXT,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -68,7 +68,7 @@ extern const struct option_choice shake256_choice;
 #define SIGN_ECDSA_OPTIONS(first)                                                                  \
 	[(unsigned)(first) + SIGN_OWN_DATA_TYPE] = DIGEST_OPTION(0, "raw"),                        \
 			     [(unsigned)(first) + SIGN_OWN_HASH_FUNCTION] =                        \
-				 HASH_FUNCTION_OPTION("Hash function of the message")
+				 HASH_FUNCTION_OPTION("Hash function for the message")
 
 #define SIGN_ED25519PH_OPTIONS(first)                                                              \
 	[(unsigned)(first) + SIGN_OWN_DATA_TYPE] = DIGEST_OPTION(OPTION_REQUIRED, NULL),           \
@@ -76,8 +76,10 @@ extern const struct option_choice shake256_choice;
 				 ONLY_HASH_OPTION(&hash_choices[HASH_SHA512])
 
 #define SIGN_ML_DSA_OPTIONS(first)                                                                 \
-	[(unsigned)(first) + SIGN_OWN_DATA_TYPE] = DATA_TYPE_OPTION(                               \
-	    mu_choices, "Whether the data is the message or its mu", OPTION_REQUIRED, NULL),       \
+	[(unsigned)(first) + SIGN_OWN_DATA_TYPE] = DATA_TYPE_OPTION(mu_choices,                    \
+	    "Whether the data is the message or its precomputed mu value (FIPS "                   \
+	    "204)",                                                                                \
+	    OPTION_REQUIRED, NULL),                                                                \
 			     [(unsigned)(first) + SIGN_OWN_HASH_FUNCTION] =                        \
 				 ONLY_HASH_OPTION(&shake256_choice)
 
@@ -85,12 +87,13 @@ extern const struct option_choice shake256_choice;
 	[(unsigned)(first) + SIGN_OWN_DATA_TYPE] = DATA_TYPE_OPTION(digest_choices,                \
 	    "Whether the data is the message or the DigestInfo of its hash", 0, "raw"),            \
 			     [(unsigned)(first) + SIGN_OWN_HASH_FUNCTION] =                        \
-				 HASH_FUNCTION_OPTION("Hash function of the message")
+				 HASH_FUNCTION_OPTION("Hash function for the message")
 
 #define SIGN_RSA_PKCS_PSS_OPTIONS(first)                                                           \
 	[(unsigned)(first) + SIGN_OWN_DATA_TYPE] = DIGEST_OPTION(0, "raw"),                        \
 			     [(unsigned)(first) + SIGN_OWN_HASH_FUNCTION] =                        \
-				 HASH_FUNCTION_OPTION("Hash function of the message and of PSS"),  \
+				 HASH_FUNCTION_OPTION("Hash function for both the message and "    \
+						      "the PSS padding"),                          \
 			     [(unsigned)(first) + SIGN_OWN_MGF] = MGF_OPTION("PSS"),               \
 			     [(unsigned)(first) + SIGN_OWN_SALT_LENGTH] = SALT_LENGTH_OPTION
 

@@ -5,10 +5,11 @@
 #include "cli/command.h"
 
 #define MESSAGE_TEXT                                                                               \
-	"--data-path reads binary data from a file, a FIFO or a device. A message that is only "   \
-	"hashed can have any length, and is not held in memory. Other data, and a character "      \
-	"device, can have up to 1 GiB. --data takes the data in base64, and --data \"\" is an "    \
-	"empty message."
+	"Specify the data either as a binary file with --data-path, or in base64 with --data. "    \
+	"The file can also be a FIFO or a device. If the mechanism hashes the message first, the " \
+	"file can be any size, because it isn't loaded into memory. Other data, and any data "     \
+	"from a character device, is limited to 1 GiB. To specify an empty message, use --data "   \
+	"\"\"."
 
 /* Identifies the groups of mutually exclusive options. */
 enum crypto_one_of { ONE_OF_DATA = 1, ONE_OF_SIGNATURE };
@@ -16,7 +17,7 @@ enum crypto_one_of { ONE_OF_DATA = 1, ONE_OF_SIGNATURE };
 #define MESSAGE_PATH_OPTION                                                                        \
 	{                                                                                          \
 		.name = "data-path", .type = OPTION_PATH, .one_of = ONE_OF_DATA,                   \
-		.help = "File with the data, in binary",                                           \
+		.help = "Binary file that contains the data",                                      \
 	}
 
 #define MESSAGE_OPTION                                                                             \

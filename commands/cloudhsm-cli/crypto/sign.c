@@ -34,10 +34,11 @@ enum crypto_sign_option {
 
 /* The paragraphs that close every description. */
 #define CRYPTO_SIGN_TEXT                                                                           \
-	"The key must be a private key with sign=true that you own or that is shared with "        \
-	"you. " MESSAGE_TEXT "\n\n" APPROVAL_PARAGRAPH "\n\n"                                      \
-	"The answer contains the signature as one line of base64. Decode it with openssl enc -d "  \
-	"-base64 -A. Without -A, openssl enc silently truncates a long line."
+	"The key must be a private key with sign=true. You must own the key, or it must be "       \
+	"shared with you. " MESSAGE_TEXT "\n\n"                                                    \
+	APPROVAL_PARAGRAPH "\n\n"                                                                  \
+	"The output contains the signature as one line of base64. To decode it, use 'openssl enc " \
+	"-d -base64 -A'. Without -A, openssl enc silently truncates a long line."
 
 static const struct reply_node fields[] = {
     {.name = "key-reference", .type = REPLY_STRING},
@@ -129,7 +130,7 @@ static const struct example ecdsa_examples[] = {
     {"Sign a file",
 	"crypto sign ecdsa --key-filter attr.label=sign-priv --hash-function sha256 --data-path "
 	"message.txt"},
-    {"Sign the hash of a file, as openssl dgst -binary writes it",
+    {"Sign a hash that was created with 'openssl dgst -binary'",
 	"crypto sign ecdsa --key-filter attr.label=sign-priv --hash-function sha256 --data-type "
 	"digest --data-path message.sha256"},
 };
@@ -139,29 +140,30 @@ const struct command command_crypto_sign_ecdsa = {
     .summary = "Sign with the ECDSA mechanism",
     .description =
 	"Signs with an EC private key on any curve except ed25519 (ECDSA, FIPS 186-5, section 6). "
-	"With --data-type raw, the default, the data is a message of any length, which the command "
-	"hashes; with digest it is the hash, which must have the length of the hash function's "
-	"output.\n\n"
-	"The signature is r followed by s, each as wide as the order of the curve: 56 bytes on "
-	"P-224, 64 on P-256 and secp256k1, 96 on P-384, 132 on P-521. It is different each time. "
-	"openssl expects the two numbers in DER instead. To convert a signature for openssl dgst "
-	"-verify, write its halves in hexadecimal into a file:\n\n"
+	"By default (--data-type raw), the data is a message of any length, which the command "
+	"hashes. With --data-type digest, the data is the hash itself, and must have the correct "
+	"length for the hash function.\n\n"
+	"The signature consists of the integers r and s, each padded to the size of the curve's "
+	"order. Its total length is 56 bytes for P-224, 64 for P-256 and secp256k1, 96 for P-384, "
+	"and 132 for P-521. Signing the same data twice produces different signatures.\n\n"
+	"OpenSSL expects ECDSA signatures in DER format instead. To convert a signature for "
+	"'openssl dgst -verify', write r and s in hexadecimal to a file like this:\n\n"
 	"  asn1=SEQUENCE:rs\n"
 	"  [rs]\n"
 	"  r=INTEGER:0x<R>\n"
 	"  s=INTEGER:0x<S>\n\n"
 	"Then run openssl asn1parse -genconf FILE -noout -out signature.der.\n\n"
-	"HSMs in FIPS mode refuse a hash that is weaker than the key: the minimum is sha224 for "
-	"P-224, sha256 for P-256 and secp256k1, sha384 for P-384, and sha512 for P-521. The error "
-	"is Invalid mechanism. configure-cli --enable-ecdsa-with-weak-hash-function lifts this "
-	"restriction for the clusters of this host. It does not apply in NON_FIPS mode. See "
-	"localhsm-policy(7).\n\n" CRYPTO_SIGN_TEXT,
+	"In FIPS mode, the HSM rejects a hash function that is weaker than the key, with the error "
+	"\"Invalid mechanism\". The minimum is sha224 for P-224, sha256 for P-256 and secp256k1, "
+	"sha384 for P-384, and sha512 for P-521. To remove this restriction on your client, run "
+	"'configure-cli --enable-ecdsa-with-weak-hash-function'. The restriction doesn't apply in "
+	"NON_FIPS mode. See localhsm-policy(7).\n\n" CRYPTO_SIGN_TEXT,
     SIGN_COMMAND(SIGN_ECDSA, ecdsa_options, ecdsa_examples),
 };
 
 static const struct example ed25519_examples[] = {
     {"Sign a file", "crypto sign ed25519 --key-filter attr.label=ed-priv --data-path message.txt"},
-    {"Sign a few bytes given in base64",
+    {"Sign a short base64-encoded message",
 	"crypto sign ed25519 --key-filter attr.label=ed-priv --data aGVsbG8="},
 };
 
@@ -169,11 +171,11 @@ const struct command command_crypto_sign_ed25519 = {
     .path = "crypto sign ed25519",
     .summary = "Sign with the Ed25519 mechanism",
     .description =
-	"Signs with a private key on the curve ed25519 (RFC 8032, section 5.1, and FIPS 186-5, "
-	"section 7.6). The message is not hashed first, and can be up to 16000 bytes long. Use "
-	"ed25519ph for longer messages. The signature is 64 bytes long, and is the same each time. "
-	"openssl pkeyutl -verify -rawin accepts it unchanged.\n\n"
-	"Only hsm2m.medium in NON_FIPS mode supports Ed25519: see "
+	"Signs with an Ed25519 private key (RFC 8032, section 5.1, and FIPS 186-5, section 7.6). "
+	"The message is not hashed first, and can be up to 16000 bytes long. Use ed25519ph for "
+	"longer messages. The signature is 64 bytes long, and is deterministic. You can verify the "
+	"signature with 'openssl pkeyutl -verify -rawin'.\n\n"
+	"Only hsm2m.medium in NON_FIPS mode supports Ed25519. See "
 	"localhsm-policy(7).\n\n" CRYPTO_SIGN_TEXT,
     SIGN_COMMAND(SIGN_ED25519, ed25519_options, ed25519_examples),
 };
@@ -182,7 +184,7 @@ static const struct example ed25519ph_examples[] = {
     {"Sign a file",
 	"crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type raw --hash-function "
 	"sha512 --data-path message.txt"},
-    {"Sign the hash of a file, as openssl dgst -binary writes it",
+    {"Sign a hash that was created with 'openssl dgst -binary'",
 	"crypto sign ed25519ph --key-filter attr.label=ed-priv --data-type digest "
 	"--hash-function sha512 --data-path message.sha512"},
 };
@@ -191,15 +193,15 @@ const struct command command_crypto_sign_ed25519ph = {
     .path = "crypto sign ed25519ph",
     .summary = "Sign with the Ed25519ph mechanism",
     .description =
-	"Signs the SHA-512 hash of a message with a private key on the curve ed25519 (RFC 8032 "
-	"with an empty context; HashEdDSA in FIPS 186-5, section 7.8). With --data-type raw the "
-	"data is a message of any length, which the command hashes; with digest it is the 64-byte "
-	"hash. The signature is 64 bytes long, and is the same each time. Ed25519 and Ed25519ph "
+	"Signs the SHA-512 hash of a message with an Ed25519 private key (RFC 8032 with an empty "
+	"context; HashEdDSA in FIPS 186-5, section 7.8). With --data-type raw, the data is a "
+	"message of any length, which the command hashes. With --data-type digest, the data is the "
+	"64-byte hash. The signature is 64 bytes long, and is deterministic. Ed25519 and Ed25519ph "
 	"signatures are not interchangeable, even with the same key.\n\n"
-	"Only hsm2m.medium in NON_FIPS mode supports Ed25519: see localhsm-policy(7). localhsm "
-	"needs OpenSSL 3.2 or newer, or 3.4 to sign a digest. With an older version, the command "
-	"fails and names the version that it needs. Before 3.4, the message is held in "
-	"memory.\n\n" CRYPTO_SIGN_TEXT,
+	"Only hsm2m.medium in NON_FIPS mode supports Ed25519. See localhsm-policy(7). This command "
+	"requires OpenSSL 3.2 or later, or OpenSSL 3.4 or later to sign a digest. With an older "
+	"version, the command fails with an error that names the required version. With OpenSSL "
+	"3.2 and 3.3, the whole message is loaded into memory.\n\n" CRYPTO_SIGN_TEXT,
     SIGN_COMMAND(SIGN_ED25519PH, ed25519ph_options, ed25519ph_examples),
 };
 
@@ -207,7 +209,7 @@ static const struct example ml_dsa_examples[] = {
     {"Sign a file",
 	"crypto sign ml-dsa --key-filter attr.label=ml-dsa-priv --data-type raw --hash-function "
 	"shake256 --data-path message.txt"},
-    {"Sign the mu of a file",
+    {"Sign a precomputed mu value",
 	"crypto sign ml-dsa --key-filter attr.label=ml-dsa-priv --data-type external-mu "
 	"--hash-function shake256 --data-path message.mu"},
 };
@@ -216,23 +218,26 @@ const struct command command_crypto_sign_ml_dsa = {
     .path = "crypto sign ml-dsa",
     .summary = "Sign with the ML-DSA mechanism",
     .description = "Signs with an ML-DSA private key (FIPS 204, section 5.2, with an empty "
-		   "context). The signature is 2420 bytes long for ML-DSA-44, 3309 for ML-DSA-65 "
-		   "and 4627 for ML-DSA-87, and is different each time.\n\n"
-		   "With --data-type raw the data is a message of up to 1 GiB, which is held in "
-		   "memory. With external-mu it is the 64-byte value mu (algorithm 7, line 6), so "
-		   "you do not have to send a "
-		   "large message. mu is SHAKE256(SHAKE256(pk, 64) || 00 00 || message, 64), where "
-		   "pk is the raw public key: the last 1312, 1952 or 2592 bytes of the DER form of "
-		   "the file that key generate-file writes. A mu is therefore valid for only one "
-		   "key. Both data types produce the same kind of signature.\n\n"
-		   "Only hsm2m.medium supports ML-DSA, in FIPS mode since 2026-09-01: see "
-		   "localhsm-policy(7). localhsm needs OpenSSL 3.5 or newer for ML-DSA keys and "
-		   "signatures, and says so if it finds an older one.\n\n" CRYPTO_SIGN_TEXT,
+		   "context). The signature is 2420 bytes long for ML-DSA-44, 3309 for ML-DSA-65, "
+		   "and 4627 for ML-DSA-87. Signing the same data twice produces different "
+		   "signatures.\n\n"
+		   "With --data-type raw, the data is a message of up to 1 GiB, which is loaded "
+		   "into memory. With --data-type external-mu, the data is the 64-byte value mu "
+		   "(FIPS 204, algorithm 7, line 6), so you don't have to send a large message. "
+		   "Both data types produce the same type of signature.\n\n"
+		   "Calculate mu as SHAKE256(SHAKE256(pk, 64) || 00 00 || message, 64), where pk "
+		   "is the raw public key. To get pk, export the public key with 'key "
+		   "generate-file', convert it to DER, and take the last 1312, 1952, or 2592 "
+		   "bytes. Because mu depends on the public key, it is valid for only one key.\n\n"
+		   "Only hsm2m.medium supports ML-DSA. In FIPS mode, ML-DSA has been available "
+		   "since 2026-09-01. See localhsm-policy(7). localhsm requires OpenSSL 3.5 or "
+		   "later for ML-DSA, and reports an error with older "
+		   "versions.\n\n" CRYPTO_SIGN_TEXT,
     SIGN_COMMAND(SIGN_ML_DSA, ml_dsa_options, ml_dsa_examples),
 };
 
 static const struct example rsa_pkcs_examples[] = {
-    {"Sign a few bytes given in base64",
+    {"Sign a short base64-encoded message",
 	"crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 --data "
 	"aGVsbG8="},
     {"Sign the DigestInfo of a file's hash",
@@ -245,11 +250,11 @@ const struct command command_crypto_sign_rsa_pkcs = {
     .summary = "Sign with the RSA-PKCS mechanism",
     .description =
 	"Signs with an RSA private key (RSASSA-PKCS1-v1_5 of RFC 8017, section 8.2), in FIPS or "
-	"NON_FIPS mode. The signature is as long as the modulus, and is the same each time. "
-	"openssl dgst -verify accepts it unchanged.\n\n"
-	"With --data-type raw, the default, the data is a message of any length, which the command "
-	"hashes. With digest it is the DER DigestInfo (RFC 8017, section 9.2), which is the hash "
-	"with one of these prefixes:\n\n"
+	"NON_FIPS mode. The signature is as long as the modulus, and is deterministic. You can "
+	"verify the signature with 'openssl dgst -verify'.\n\n"
+	"By default (--data-type raw), the data is a message of any length, which the command "
+	"hashes. With --data-type digest, the data is a DER DigestInfo structure (RFC 8017, "
+	"section 9.2). To build that structure, put one of these prefixes before the hash:\n\n"
 	"  sha1    3021300906052b0e03021a05000414\n"
 	"  sha224  302d300d06096086480165030402040500041c\n"
 	"  sha256  3031300d060960864801650304020105000420\n"
@@ -273,13 +278,13 @@ const struct command command_crypto_sign_rsa_pkcs_pss = {
     .description =
 	"Signs with an RSA private key (RSASSA-PSS of RFC 8017, section 8.1), in FIPS or NON_FIPS "
 	"mode. --mgf must use the same hash as --hash-function. The signature is as long as the "
-	"modulus, and is different each time unless the salt is empty. openssl dgst -verify "
-	"accepts it with -sigopt rsa_padding_mode:pss.\n\n"
-	"Verification needs the same --salt-length. Most software uses the length of the hash, "
-	"such as 32 for sha256. The maximum is the modulus length minus the hash length minus 2: "
-	"222 bytes for 2048 bits and sha256.\n\n"
-	"With --data-type raw, the default, the data is a message of any length, which the command "
-	"hashes; with digest it is the hash itself, not a DigestInfo, and must have the length of "
-	"the hash function's output.\n\n" CRYPTO_SIGN_TEXT,
+	"modulus, and is randomized unless the salt is empty. You can verify the signature with "
+	"'openssl dgst -verify' and the option '-sigopt rsa_padding_mode:pss'.\n\n"
+	"You must use the same --salt-length to verify the signature. Most software uses the "
+	"length of the hash, such as 32 for sha256. The maximum salt length is the modulus length "
+	"minus the hash length minus 2. For a 2048-bit key and sha256, that is 222 bytes.\n\n"
+	"By default (--data-type raw), the data is a message of any length, which the command "
+	"hashes. With --data-type digest, the data is the hash itself, without a DigestInfo "
+	"prefix. The hash must have the correct length for the hash function.\n\n" CRYPTO_SIGN_TEXT,
     SIGN_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options, rsa_pkcs_pss_examples),
 };

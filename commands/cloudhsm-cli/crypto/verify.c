@@ -25,7 +25,7 @@ enum crypto_verify_option {
 #define SIGNATURE_PATH_OPTION                                                                      \
 	{                                                                                          \
 		.name = "signature-path", .type = OPTION_PATH, .one_of = ONE_OF_SIGNATURE,         \
-		.help = "File with the signature, in binary",                                      \
+		.help = "Binary file that contains the signature",                                 \
 	}
 
 #define SIGNATURE_OPTION                                                                           \
@@ -44,12 +44,11 @@ enum crypto_verify_option {
 
 /* The paragraphs that close every description. */
 #define CRYPTO_VERIFY_TEXT                                                                         \
-	"The key must be a public key with verify=true. Crypto users see all public keys: "        \
-	"another user's key does not have to be shared. " MESSAGE_TEXT                             \
-	" The signature is given either as a binary file with "                                    \
-	"--signature-path or in base64 with --signature.\n\n"                                      \
-	"A failed verification always gives the same message, whether the data, the key, a "       \
-	"parameter or the signature is wrong."
+	"The key must be a public key with verify=true. Every crypto user can use every public "   \
+	"key, so the owner doesn't have to share it. " MESSAGE_TEXT " Specify the signature "      \
+	"either as a binary file with --signature-path, or in base64 with --signature.\n\n"        \
+	"If verification fails, the error message doesn't say whether the data, the key, a "       \
+	"parameter, or the signature is wrong."
 
 /* The longest signature, of ML-DSA-87, has 4627 bytes. */
 #define SIGNATURE_MAX ((size_t)64 * 1024)
@@ -129,7 +128,7 @@ static const struct example ecdsa_examples[] = {
     {"Verify the signature of a file",
 	"crypto verify ecdsa --key-filter attr.label=sign-pub --hash-function sha256 "
 	"--data-path message.txt --signature-path message.ecdsa"},
-    {"Verify it against the hash of the file",
+    {"Verify a signature against a precomputed hash",
 	"crypto verify ecdsa --key-filter attr.label=sign-pub --hash-function sha256 "
 	"--data-type digest --data-path message.sha256 --signature-path message.ecdsa"},
 };
@@ -139,14 +138,17 @@ const struct command command_crypto_verify_ecdsa = {
     .summary = "Verify a signature with the ECDSA mechanism",
     .description =
 	"Verifies a signature with an EC public key on any curve except ed25519 (ECDSA, FIPS "
-	"186-5, section 6). The hash function must be the one used for signing. With --data-type "
-	"raw, the default, the data is the message, which the command hashes; with digest it is "
-	"the hash. Verification accepts a hash that is weaker than the key, even in FIPS mode.\n\n"
-	"The signature is r followed by s, each as wide as the order of the curve: 56 bytes on "
-	"P-224, 64 on P-256 and secp256k1, 96 on P-384, 132 on P-521. The DER form that openssl "
-	"writes is not accepted. To convert it, print the two numbers with openssl asn1parse "
-	"-inform DER, drop any leading 00, and pad each on the left with zeros to its full "
-	    "width. On a terminal, the hint for a DER signature shows the converted value.\n\n" CRYPTO_VERIFY_TEXT,
+	"186-5, section 6). The hash function must be the one used for signing. By default "
+	"(--data-type raw), the data is the message, which the command hashes. With --data-type "
+	"digest, the data is the hash. Verification accepts a hash that is weaker than the key, "
+	"even in FIPS mode.\n\n"
+	"The signature consists of the integers r and s, each padded to the size of the curve's "
+	"order. Its total length is 56 bytes for P-224, 64 for P-256 and secp256k1, 96 for P-384, "
+	"and 132 for P-521. The DER format that OpenSSL produces isn't accepted. To convert a DER "
+	"signature, print r and s with 'openssl asn1parse -inform DER'. Then remove any leading 00 "
+	"byte, and left-pad each number with zeros to half the total length. If you pass a DER "
+	"signature on a terminal, the error's hint shows the converted "
+	"signature.\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_ECDSA, ecdsa_options, ecdsa_examples),
 };
 
@@ -154,7 +156,7 @@ static const struct example ed25519_examples[] = {
     {"Verify the signature of a file",
 	"crypto verify ed25519 --key-filter attr.label=ed-pub --data-path message.txt "
 	"--signature-path message.ed25519"},
-    {"The same, but select the key by its curve and class",
+    {"Verify a signature, selecting the key by its curve and class",
 	"crypto verify ed25519 --key-filter attr.curve=ed25519 attr.class=public-key "
 	"--data-path message.txt --signature-path message.ed25519"},
 };
@@ -163,10 +165,10 @@ const struct command command_crypto_verify_ed25519 = {
     .path = "crypto verify ed25519",
     .summary = "Verify a signature with the Ed25519 mechanism",
     .description =
-	"Verifies a signature with a public key on the curve ed25519 (RFC 8032, section 5.1, and "
-	"FIPS 186-5, section 7.7). The message can be up to 16000 bytes long. The signature is 64 "
-	"bytes. An ed25519ph signature is not valid here, even if the key is the same.\n\n"
-	"Only hsm2m.medium in NON_FIPS mode supports Ed25519: see "
+	"Verifies a signature with an Ed25519 public key (RFC 8032, section 5.1, and FIPS 186-5, "
+	"section 7.7). The message can be up to 16000 bytes long. The signature is 64 bytes long. "
+	"This command can't verify an Ed25519ph signature, even one from the same key.\n\n"
+	"Only hsm2m.medium in NON_FIPS mode supports Ed25519. See "
 	"localhsm-policy(7).\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_ED25519, ed25519_options, ed25519_examples),
 };
@@ -175,7 +177,7 @@ static const struct example ed25519ph_examples[] = {
     {"Verify the signature of a file",
 	"crypto verify ed25519ph --key-filter attr.label=ed-pub --data-type raw --hash-function "
 	"sha512 --data-path message.txt --signature-path message.ed25519ph"},
-    {"Verify it against the hash of the file",
+    {"Verify a signature against a precomputed hash",
 	"crypto verify ed25519ph --key-filter attr.label=ed-pub --data-type digest "
 	"--hash-function sha512 --data-path message.sha512 --signature-path message.ed25519ph"},
 };
@@ -184,13 +186,14 @@ const struct command command_crypto_verify_ed25519ph = {
     .path = "crypto verify ed25519ph",
     .summary = "Verify a signature with the Ed25519ph mechanism",
     .description =
-	"Verifies an Ed25519ph signature with a public key on the curve ed25519 (RFC 8032 with an "
-	"empty context; HashEdDSA in FIPS 186-5, section 7.8). With --data-type raw the data is "
-	"the message, which the command hashes; with digest it is the 64-byte hash. The signature "
-	"is 64 bytes long.\n\n"
-	"Only hsm2m.medium in NON_FIPS mode supports Ed25519: see localhsm-policy(7). localhsm "
-	"needs OpenSSL 3.2 or newer, or 3.4 to verify a digest. With an older version, the command "
-	"fails and names the version that it needs.\n\n" CRYPTO_VERIFY_TEXT,
+	"Verifies an Ed25519ph signature with an Ed25519 public key (RFC 8032 with an empty "
+	"context; HashEdDSA in FIPS 186-5, section 7.8). With --data-type raw, the data is the "
+	"message, which the command hashes. With --data-type digest, the data is the 64-byte hash. "
+	"The signature is 64 bytes long.\n\n"
+	"Only hsm2m.medium in NON_FIPS mode supports Ed25519. See localhsm-policy(7). This command "
+	"requires OpenSSL 3.2 or later, or OpenSSL 3.4 or later to verify a digest. With an older "
+	"version, the command fails with an error that names the required "
+	"version.\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_ED25519PH, ed25519ph_options, ed25519ph_examples),
 };
 
@@ -198,7 +201,7 @@ static const struct example ml_dsa_examples[] = {
     {"Verify the signature of a file",
 	"crypto verify ml-dsa --key-filter attr.label=ml-dsa-pub --data-type raw "
 	"--hash-function shake256 --data-path message.txt --signature-path message.ml-dsa"},
-    {"Verify it against the mu of the file",
+    {"Verify a signature against a precomputed mu value",
 	"crypto verify ml-dsa --key-filter attr.label=ml-dsa-pub --data-type external-mu "
 	"--hash-function shake256 --data-path message.mu --signature-path message.ml-dsa"},
 };
@@ -207,12 +210,14 @@ const struct command command_crypto_verify_ml_dsa = {
     .path = "crypto verify ml-dsa",
     .summary = "Verify a signature with the ML-DSA mechanism",
     .description = "Verifies a signature with an ML-DSA public key (FIPS 204, section 5.3, with an "
-		   "empty context). With --data-type raw the data is the message; with external-mu "
-		   "it is the 64-byte mu of the message and this key, as in crypto sign ml-dsa. It "
-		   "does not matter which of the two the signature was made from.\n\n"
-		   "Only hsm2m.medium supports ML-DSA, in FIPS mode since 2026-09-01: see "
-		   "localhsm-policy(7). localhsm needs OpenSSL 3.5 or newer for ML-DSA keys and "
-		   "signatures, and says so if it finds an older one.\n\n" CRYPTO_VERIFY_TEXT,
+		   "empty context). With --data-type raw, the data is the message. With "
+		   "--data-type external-mu, the data is the 64-byte mu value that 'crypto sign "
+		   "ml-dsa --help' describes. You can verify a signature with either data type, "
+		   "regardless of which was used for signing.\n\n"
+		   "Only hsm2m.medium supports ML-DSA. In FIPS mode, ML-DSA has been available "
+		   "since 2026-09-01. See localhsm-policy(7). localhsm requires OpenSSL 3.5 or "
+		   "later for ML-DSA, and reports an error with older "
+		   "versions.\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_ML_DSA, ml_dsa_options, ml_dsa_examples),
 };
 
@@ -220,7 +225,7 @@ static const struct example rsa_pkcs_examples[] = {
     {"Verify the signature of a file",
 	"crypto verify rsa-pkcs --key-filter attr.label=rsa-pub --hash-function sha256 "
 	"--data-path message.txt --signature-path message.rsa"},
-    {"Verify it against the DigestInfo of the file's hash",
+    {"Verify a signature against the DigestInfo of a file's hash",
 	"crypto verify rsa-pkcs --key-filter attr.label=rsa-pub --hash-function sha256 "
 	"--data-type digest --data-path message.info --signature-path message.rsa"},
 };
@@ -229,11 +234,13 @@ const struct command command_crypto_verify_rsa_pkcs = {
     .path = "crypto verify rsa-pkcs",
     .summary = "Verify a signature with the RSA-PKCS mechanism",
     .description = "Verifies a signature with an RSA public key (RSASSA-PKCS1-v1_5 of RFC 8017, "
-		   "section 8.2). The signature is as long as the modulus, as openssl dgst -sign "
-		   "writes it. The hash function must be the one used for signing.\n\n"
-		   "With --data-type raw, the default, the data is the message, which the command "
-		   "hashes. With digest it is the DER DigestInfo of the hash (RFC 8017, section "
-		   "9.2), as in crypto sign rsa-pkcs.\n\n" CRYPTO_VERIFY_TEXT,
+		   "section 8.2). The signature is as long as the modulus, and has the format that "
+		   "'openssl dgst -sign' produces. The hash function must be the one used for "
+		   "signing.\n\n"
+		   "By default (--data-type raw), the data is the message, which the command "
+		   "hashes. With --data-type digest, the data is a DER DigestInfo structure (RFC "
+		   "8017, section 9.2). For the DigestInfo prefixes, see 'crypto sign rsa-pkcs "
+		   "--help'.\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_RSA_PKCS, rsa_pkcs_options, rsa_pkcs_examples),
 };
 
@@ -242,7 +249,7 @@ static const struct example rsa_pkcs_pss_examples[] = {
 	"crypto verify rsa-pkcs-pss --key-filter attr.label=rsa-pub --hash-function sha256 "
 	"--mgf mgf1-sha256 --salt-length 32 --data-path message.txt --signature-path "
 	"message.pss"},
-    {"Verify it against the hash of the file",
+    {"Verify a signature against a precomputed hash",
 	"crypto verify rsa-pkcs-pss --key-filter attr.label=rsa-pub --hash-function sha256 "
 	"--mgf mgf1-sha256 --salt-length 32 --data-type digest --data-path message.sha256 "
 	"--signature-path message.pss"},
@@ -254,9 +261,10 @@ const struct command command_crypto_verify_rsa_pkcs_pss = {
     .description =
 	"Verifies a signature with an RSA public key (RSASSA-PSS of RFC 8017, section 8.1). The "
 	"hash function and the salt length must be the ones used for signing, and --mgf must use "
-	"the same hash as --hash-function. openssl dgst -sign with -sigopt rsa_padding_mode:pss "
-	"uses the longest possible salt, unless you set rsa_pss_saltlen.\n\n"
-	"With --data-type raw, the default, the data is the message, which the command hashes; "
-	"with digest it is the hash itself, not a DigestInfo.\n\n" CRYPTO_VERIFY_TEXT,
+	"the same hash as --hash-function. When 'openssl dgst -sign' creates a PSS signature, it "
+	"uses the longest possible salt unless you set rsa_pss_saltlen.\n\n"
+	"By default (--data-type raw), the data is the message, which the command hashes. With "
+	"--data-type digest, the data is the hash itself, without a DigestInfo "
+	"prefix.\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_RSA_PKCS_PSS, rsa_pkcs_pss_options, rsa_pkcs_pss_examples),
 };

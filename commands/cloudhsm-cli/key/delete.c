@@ -43,11 +43,10 @@ const struct command command_key_delete = {
     .path = "key delete",
     .summary = "Delete a key in the HSM cluster",
     .description =
-	"Deletes one key from every HSM, without asking. Only the crypto user who owns the key may "
-	"do so, and only while its attribute destroyable is true. Earlier backups still hold the "
-	"key.\n\n"
-	"The filter must match exactly one key. Deleting one half of a key pair leaves the other "
-	"half.",
+	"Deletes one key from every HSM, without asking for confirmation. You must own the key, "
+	"and its 'destroyable' attribute must be true. Existing backups still contain the key.\n\n"
+	"The filter must match exactly one key. The public and private keys of a key pair must be "
+	"deleted separately.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

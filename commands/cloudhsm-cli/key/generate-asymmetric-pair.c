@@ -44,18 +44,20 @@ enum key_pair_last {
 	    ATTRIBUTES_OPTION("private-attributes", "PRIVATE_KEY_ATTRIBUTES", "the private key"),  \
 	[(unsigned)OPT_OWN + (n_own) + LAST_SHARE_CRYPTO_USERS] = SHARE_OPTION("the private key"), \
 	[(unsigned)OPT_OWN + (n_own) + LAST_MANAGE_QUORUM] = QUORUM_VALUE_OPTION(                  \
-	    "manage-private-key-quorum-value", "Approvals needed to manage the private key"),      \
+	    "manage-private-key-quorum-value", "Number of approvals required to manage the "       \
+		"private key"),                                                                    \
 	[(unsigned)OPT_OWN + (n_own) + LAST_USE_QUORUM] = QUORUM_VALUE_OPTION(                     \
-	    "use-private-key-quorum-value", "Approvals needed to use the private key")
+	    "use-private-key-quorum-value", "Number of approvals required to use the private key")
 
 /* Paragraphs of every description. */
 #define KEY_PAIR_OWNER_TEXT                                                                        \
-	"The crypto user who runs the command owns both halves. They may have the same label: "    \
-	"filters then tell them apart by attr.class=public-key and attr.class=private-key."
+	"The crypto user who runs the command owns both keys. If the two keys have the same "      \
+	"label, select one by adding attr.class=public-key or attr.class=private-key to a filter."
 #define KEY_PAIR_SHARE_TEXT                                                                        \
-	"--share-crypto-users applies to the private key, and --session to both halves. Every "    \
-	"crypto user sees every public key. Token keys need two HSMs, unless the key "             \
-	"availability check is switched off with configure-cli.\n\n" QUORUM_VALUES_TEXT(           \
+	"The --share-crypto-users option applies only to the private key, because every crypto "   \
+	"user can see every public key. The --session option applies to both keys. Persistent "    \
+	"(token) keys require at least two HSMs, unless you disable the key availability check "   \
+	"with configure-cli.\n\n" QUORUM_VALUES_TEXT(                                              \
 	    "the private key")
 
 /* The data of each command. */
@@ -153,19 +155,19 @@ static const struct option_spec ec_options[] = {
 	{
 	    .name = "curve",
 	    CHOICES(curves),
-	    .help = "Elliptic curve of the pair; prime256v1 and secp256r1 are two names of P-256",
+	    .help = "Elliptic curve of the key pair. Both prime256v1 and secp256r1 mean P-256",
 	    .flags = OPTION_REQUIRED,
 	},
 };
 
 static const struct example ec_examples[] = {
-    {"Generate a pair that signs and verifies on P-256",
+    {"Generate a P-256 key pair for signing",
 	"key generate-asymmetric-pair ec --public-label token-pub --private-label token-priv "
 	"--curve secp256r1 --public-attributes verify=true --private-attributes sign=true"},
-    {"Generate a non-extractable pair on the curve that Bitcoin and Ethereum use",
+    {"Generate a nonextractable key pair on the curve that Bitcoin and Ethereum use",
 	"key generate-asymmetric-pair ec --public-label wallet --private-label wallet "
 	"--curve secp256k1 --private-attributes sign=true extractable=false"},
-    {"Generate an Ed25519 pair, in a cluster in NON_FIPS mode",
+    {"Generate an Ed25519 key pair in a NON_FIPS cluster",
 	"key generate-asymmetric-pair ec --public-label code-pub --private-label code-priv "
 	"--curve ed25519 --public-attributes verify=true --private-attributes sign=true"},
 };
@@ -185,17 +187,19 @@ const struct command command_key_generate_asymmetric_pair_ec = {
     .summary = "Generate an Elliptic-Curve Cryptography (ECC) key pair",
     .description =
 	"Generates an elliptic-curve key pair inside the HSMs. " KEY_PAIR_OWNER_TEXT "\n\n"
-	"Both halves have all usage attributes off by default: give --public-attributes "
-	"verify=true and --private-attributes sign=true. Attributes that an EC key has no use "
-	"for, such as encrypt and decrypt, are accepted as on AWS. The private key may be "
-	"extracted (wrapped) unless it is made with extractable=false.\n\n" KEY_PAIR_SHARE_TEXT
-	"\n\n"
-	"The answer holds the key objects of both halves. ec-point is the DER OCTET STRING "
-	"around the uncompressed point, as hsm2m.medium prints it, and P-256 is called secp256r1 "
-	"whichever name was given.\n\n"
-	"Pairs on the curve ed25519 are for crypto sign ed25519 and ed25519ph. Only hsm2m.medium "
-	"clusters in NON_FIPS mode have them: see localhsm-policy(7). Their key-type is ec, too, "
-	"and their ec-point is the DER OCTET STRING around the 32 bytes of RFC 8032.",
+	"By default, neither key can be used for any operation. To allow signing, specify "
+	"--public-attributes verify=true and --private-attributes sign=true. As on AWS, the "
+	"command also accepts attributes that don't apply to EC keys, such as 'encrypt' and "
+	"'decrypt'. The private key can be exported by wrapping, unless you create it with "
+	"extractable=false.\n\n"
+	KEY_PAIR_SHARE_TEXT "\n\n"
+	"The output describes both keys. As on hsm2m.medium, the ec-point attribute is a DER OCTET "
+	"STRING that contains the uncompressed point. The output always shows P-256 as "
+	"secp256r1.\n\n"
+	"Use ed25519 keys with 'crypto sign ed25519' and 'crypto sign ed25519ph'. Only "
+	"hsm2m.medium clusters in NON_FIPS mode support this curve. See localhsm-policy(7). "
+	"Ed25519 keys have the key type ec. Their ec-point attribute is a DER OCTET STRING that "
+	"contains the 32-byte public key (RFC 8032).",
     .options = ec_options,
     .n_options = ARRAY_LENGTH(ec_options),
     .examples = ec_examples,
@@ -219,18 +223,17 @@ static const struct option_spec ml_dsa_options[] = {
 	{
 	    .name = "mldsa-algorithm",
 	    CHOICES(algorithms),
-	    .help = "Parameter set of the pair; the higher its number, the longer its keys and "
-		    "signatures",
+	    .help = "ML-DSA parameter set. Higher numbers have longer keys and signatures",
 	    .flags = OPTION_REQUIRED,
 	},
 };
 
 static const struct example ml_dsa_examples[] = {
-    {"Generate a pair that signs and verifies",
+    {"Generate a key pair for signing",
 	"key generate-asymmetric-pair ml-dsa --public-label release-pub --private-label "
 	"release-priv --mldsa-algorithm ML-DSA-65 --public-attributes verify=true "
 	"--private-attributes sign=true"},
-    {"Generate a pair, and share its private key with another crypto user",
+    {"Generate a key pair, and share its private key with another crypto user",
 	"key generate-asymmetric-pair ml-dsa --public-label team-pub --private-label team-priv "
 	"--mldsa-algorithm ML-DSA-87 --public-attributes verify=true --private-attributes "
 	"sign=true --share-crypto-users bob"},
@@ -250,16 +253,18 @@ const struct command command_key_generate_asymmetric_pair_ml_dsa = {
     .description =
 	"Generates a key pair inside the HSMs for ML-DSA, the post-quantum signature scheme of "
 	"FIPS 204. " KEY_PAIR_OWNER_TEXT "\n\n"
-	"Both halves have all usage attributes off by default: give --public-attributes "
-	"verify=true and --private-attributes sign=true. ML-DSA keys cannot be wrapped, "
-	"unwrapped or imported, whatever their attributes: the private key stays in its cluster "
-	"and in clones of it.\n\n"
-	"Only hsm2m.medium supports ML-DSA, in FIPS mode since 2026-09-01: see localhsm-policy(7). "
-	"localhsm needs OpenSSL 3.5 for it and refuses the command with an older "
-	"version.\n\n" KEY_PAIR_SHARE_TEXT "\n\n"
-	"The answer holds the key objects of both halves, with mldsa-algorithm. Their "
-	"key-length-bytes is the length of the FIPS 204 encoding, and their check-value is the "
-	"beginning of the SHA-1 digest of the public key (DER SubjectPublicKeyInfo).",
+	"By default, neither key can be used for any operation. To allow signing, specify "
+	"--public-attributes verify=true and --private-attributes sign=true. ML-DSA keys can't be "
+	"wrapped, unwrapped, or imported, regardless of their attributes. The private key can "
+	"therefore exist only in this cluster and its clones.\n\n"
+	"Only hsm2m.medium supports ML-DSA. In FIPS mode, ML-DSA has been available since "
+	"2026-09-01. See localhsm-policy(7). localhsm requires OpenSSL 3.5 or later for ML-DSA, "
+	"and reports an error with older versions.\n\n"
+	KEY_PAIR_SHARE_TEXT "\n\n"
+	"The output describes both keys, including their mldsa-algorithm attribute. The "
+	"key-length-bytes attribute is the length of the key's FIPS 204 encoding. The check-value "
+	"attribute contains the first bytes of the SHA-1 digest of the public key (DER "
+	"SubjectPublicKeyInfo).",
     .options = ml_dsa_options,
     .n_options = ARRAY_LENGTH(ml_dsa_options),
     .examples = ml_dsa_examples,
@@ -301,7 +306,7 @@ static const struct option_spec rsa_options[] = {
 };
 
 static const struct example rsa_examples[] = {
-    {"Generate a wrapping pair, to receive keys from another cluster",
+    {"Generate a wrapping key pair to receive keys from another cluster",
 	"key generate-asymmetric-pair rsa --public-label transport --private-label transport "
 	"--modulus-size-bits 2048 --public-exponent 65537 --public-attributes wrap=true "
 	"--private-attributes unwrap=true"},
@@ -322,12 +327,15 @@ const struct command command_key_generate_asymmetric_pair_rsa = {
     .summary = "Generate an RSA key pair",
     .description =
 	"Generates an RSA key pair inside the HSMs. " KEY_PAIR_OWNER_TEXT "\n\n"
-	"Both halves have all usage attributes off by default: give --public-attributes "
-	"verify=true or wrap=true, and --private-attributes sign=true or unwrap=true. wrap is "
-	"for public keys only and unwrap for private keys only. The private key may be extracted "
-	"(wrapped) unless it is made with extractable=false. There is no --label and no "
-	"--attributes for a pair.\n\n" KEY_PAIR_SHARE_TEXT "\n\n"
-	"The answer holds the key objects of both halves. Their check-value is the beginning of "
+	"By default, neither key can be used for any operation. To allow signing, specify "
+	"--public-attributes verify=true and --private-attributes sign=true. To allow key "
+	"wrapping, specify --public-attributes wrap=true and --private-attributes unwrap=true. "
+	"Only the public key can wrap, and only the private key can unwrap. The private key can be "
+	"exported by wrapping, unless you create it with extractable=false. This command has "
+	"separate label and attribute options for each key, instead of --label and "
+	"--attributes.\n\n"
+	KEY_PAIR_SHARE_TEXT "\n\n"
+	"The output describes both keys. Their check-value attribute contains the first bytes of "
 	"the SHA-1 digest of the public key (DER SubjectPublicKeyInfo).",
     .options = rsa_options,
     .n_options = ARRAY_LENGTH(rsa_options),

@@ -22,7 +22,7 @@ enum encoding { REFERENCE_PEM, PEM, CLOUDHSM_REFERENCE_PEM };
 static const struct option_choice encodings[] = {
     [REFERENCE_PEM] = {.value = "reference-pem",
 	.help = "PEM file that refers to a private RSA or EC key in the HSMs"},
-    [PEM] = {.value = "pem", .help = "PEM file of a public key"},
+    [PEM] = {.value = "pem", .help = "PEM file that contains a public key"},
     [CLOUDHSM_REFERENCE_PEM] = {.value = "cloudhsm-reference-pem",
 	.help = "PEM file in CloudHSM's format that refers to any private key in the HSMs"},
 };
@@ -43,11 +43,11 @@ static const struct option_spec options[] = {
 	    .help = "File to write. An existing file is replaced",
 	    .flags = OPTION_REQUIRED,
 	},
-    [OPT_FILTER] = FILTER_OPTION("filter", "the key for the file", OPTION_REQUIRED),
+    [OPT_FILTER] = FILTER_OPTION("filter", "the key to write to the file", OPTION_REQUIRED),
 };
 
 static const struct example examples[] = {
-    {"Export the public key of a pair",
+    {"Export the public key of a key pair",
 	"key generate-file --encoding pem --path exported.pem --filter attr.label=wrapping"},
     {"Export the public key by selecting the private key",
 	"key generate-file --encoding pem --path sign.pem --filter attr.label=sign-priv"},
@@ -105,29 +105,31 @@ const struct command command_key_generate_file = {
     .summary = "Generate a key file from a key in the HSM cluster. This command does not export "
 	       "any private key data from the HSM",
     .description =
-	"Writes the public key of an RSA, EC or ML-DSA key to a file, or a file that refers to "
-	"its private key. Secret keys have neither and are refused.\n\n"
-	"pem: the public key as PEM SubjectPublicKeyInfo (BEGIN PUBLIC KEY), which openssl "
-	"reads. The filter may match a public key, a private key, or both halves of one pair; the "
-	"file always contains the public key. In strict mode, the filter must match one key.\n\n"
-	"reference-pem and cloudhsm-reference-pem: the reference of a private key, and its public "
-	"half. The private key itself never leaves the HSMs. The filter must match only the "
-	"private key. Such a file is of no use without the HSMs.\n\n"
-	"A reference-pem file looks like an ordinary private key. A program that has loaded "
-	"neither the engine nor the provider may make invalid signatures with it and report no "
-	"error: OpenSSL does with EC keys, Java also with RSA keys. The command warns of that on "
-	"standard error. cloudhsm-reference-pem is safe, because only the provider reads it.\n\n"
-	"A reference-pem file of an RSA key is BEGIN RSA PRIVATE KEY (PKCS #1), with the "
-	"modulus and the public exponent as they are, the reference in place of the private "
-	"exponent, and 0 for each other number. For an EC key it is BEGIN EC PRIVATE KEY (RFC "
-	"5915), with the curve and the public point as they are and the reference in place of "
-	"the private number. Ed25519 and ML-DSA keys have no such file.\n\n"
-	"A cloudhsm-reference-pem file can refer to any private key. It is BEGIN CLOUDHSM KEY "
-	"REFERENCE around a DER SEQUENCE of the version, which is 1, the reference, and the "
-	"SubjectPublicKeyInfo. AWS does not publish either format.\n\n"
-	"The file is written atomically, with mode 0644 as restricted by the umask, and replaces "
-	"an existing file. The encoding ksp-key-reference is for Windows only and is not "
-	"supported.",
+	"Writes either a public key or a reference to a private key to a file. The command "
+	"supports RSA, EC, and ML-DSA keys, but not secret keys.\n\n"
+	"The pem encoding writes the public key as a SubjectPublicKeyInfo (BEGIN PUBLIC KEY), "
+	"which OpenSSL can read. The filter can match the public key, the private key, or both "
+	"keys of one pair. In strict mode, the filter must match exactly one key.\n\n"
+	"The reference-pem and cloudhsm-reference-pem encodings write a private key's key "
+	"reference, together with its public key. The file contains no private key material, so it "
+	"works only with the HSMs. The filter must match only the private key.\n\n"
+	"A reference-pem file looks like an ordinary private key. A program that hasn't loaded the "
+	"CloudHSM engine or provider may therefore create invalid signatures with the file, and "
+	"report no error. This happens with EC keys in OpenSSL, and with both EC and RSA keys in "
+	"Java. The command prints a warning about this risk. The cloudhsm-reference-pem encoding "
+	"avoids the risk, because only the provider can read it.\n\n"
+	"For an RSA key, a reference-pem file is in PKCS #1 format (BEGIN RSA PRIVATE KEY). It "
+	"contains the real modulus and public exponent. The key reference replaces the private "
+	"exponent, and the other numbers are 0. For an EC key, the file is in RFC 5915 format "
+	"(BEGIN EC PRIVATE KEY). It contains the real curve and public point, and the key "
+	"reference replaces the private value. The reference-pem encoding doesn't support Ed25519 "
+	"or ML-DSA keys.\n\n"
+	"A cloudhsm-reference-pem file (BEGIN CLOUDHSM KEY REFERENCE) can refer to any private "
+	"key. It contains a DER SEQUENCE of the version number 1, the key reference, and the "
+	"SubjectPublicKeyInfo. AWS doesn't document either reference format, so localhsm's files "
+	"may differ from AWS's.\n\n"
+	"The file is written atomically, and replaces any existing file. Its mode is 0644, "
+	"modified by your umask. The Windows-only encoding ksp-key-reference isn't supported.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

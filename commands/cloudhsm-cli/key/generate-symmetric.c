@@ -31,9 +31,9 @@
 		    ATTRIBUTES_OPTION("attributes", "KEY_ATTRIBUTES", "the " what),                \
 		[SYMMETRIC_SHARE] = SHARE_OPTION("the " what),                                     \
 		[SYMMETRIC_MANAGE_QUORUM] = QUORUM_VALUE_OPTION(                                   \
-		    "manage-key-quorum-value", "Approvals needed to manage the key"),              \
+		    "manage-key-quorum-value", "Number of approvals required to manage the key"),  \
 		[SYMMETRIC_USE_QUORUM] = QUORUM_VALUE_OPTION(                                      \
-		    "use-key-quorum-value", "Approvals needed to use the key"),                    \
+		    "use-key-quorum-value", "Number of approvals required to use the key"),        \
 	}
 
 enum key_symmetric_option {
@@ -86,7 +86,7 @@ static const struct option_spec aes_options[] =
 static const struct example aes_examples[] = {
     {"Generate an AES-256 key",
 	"key generate-symmetric aes --label payments --key-length-bytes 32"},
-    {"Generate an AES-128 key that encrypts and decrypts and can never leave the HSMs",
+    {"Generate a nonextractable AES-128 key for encryption and decryption",
 	"key generate-symmetric aes --label archive --key-length-bytes 16 "
 	"--attributes encrypt=true decrypt=true extractable=false"},
     {"Generate a key that wraps other keys, and share it with bob",
@@ -98,17 +98,17 @@ const struct command command_key_generate_symmetric_aes = {
     .path = "key generate-symmetric aes",
     .summary = "Generate an AES key",
     .description =
-	"Generates an AES key inside the HSMs. The crypto user who runs the command becomes its "
-	"owner: the only one who can share, change, wrap or delete it. Keys of 16, 24 and 32 bytes "
-	"are AES-128, AES-192 and AES-256.\n\n"
-	"By default the key can sign, verify and be extracted (wrapped), but cannot encrypt, "
-	"decrypt, derive, wrap or unwrap. Use --attributes to change that. extractable=false makes "
-	"a key that can never be wrapped, and sets never-extractable. The attribute token cannot "
-	"be given; --session makes a session key.\n\n"
-	"A token key is written to every HSM of the cluster and needs at least two of them, unless "
-	"the key availability check is switched off with configure-cli.\n\n"
-	"The answer holds the whole key object. Its check-value is the first 3 bytes of the "
-	"encryption of a zero block.\n\n" QUORUM_VALUES_TEXT("the key"),
+	"Generates an AES key inside the HSMs. The crypto user who runs the command owns the key. "
+	"Only the owner can share, change, wrap, or delete it. Key lengths of 16, 24, and 32 bytes "
+	"produce AES-128, AES-192, and AES-256 keys.\n\n"
+	"By default, the key can sign and verify, and can be exported by wrapping. To allow it to "
+	"encrypt, decrypt, derive, wrap, or unwrap, use --attributes. If you specify "
+	"extractable=false, the key can never be exported, and its never-extractable attribute is "
+	"true. To create a session key, use --session instead of the 'token' attribute.\n\n"
+	"A persistent (token) key is stored on every HSM in the cluster. The cluster must have at "
+	"least two HSMs, unless you disable the key availability check with configure-cli.\n\n"
+	"The output describes the new key. Its check-value attribute is the first 3 bytes of the "
+	"result of encrypting a block of zeros.\n\n" QUORUM_VALUES_TEXT("the key"),
     .options = aes_options,
     .n_options = ARRAY_LENGTH(aes_options),
     .examples = aes_examples,
@@ -125,7 +125,7 @@ static const struct option_spec generic_options[] = KEY_SYMMETRIC_OPTIONS(
     "generic secret", 1, GENERIC_SECRET_BYTES_MAX, 1, GENERIC_SECRET_BYTES_TEXT);
 
 static const struct example generic_examples[] = {
-    {"Generate a secret of 32 bytes, such as an HMAC-SHA-256 key",
+    {"Generate a 32-byte secret, such as an HMAC-SHA-256 key",
 	"key generate-symmetric generic-secret --label hmac --key-length-bytes 32"},
     {"Generate a secret for this session only",
 	"key generate-symmetric generic-secret --label scratch --key-length-bytes 64 --session"},
@@ -136,11 +136,10 @@ const struct command command_key_generate_symmetric_generic_secret = {
     .summary = "Generate a Generic Secret key",
     .description = "Generates a secret of up to " DIGITS_OF(
 	GENERIC_SECRET_BYTES_MAX) " random bytes inside the HSMs, for example for HMAC. The crypto "
-				  "user who runs the command becomes its owner.\n\n"
-				  "Attributes, session keys and the key availability check work "
-				  "as in key generate-symmetric aes. A generic secret has no "
-				  "check value: the field is absent from its key "
-				  "object.\n\n" QUORUM_VALUES_TEXT("the key"),
+	    "user who runs the command becomes its owner.\n\n"
+	    "Attributes, session keys, and the key availability check work as they do for 'key "
+	    "generate-symmetric aes'. A generic secret has no key check value, so the output has "
+	    "no check-value attribute.\n\n" QUORUM_VALUES_TEXT("the key"),
     .options = generic_options,
     .n_options = ARRAY_LENGTH(generic_options),
     .examples = generic_examples,

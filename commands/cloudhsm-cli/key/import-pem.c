@@ -31,7 +31,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "path",
 	    .type = OPTION_PATH,
-	    .help = "File with the public key in PEM format",
+	    .help = "PEM file that contains the public key",
 	    .flags = OPTION_REQUIRED,
 	},
     [OPT_LABEL] = LABEL_OPTION("label", "Label of the imported key"),
@@ -95,25 +95,27 @@ const struct command command_key_import_pem = {
     .path = "key import pem",
     .summary = "Import key from a PEM file",
     .description =
-	"Imports an external public key as a token key. The crypto user who runs the command "
-	"becomes its owner. To import a private or a secret key, use key unwrap.\n\n"
-	"The file must hold one public key in PEM format: a SubjectPublicKeyInfo (BEGIN PUBLIC "
-	"KEY) of an RSA key, of an EC key on a named curve of key "
-	"generate-asymmetric-pair ec, or of an Ed25519 key if the cluster supports those; or, for "
-	"RSA, a PKCS #1 key (BEGIN RSA PUBLIC KEY). An RSA key has a modulus of " MODULUS_TEXT
-	", and an odd public exponent of " EXPONENT_TEXT " or more.\n\n"
-	"The key is recognized by its content, not by its PEM label. Text around it is ignored, "
-	"and so are EC parameters, and the certificate, request or private key of the same key. "
-	"Lines may be indented, joined, or end in CR LF, and the text may be UTF-16. --path may be "
-	"a pipe: in bash, --path <(openssl x509 -pubkey -noout -in certificate.pem).\n\n"
-	"Everything else is refused. The error names the format and, if possible, a command that "
-	"converts it. This applies to DER, certificates and requests, private keys, keystores, and "
-	"OpenSSH and PuTTY keys. Also refused are EC keys with explicit parameters, ML-DSA keys, "
-	"and two different keys in one file. The key must match --key-type-class; Ed25519 is "
-	"ec-public.\n\n"
-	"All usage attributes are off by default: give --attributes wrap=true to wrap keys with "
-	"it, or verify=true to verify signatures. The local attribute is false. There is no "
-	"--session: imported keys are token keys.",
+	"Imports a public key into the cluster. The crypto user who runs the command owns the key. "
+	"To import a private or secret key, use 'key unwrap' instead.\n\n"
+	"The file must contain one public key in PEM format, normally as a SubjectPublicKeyInfo "
+	"(BEGIN PUBLIC KEY). An RSA key can also be in PKCS #1 format (BEGIN RSA PUBLIC KEY). An "
+	"RSA key must have a modulus of " MODULUS_TEXT ", and an odd public exponent of at least "
+	EXPONENT_TEXT ". An EC key must use a named curve that 'key generate-asymmetric-pair ec' "
+	"supports. You can import an Ed25519 key only if the cluster supports that curve.\n\n"
+	"The command identifies the key by its content, not by its PEM label. It ignores "
+	"surrounding text and EC parameters. It also ignores a certificate, certificate request, "
+	"or private key that matches the public key. The lines of the file can be indented or "
+	"joined, and can end in CR LF. The file can be encoded in UTF-16. It can also be a pipe, "
+	"such as <(openssl x509 -pubkey -noout -in certificate.pem) in bash.\n\n"
+	"The command rejects other formats, including DER, certificates, certificate requests, "
+	"private keys, keystores, and OpenSSH and PuTTY keys. The error message identifies the "
+	"format and, if possible, suggests a command to convert it. The command also rejects EC "
+	"keys with explicit parameters, ML-DSA keys, and files that contain two different keys. "
+	"The key's type must match --key-type-class. For an Ed25519 key, specify ec-public.\n\n"
+	"By default, the imported key can't be used for any operation. Specify --attributes "
+	"wrap=true to allow key wrapping, or --attributes verify=true to allow signature "
+	"verification. The key's 'local' attribute is false. Imported keys are always persistent "
+	"(token) keys, so there is no --session option.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -27,8 +27,8 @@ static const struct option_spec options[] = {
 	{
 	    .name = "max-items",
 	    .type = OPTION_U64,
-	    .help = "Maximum number of keys to list. When there are more, the answer ends with a "
-		    "next_token for --starting-token",
+	    .help = "Maximum number of keys to list. If there are more keys, the output includes a "
+		    "next_token value that you can pass to --starting-token",
 	    .min = 1,
 	    .max = UINT32_MAX,
 	    .default_text = "10",
@@ -37,17 +37,17 @@ static const struct option_spec options[] = {
 	{
 	    .name = "starting-token",
 	    .type = OPTION_U64,
-	    .help = "Where to continue: the next_token of the page before",
+	    .help = "To continue a list, specify the next_token value from the previous page",
 	    .max = UINT64_MAX,
-	    .numbers = "the next_token of the page before",
+	    .numbers = "the next_token value from the previous page",
 	},
     [OPT_VERBOSE] =
 	{
 	    .name = "verbose",
 	    .short_name = 'v',
 	    .type = OPTION_FLAG,
-	    .help = "Lists owners, sharees and all attributes of each key, not only its reference "
-		    "and label",
+	    .help = "Include each key's owner, shared users, and attributes. By default, only the "
+		    "key reference and label are shown",
 	},
 };
 
@@ -55,7 +55,8 @@ static const struct example examples[] = {
     {"Find a key by its label", "key list --filter attr.label=data"},
     {"Show all attributes of the RSA private keys",
 	"key list --filter attr.key-type=rsa attr.class=private-key --verbose"},
-    {"List keys in pages of two: the second page", "key list --max-items 2 --starting-token 2"},
+    {"List the second page of keys, with two keys on each page",
+	"key list --max-items 2 --starting-token 2"},
 };
 
 static const struct reply_node listed_key = OBJECT_NODE("", listed_key_fields);
@@ -156,23 +157,24 @@ const struct command command_key_list = {
     .summary =
 	"List the keys the current user owns, shares, and all public keys in the HSM cluster",
     .description =
-	"Lists keys in ascending order of their references: those that you own, those that are "
-	"shared with you, and all public keys. Crypto users and admins may run it; an admin "
-	"sees the references and labels of all keys, and --verbose changes nothing for "
-	"admins.\n\n"
-	"A filter is key-reference=0x<HEX>, or one or more words attr.<KEY_ATTRIBUTE>=<VALUE> "
-	"that must all match. The value is compared by the type of its attribute: true and "
-	"false for flags, numbers for lengths, hexadecimal digits in either case for modulus, "
-	"check-value and id, and the rest as it is printed. 3des means des3. If no key "
-	"matches, the list is empty, which is not an error.\n\n"
-	"Without --verbose, each key is shown by its key-reference and label alone: add "
-	"--verbose to see other attributes. An answer holds 10 keys unless --max-items says "
-	"otherwise. total_key_count counts every match, returned_key_count those of the page, "
-	"and next_token, absent from the last page, is a string.\n\n"
-	"cluster-coverage is \"full\" if every HSM has the key, \"inconsistent\" if not, and "
-	"\"session\" for a session key. An attribute on which the HSMs disagree reads "
-	"\"inconsistent\": repair it with key set-attribute. So does the key-coverage of a "
-	"share that is missing on some HSMs: repair it with key share or key unshare.",
+	"Lists keys in ascending order of key reference. A crypto user sees the keys that they "
+	"own, the keys that are shared with them, and all public keys. An admin sees all keys, but "
+	"only their references and labels, even with --verbose.\n\n"
+	"A filter is either key-reference=0x<HEX>, or one or more attr.<KEY_ATTRIBUTE>=<VALUE> "
+	"conditions that must all match. Specify Boolean attributes as true or false, and lengths "
+	"as decimal numbers. Specify modulus, check-value, and id in uppercase or lowercase "
+	"hexadecimal. Specify other values as they appear in the output. You can write 3des for "
+	"des3. If no key matches, the command succeeds and prints an empty list.\n\n"
+	"By default, the output shows only the reference and label of each key. Use --verbose to "
+	"see the other attributes. The output contains up to 10 keys, unless you specify "
+	"--max-items. The total_key_count field is the number of matching keys, and "
+	"returned_key_count is the number on this page. Every page except the last also has a "
+	"next_token string.\n\n"
+	"The cluster-coverage field is \"full\" if every HSM has the key, \"inconsistent\" if some "
+	"don't, and \"session\" for a session key. If an attribute differs between HSMs, its value "
+	"is shown as \"inconsistent\". To fix the attribute, run 'key set-attribute'. If a key is "
+	"shared with a user on only some HSMs, that user's key-coverage field is \"inconsistent\". "
+	"To fix the sharing, run 'key share' or 'key unshare'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

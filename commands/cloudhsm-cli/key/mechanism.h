@@ -52,13 +52,13 @@ enum own_option {
 			     [(unsigned)(first) + OWN_TAG_LENGTH_BITS] = TAG_LENGTH_BITS_OPTION
 
 #define OAEP_OPTIONS(first)                                                                        \
-	[(unsigned)(first) + OWN_HASH_FUNCTION] = HASH_FUNCTION_OPTION("Hash function of OAEP"),   \
+	[(unsigned)(first) + OWN_HASH_FUNCTION] = HASH_FUNCTION_OPTION("Hash function for OAEP"),  \
 			     [(unsigned)(first) + OWN_MGF] = MGF_OPTION("OAEP")
 
 /* A help paragraph for the commands that have --hash-function and --mgf. */
 #define HASH_SPELLINGS_TEXT                                                                        \
-	"Hash names are case-insensitive and may have a hyphen: SHA-256 means sha256. In --mgf, "  \
-	"the prefix mgf1- is optional."
+	"Hash names are case-insensitive and can contain a hyphen, so SHA-256 is the same as "     \
+	"sha256. In --mgf, the prefix mgf1- is optional."
 
 /* The parsed values of a mechanism's options. Free them with mechanism_values_done(). */
 struct mechanism_values {

@@ -44,7 +44,8 @@ static bool takes_hex(const char *text)
 static int refuse_hex(const char *text, const char *prefix, const char *name, struct error *err)
 {
 	return error_raisef(err, ERR_USAGE,
-	    "invalid value '%s' for '%s%s': it must be 0x and two hexadecimal digits for each byte",
+	    "invalid value '%s' for '%s%s': it must be 0x followed by two hexadecimal digits for "
+	    "each byte",
 	    text, prefix, name);
 }
 
@@ -181,6 +182,6 @@ int option_hex(const struct args *args, unsigned option, const char *name, struc
 	if (text && !takes_hex(text))
 		return refuse_hex(text, "--", name, err);
 	if (text && !bytes_from_hex(data, text, strlen(text)))
-		return error_raise(err, ERR_INTERNAL, "an option in hex was not checked");
+		return error_raise(err, ERR_INTERNAL, "a hexadecimal option was not validated");
 	return bytes_failed(data) ? error_raise(err, ERR_MEMORY) : 0;
 }

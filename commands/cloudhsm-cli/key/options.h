@@ -18,8 +18,9 @@ extern const struct option_choice hash_choices[HASH_CHOICES], mgf_choices[HASH_C
 #define FILTER_OPTION(option_name, what, option_flags)                                             \
 	{                                                                                          \
 		.name = (option_name), .type = OPTION_LIST,                                        \
-		.help = "Selects " what " by its reference (key-reference=0x<HEX>) or by one or "  \
-			"more attributes (attr.<KEY_ATTRIBUTE>=<VALUE>) that must all match",      \
+		.help = "Selects " what ". Specify either a key reference "                        \
+		    "(key-reference=0x<HEX>) or one or more attributes "                           \
+		    "(attr.<KEY_ATTRIBUTE>=<VALUE>), all of which must match",                     \
 		.flags = (option_flags), .complete = complete_filter,                              \
 	}
 
@@ -32,15 +33,15 @@ extern const struct option_choice hash_choices[HASH_CHOICES], mgf_choices[HASH_C
 #define SESSION_OPTION(what)                                                                       \
 	{                                                                                          \
 		.name = "session", .type = OPTION_FLAG,                                            \
-		.help = "Creates a session " what ", which exists on one HSM only and is deleted " \
-			"when the login ends",                                                     \
+		.help = "Creates a session " what ", which exists on only one HSM and is deleted " \
+		    "when you log out",                                                            \
 	}
 
 #define ATTRIBUTES_OPTION(option_name, option_metavar, what)                                       \
 	{                                                                                          \
 		.name = (option_name), .type = OPTION_LIST, .metavar = (option_metavar),           \
-		.help = "Attributes of " what ", each as <KEY_ATTRIBUTE>=<VALUE>, to override "    \
-			"the defaults",                                                            \
+		.help = "Attributes of " what ". Specify each attribute as "                       \
+		    "<KEY_ATTRIBUTE>=<VALUE>",                                                     \
 		.complete = complete_attribute,                                                    \
 	}
 
@@ -61,17 +62,20 @@ enum key_together { TOGETHER_QUORUM = 1 };
 
 /* Paragraph of the commands that make a key which a quorum may guard. key: "the key". */
 #define QUORUM_VALUES_TEXT(key)                                                                    \
-	"The two quorum values say how many users among the owner and the sharees of " key         \
-	" must "                                                                                   \
-	"approve managing it (wrap, unwrap, share, unshare, set-attribute) and signing with it. "  \
-	"They must be given together. Each is " QUORUM_TEXT ", cannot exceed "                     \
-	"the number of these users, and cannot be changed later."
+	"The two quorum options set the number of approvals that are required to manage or "       \
+	"use " key                                                                                 \
+	". Managing a key means wrapping, unwrapping, sharing, unsharing, or changing its "        \
+	"attributes. Using a key means signing with it. The approvers are the key's owner and "    \
+	"the users that the key is shared with. You must specify both quorum options or neither. " \
+	"Each value must be from " QUORUM_TEXT ", and can't exceed the number of approvers. You "  \
+	"can't change the values later."
 
 /* Paragraphs of commands that a key's quorum may guard. service: "key-management". */
 #define KEY_APPROVAL_TEXT(option, service, key)                                                    \
-	"If " key " has a quorum, " option " names a token file for the service " service          \
-	" and this key. Generate it in the same login with quorum token-sign generate, and have "  \
-	"enough of the key's users sign it. The token is used up when the command succeeds."
+	"If " key " requires quorum approval, pass a signed token file with " option               \
+	". To get the file, run 'quorum token-sign generate --service " service                    \
+	"' for that key in the same login session. Then have the required number of the key's "    \
+	"users sign the file. A token can approve only one successful command."
 
 /* text: what it is the hash function of; scheme: what the mask generation function belongs to. */
 #define HASH_FUNCTION_OPTION(text)                                                                 \
@@ -84,8 +88,8 @@ enum key_together { TOGETHER_QUORUM = 1 };
 #define MGF_OPTION(scheme)                                                                         \
 	{                                                                                          \
 		.name = "mgf", .type = OPTION_ENUM,                                                \
-		.help = "Mask generation function of " scheme                                      \
-			"; it must use the same hash as --hash-function",                          \
+		.help = "Mask generation function for " scheme                                     \
+			". It must use the same hash as --hash-function",                          \
 		.choices = mgf_choices, .n_choices = HASH_CHOICES,                                 \
 		.flags = OPTION_REQUIRED | OPTION_ANY_CASE,                                        \
 	}

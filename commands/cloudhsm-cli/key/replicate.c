@@ -12,7 +12,7 @@ enum option { OPT_FILTER, OPT_SOURCE_CLUSTER_ID, OPT_DESTINATION_CLUSTER_ID };
 
 static const struct option_spec options[] = {
     [OPT_FILTER] =
-	FILTER_OPTION("filter", "the key to replicate, in the source cluster,", OPTION_REQUIRED),
+	FILTER_OPTION("filter", "the key to replicate from the source cluster", OPTION_REQUIRED),
     [OPT_SOURCE_CLUSTER_ID] = SOURCE_CLUSTER_OPTION("the key"),
     [OPT_DESTINATION_CLUSTER_ID] = DESTINATION_CLUSTER_OPTION("the key"),
 };
@@ -50,31 +50,31 @@ const struct command command_key_replicate = {
     .path = "key replicate",
     .summary = "Replicate a key from a source to a destination cluster",
     .description =
-	"Copies a token key to a clone of its cluster, keeping the key's reference, attributes, "
-	    "owner, and shared users. Two clusters are clones if one was created from a backup "
-	    "of the other, or if both were created from backups of the same cluster. Both must "
-	    "be in the configuration file.\n\n"
+	"Copies a persistent (token) key to a clone of its cluster. The copy has the same key "
+	"reference, attributes, owner, and shared users. Two clusters are clones if one was "
+	"created from a backup of the other, or if both were created from backups of the same "
+	"cluster. Both clusters must be in the configuration file.\n\n"
 	"To get a clone, find a backup of the source cluster, and create a cluster from it:\n\n"
 	"  localhsm cloudhsmv2 describe-backups --filters clusterIds=<CLUSTER_ID>\n"
 	"  localhsm up --source-backup-id <BACKUP_ID>\n\n"
-	"The second command also adds the clone to the configuration file. A backup is taken "
-	"every day, and whenever an HSM is added or deleted. On AWS, use aws cloudhsmv2 "
-	"create-cluster --source-backup-id, and then configure-cli add-cluster.\n\n"
-	"A crypto user who owns the key, or an admin, has to be logged in to both clusters. In "
-	"an interactive session, log in to each with --cluster-id. As a single command, set "
-	"CLOUDHSM_ROLE and CLOUDHSM_PIN for the source, DESTINATION_CLOUDHSM_ROLE and "
+	"The second command also adds the clone to the configuration file. A backup is taken every "
+	"day, and whenever an HSM is added or deleted. On AWS, run 'aws cloudhsmv2 create-cluster "
+	"--source-backup-id', and then 'configure-cli add-cluster'.\n\n"
+	"You must be logged in to both clusters, either as the key's owner or as an admin. In an "
+	"interactive session, log in to each cluster with --cluster-id. For a single command, set "
+	"CLOUDHSM_ROLE and CLOUDHSM_PIN for the source, and DESTINATION_CLOUDHSM_ROLE and "
 	"DESTINATION_CLOUDHSM_PIN for the destination.\n\n"
-	"The owner and all users with whom the key is shared must exist in the destination. "
-	"Nothing is written when one of them does not, when the clusters are not clones, when "
-	"the key differs among the HSMs of the source, or when the destination cannot hold it. "
-	"Keys can be copied in either direction, any number of times.\n\n"
-	"An HSM that has the key already is not changed; one that has another key under its "
-	"reference refuses, and the answer says how many did. Each HSM stores the whole key or "
-	"nothing, and successful copies are kept. Fix the cause and run the command again to "
-	"finish.\n\n"
-	"hsm1.medium refuses keys that only hsm2m.medium supports: an ML-DSA key, a key that was "
-	"made non-extractable after it was generated, or an RSA key with derive=true. It holds at "
-	"most 3,300 keys.",
+	"The key's owner and all users that the key is shared with must exist on the destination. "
+	"The key must be identical on all of the source's HSMs, and the destination must be able "
+	"to store it. If any requirement isn't met, the command fails without changing anything. "
+	"You can copy keys in either direction, as often as you like.\n\n"
+	"A destination HSM that already has the key is unchanged. An HSM rejects the copy if it "
+	"has a different key with the same key reference. The error message says how many HSMs "
+	"rejected the key. The other HSMs keep their complete copies, so you can fix the cause and "
+	"run the command again.\n\n"
+	"An hsm1.medium cluster rejects keys that only hsm2m.medium supports. These are ML-DSA "
+	"keys, RSA keys with derive=true, and keys that were changed to extractable=false after "
+	"they were generated. An hsm1.medium cluster can store up to 3,300 keys.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -39,8 +39,9 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Let a key encrypt", "key set-attribute --filter attr.label=data --name encrypt --value true"},
-    {"Give a key another label",
+    {"Allow a key to encrypt data",
+	"key set-attribute --filter attr.label=data --name encrypt --value true"},
+    {"Change a key's label",
 	"key set-attribute --filter attr.label=sign-priv attr.class=private-key --name label "
 	"--value \"signing key 2\""},
 };
@@ -102,18 +103,21 @@ const struct command command_key_set_attribute = {
     .path = "key set-attribute",
     .summary = "Set an attribute for a key in the HSM cluster",
     .description =
-	"Changes one attribute of one key, on every HSM. Only the crypto user who owns the key may "
-	"do so. The attribute trusted is for admins only, and is the only one that they can "
-	"set.\n\n"
-	"Can be set either way: label, id, encrypt, decrypt, derive, sign, verify, wrap, unwrap "
-	"and destroyable. Can be set one way only: extractable and modifiable to false, "
-	"wrap-with-trusted to true, and token to true, which turns a session key into a token key. "
-	"A public key cannot unwrap, a private key cannot wrap. On hsm1.medium neither id nor "
-	"extractable can be set, nor derive of an RSA key. Attributes that describe a key's "
-	"origin, such as local, always-sensitive, never-extractable and check-value, can never be "
-	"set.\n\n"
-	"A key with modifiable=false can no longer be changed.\n\n" KEY_APPROVAL_TEXT(
-	    "--approval", "key-management", "the key") " An admin who sets trusted needs none.",
+	"Changes one attribute of one key on every HSM. Only the key's owner can change its "
+	"attributes. The exception is the 'trusted' attribute, which only an admin can change. "
+	"Admins can't change any other attribute.\n\n"
+	"You can change these attributes at any time: label, id, encrypt, decrypt, derive, sign, "
+	"verify, wrap, unwrap, and destroyable. You can change 'extractable' and 'modifiable' only "
+	"to false. You can change 'wrap-with-trusted' and 'token' only to true. Setting 'token' to "
+	"true makes a session key persistent. You can't enable 'unwrap' on a public key, or 'wrap' "
+	"on a private key.\n\n"
+	"On hsm1.medium, you can't change 'id' or 'extractable' on any key, or 'derive' on an RSA "
+	"key. Attributes that describe a key's origin are read-only. These include local, "
+	"always-sensitive, never-extractable, and check-value.\n\n"
+	"If a key has modifiable=false, you can't change any of its "
+	"attributes.\n\n" KEY_APPROVAL_TEXT(
+	    "--approval", "key-management", "the key") " An admin doesn't need approval to set the "
+		"'trusted' attribute.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

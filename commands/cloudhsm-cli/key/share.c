@@ -77,12 +77,13 @@ const struct command command_key_share = {
     .path = "key share",
     .summary = "Share a key in the HSM cluster with another user",
     .description =
-	"Shares a key with another crypto user, who may then use it, and unwrap with it, as its "
-	"attributes allow, but may not delete, export, wrap, share, unshare or change it. Only the "
-	"owner of a key may share it, with at most 7 users.\n\n"
-	"key list --verbose shows the sharees in shared-users, the newest last. Secret and private "
-	"token keys can be shared; every crypto user already sees public keys. --role admin is "
-	"accepted by the option and then refused, since admins use no keys.\n\n" KEY_APPROVAL_TEXT(
+	"Shares a key with another crypto user. That user can then use the key for the operations "
+	"that its attributes allow, including unwrapping. The user can't delete, export, wrap, "
+	"share, unshare, or change the key. Only the owner can share a key, with up to 7 users.\n\n"
+	"You can share persistent (token) secret keys and private keys. Public keys don't need to "
+	"be shared, because every crypto user can see them. You can't share a key with an admin, "
+	"because admins can't use keys. To see who a key is shared with, run 'key list --verbose'. "
+	"Its shared-users field lists the most recently added user last.\n\n" KEY_APPROVAL_TEXT(
 	    "--approval", "key-management", "the key"),
     .options = share_options,
     .n_options = ARRAY_LENGTH(share_options),
@@ -109,8 +110,8 @@ const struct command command_key_unshare = {
     .summary = "Unshare a key in the HSM cluster with another user",
     .description =
 	"Stops sharing a key with a crypto user, who can then no longer see or use it. Only the "
-	"owner of a key may unshare it. A key with a quorum stays shared with as many users as "
-	"the quorum requires.\n\n" KEY_APPROVAL_TEXT("--approval", "key-management", "the key"),
+	"owner of a key may unshare it. You can't unshare a key if that would leave fewer users "
+	"than its quorum requires.\n\n" KEY_APPROVAL_TEXT("--approval", "key-management", "the key"),
     .options = unshare_options,
     .n_options = ARRAY_LENGTH(unshare_options),
     .examples = unshare_examples,

@@ -51,7 +51,8 @@ enum unwrap_one_of { ONE_OF_WRAPPED = 1 };
 #define KEY_TYPE_CLASS_OPTION                                                                      \
 	{                                                                                          \
 		.name = "key-type-class", .type = OPTION_ENUM,                                     \
-		.help = "Type and class of the wrapped key (case-insensitive); 3des means des3",   \
+		.help = "Type and class of the wrapped key (case-insensitive). You can write "     \
+			"3des for des3",                                                           \
 		.choices = key_type_classes, .n_choices = KEY_TYPE_CLASSES,                        \
 		.flags = OPTION_REQUIRED | OPTION_ANY_CASE,                                        \
 	}
@@ -63,15 +64,17 @@ enum unwrap_one_of { ONE_OF_WRAPPED = 1 };
 	[OPT_CLUSTER_ID] = CLUSTER_ID_OPTION,                                                      \
 	[OPT_FILTER] = FILTER_OPTION("filter", key " to unwrap with", OPTION_REQUIRED),            \
 	[OPT_DATA_PATH] =                                                                          \
-	    WRAPPED_DATA_OPTION("data-path", OPTION_PATH, "File with the wrapped key, in binary"), \
+	    WRAPPED_DATA_OPTION("data-path", OPTION_PATH, "Binary file that contains the wrapped " \
+		"key"),                                                                            \
 	[OPT_DATA] = WRAPPED_DATA_OPTION("data", OPTION_STRING, "The wrapped key in base64"),      \
 	[OPT_ATTRIBUTES] =                                                                         \
 	    ATTRIBUTES_OPTION("attributes", "UNWRAPPED_KEY_ATTRIBUTES", UNWRAPPED_KEY),            \
 	[OPT_SHARE_CRYPTO_USERS] = SHARE_OPTION(UNWRAPPED_KEY),                                    \
 	[OPT_MANAGE_QUORUM] = QUORUM_VALUE_OPTION(                                                 \
-	    "manage-key-quorum-value", "Approvals needed to manage " UNWRAPPED_KEY),               \
+	    "manage-key-quorum-value", "Number of approvals required to manage " UNWRAPPED_KEY),   \
 	[OPT_USE_QUORUM] =                                                                         \
-	    QUORUM_VALUE_OPTION("use-key-quorum-value", "Approvals needed to use " UNWRAPPED_KEY), \
+	    QUORUM_VALUE_OPTION("use-key-quorum-value", "Number of approvals required to "         \
+		"use " UNWRAPPED_KEY),                                                             \
 	[(unsigned)OPT_OWN + (n_own) + LAST_KEY_TYPE_CLASS] = KEY_TYPE_CLASS_OPTION,               \
 	[(unsigned)OPT_OWN + (n_own) + LAST_LABEL] =                                               \
 	    LABEL_OPTION("label", "Label of " UNWRAPPED_KEY),                                      \
@@ -83,11 +86,11 @@ enum unwrap_one_of { ONE_OF_WRAPPED = 1 };
  * they stand before the first example.
  */
 #define OPENSSL_UNDER_RSA                                                                          \
-	"To wrap key.bin with openssl, first export the RSA public key to wrapping.pem with key "  \
-	"generate-file --encoding pem. Then run:\n"
+	"To wrap key.bin with openssl, first export the RSA public key to wrapping.pem with 'key " \
+	"generate-file --encoding pem'. Then run:\n"
 #define OPENSSL_UNDER_AES                                                                          \
-	"To wrap key.bin under the raw AES key in kek.bin, use openssl 3.4 or older (later "       \
-	"versions lack this command):\n"
+	"To wrap key.bin under the raw AES key in kek.bin, use this command, which requires "      \
+	"openssl 3.4 or older:\n"
 #define OPENSSL_OAEP(in, out)                                                                      \
 	"  openssl pkeyutl -encrypt -pubin -inkey wrapping.pem \\\n"                               \
 	"    -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256 \\\n"                      \
@@ -99,16 +102,16 @@ enum unwrap_one_of { ONE_OF_WRAPPED = 1 };
 
 /* Paragraphs that close every description. */
 #define KEY_UNWRAP_TEXT                                                                            \
-	"The crypto user who unwraps the key becomes its owner. The unwrapping key needs "         \
-	"unwrap=true, and must be your own or shared with you. The wrapped data must match "       \
-	"--key-type-class: the raw bytes of a secret key, or the PKCS #8 DER form of a private "   \
-	"key. ec-private includes Ed25519 keys. If the data is invalid, no key is created. The " \
-	    "error doesn't give the cause, but on a terminal a hint identifies common mistakes, " \
-	    "such as a file in base64.\n\n"                                               \
-	"Attributes are not carried over from the key that was wrapped: the new key gets the "     \
-	"values in --attributes, and defaults for the rest. Its local, always-sensitive and "      \
-	"never-extractable attributes are false.\n\n"                                              \
-	"The wrapped key is given either as a binary file with --data-path or as base64 with "     \
+	"The crypto user who unwraps the key becomes its owner. The unwrapping key must have "     \
+	"unwrap=true, and must be owned by you or shared with you. The type of the wrapped key "   \
+	"must match --key-type-class. A secret key must have been wrapped as raw bytes, and a "    \
+	"private key in PKCS #8 DER format. For an Ed25519 key, specify ec-private. If the data "  \
+	"is invalid, no key is created. The error message doesn't state the cause. On a "          \
+	"terminal, a hint identifies common mistakes, such as passing a base64-encoded file.\n\n"  \
+	"The new key doesn't inherit the original key's attributes. It has the attributes that "   \
+	"you specify with --attributes, and default values for the rest. Its 'local', "            \
+	"'always-sensitive', and 'never-extractable' attributes are false.\n\n"                    \
+	"Specify the wrapped key either as a binary file with --data-path, or in base64 with "     \
 	"--data.\n\n" KEY_APPROVAL_TEXT("--approval", "key-management",                            \
 	    "the unwrapping key") "\n\n" QUORUM_VALUES_TEXT(UNWRAPPED_KEY)
 
@@ -227,7 +230,8 @@ static const struct option_spec gcm_iv_options[] = {
 	{
 	    .name = "iv",
 	    .type = OPTION_HEX,
-	    .help = "The 12-byte IV that the key was wrapped with: 0x and 24 hexadecimal digits",
+	    .help = "The 12-byte IV that the key was wrapped with, as 0x followed by 24 "
+		    "hexadecimal digits",
 	    .flags = OPTION_REQUIRED,
 	},
 };
@@ -262,7 +266,7 @@ static const struct example aes_gcm_examples[] = {
 	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
 	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-copy --data-path "
 	"wrapped-gcm.bin"},
-    {"The same, for a key that can decrypt and can never be wrapped again",
+    {"Unwrap an AES key that can decrypt data but can never be exported again",
 	"key unwrap aes-gcm --filter attr.label=kek --tag-length-bits 128 --iv "
 	"0x9f3c1d5a7e2b4c6d8e0f1a2b --key-type-class aes --label data-sealed --data-path "
 	"wrapped-gcm.bin --attributes decrypt=true extractable=false"},
@@ -274,8 +278,8 @@ static int check_with_iv(const struct args *args, struct error *err)
 
 	if (strlen(iv) != strlen("0x") + (size_t)2 * WRAP_IV_LEN)
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '--iv <IV>': it must be %d bytes, which is 0x and %d "
-		    "hexadecimal digits",
+		    "invalid value '%s' for '--iv <IV>': it must be %d bytes, written as 0x "
+		    "followed by %d hexadecimal digits",
 		    iv, WRAP_IV_LEN, 2 * WRAP_IV_LEN);
 	return check(args, err);
 }
@@ -297,7 +301,7 @@ static const struct example aes_no_pad_examples[] = {
     {"Unwrap an AES key from a file",
 	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label data-copy "
 	"--data-path wrapped-no-pad.bin"},
-    {"The same, for a key that can decrypt and can never be wrapped again",
+    {"Unwrap an AES key that can decrypt data but can never be exported again",
 	"key unwrap aes-no-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-sealed --data-path wrapped-no-pad.bin --attributes decrypt=true "
 	"extractable=false"},
@@ -308,8 +312,8 @@ const struct command command_key_unwrap_aes_no_pad = {
     .summary = "Unwrap a key with the AES-NO-PAD mechanism",
     .description =
 	"Imports a key that was wrapped with AES key wrap (RFC 3394, NIST SP 800-38F KW) under an "
-	"AES key in the cluster, for example by key wrap aes-no-pad.\n\n" OPENSSL_UNDER_AES
-	"  " OPENSSL_WRAP OPENSSL_KEY(
+	"AES key in the cluster, for example by 'key wrap aes-no-pad'.\n\n"
+	OPENSSL_UNDER_AES "  " OPENSSL_WRAP OPENSSL_KEY(
 	    "kek.bin") " -in key.bin -out wrapped-no-pad.bin\n\n" KEY_UNWRAP_TEXT,
     UNWRAP_COMMAND(WRAP_AES_NO_PAD, aes_options, aes_no_pad_examples),
     .check = check,
@@ -319,7 +323,7 @@ static const struct example aes_pkcs5_pad_examples[] = {
     {"Unwrap an AES key from a file",
 	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-copy --data-path wrapped-pkcs5-pad.bin"},
-    {"The same, for a key that can decrypt and can never be wrapped again",
+    {"Unwrap an AES key that can decrypt data but can never be exported again",
 	"key unwrap aes-pkcs5-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-sealed --data-path wrapped-pkcs5-pad.bin --attributes decrypt=true "
 	"extractable=false"},
@@ -329,12 +333,13 @@ const struct command command_key_unwrap_aes_pkcs5_pad = {
     .path = "key unwrap aes-pkcs5-pad",
     .summary = "Unwrap a key with the AES-PKCS5-PAD mechanism",
     .description =
-	"Imports a key that key wrap aes-pkcs5-pad wrapped under an AES key in the cluster: the "
-	"key and 1 to 8 bytes of PKCS #5 padding, encrypted with AES key wrap (RFC "
-	"3394).\n\n" OPENSSL_UNDER_AES "  { cat key.bin; printf '\\b\\b\\b\\b\\b\\b\\b\\b'; } |\n"
+	"Imports a key that was wrapped with 'key wrap aes-pkcs5-pad' under an AES key in the "
+	"cluster. This mechanism appends 1 to 8 bytes of PKCS #5 padding to the key, and then "
+	"applies AES key wrap (RFC 3394).\n\n"
+	OPENSSL_UNDER_AES "  { cat key.bin; printf '\\b\\b\\b\\b\\b\\b\\b\\b'; } |\n"
 	"    " OPENSSL_WRAP OPENSSL_KEY("kek.bin") " -out wrapped-pkcs5-pad.bin\n\n"
-						   "The eight bytes are the padding of a key whose "
-						   "length is a multiple of 8.\n\n" KEY_UNWRAP_TEXT,
+	    "The printf command adds the eight bytes of padding that are required if the key's "
+	    "length is a multiple of 8.\n\n" KEY_UNWRAP_TEXT,
     UNWRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options, aes_pkcs5_pad_examples),
     .check = check,
 };
@@ -343,7 +348,7 @@ static const struct example aes_zero_pad_examples[] = {
     {"Unwrap an AES key from a file",
 	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-copy --data-path wrapped-zero-pad.bin"},
-    {"The same, for a key that can decrypt and can never be wrapped again",
+    {"Unwrap an AES key that can decrypt data but can never be exported again",
 	"key unwrap aes-zero-pad --filter attr.label=kek --key-type-class aes --label "
 	"data-sealed --data-path wrapped-zero-pad.bin --attributes decrypt=true "
 	"extractable=false"},
@@ -353,8 +358,9 @@ const struct command command_key_unwrap_aes_zero_pad = {
     .path = "key unwrap aes-zero-pad",
     .summary = "Unwrap a key with the AES-ZERO-PAD mechanism",
     .description = "Imports a key that was wrapped with AES key wrap with padding (RFC 5649, NIST "
-		   "SP 800-38F KWP) under an AES key in the cluster, for example by key wrap "
-		   "aes-zero-pad.\n\n" OPENSSL_UNDER_AES "  " OPENSSL_WRAP_PAD OPENSSL_KEY(
+		   "SP 800-38F KWP) under an AES key in the cluster, for example by 'key wrap "
+		   "aes-zero-pad'.\n\n"
+		   OPENSSL_UNDER_AES "  " OPENSSL_WRAP_PAD OPENSSL_KEY(
 		       "kek.bin") " -in key.bin -out wrapped-zero-pad.bin\n\n" KEY_UNWRAP_TEXT,
     UNWRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options, aes_zero_pad_examples),
     .check = check,
@@ -364,7 +370,7 @@ static const struct example cloudhsm_aes_gcm_examples[] = {
     {"Unwrap an AES key from a file",
 	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
 	"--key-type-class aes --label data-copy --data-path wrapped-cloudhsm-gcm.bin"},
-    {"The same, for a key that can decrypt and can never be wrapped again",
+    {"Unwrap an AES key that can decrypt data but can never be exported again",
 	"key unwrap cloudhsm-aes-gcm --filter attr.label=kek --tag-length-bits 128 "
 	"--key-type-class aes --label data-sealed --data-path wrapped-cloudhsm-gcm.bin "
 	"--attributes decrypt=true extractable=false"},
@@ -373,9 +379,9 @@ static const struct example cloudhsm_aes_gcm_examples[] = {
 const struct command command_key_unwrap_cloudhsm_aes_gcm = {
     .path = "key unwrap cloudhsm-aes-gcm",
     .summary = "Unwrap a key with the CLOUDHSM-AES-GCM mechanism",
-    .description = "Imports a key that was encrypted under an AES key in the cluster by key wrap "
-		   "cloudhsm-aes-gcm, or by CKM_CLOUDHSM_AES_GCM in CloudHSM's PKCS #11 library. "
-		   "The data is a 12-byte IV, the ciphertext and the tag.\n\n"
+    .description = "Imports a key that was encrypted under an AES key in the cluster by 'key wrap "
+		   "cloudhsm-aes-gcm', or by CKM_CLOUDHSM_AES_GCM in CloudHSM's PKCS #11 library. "
+		   "The data consists of a 12-byte IV, the ciphertext, and the tag.\n\n"
 		   "--tag-length-bits and --aad must have the values that were used to wrap the "
 		   "key.\n\n" KEY_UNWRAP_TEXT,
     UNWRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options, cloudhsm_aes_gcm_examples),
@@ -386,7 +392,7 @@ static const struct example rsa_aes_examples[] = {
     {"Unwrap an AES key from a file",
 	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
 	"mgf1-sha256 --key-type-class aes --label data-copy --data-path wrapped.bin"},
-    {"The same, for a key that can decrypt and can never be wrapped again",
+    {"Unwrap an AES key that can decrypt data but can never be exported again",
 	"key unwrap rsa-aes --filter attr.label=unwrapping --hash-function sha256 --mgf "
 	"mgf1-sha256 --key-type-class AES --label data-sealed --data-path wrapped.bin "
 	"--attributes decrypt=true extractable=false"},
@@ -396,10 +402,11 @@ const struct command command_key_unwrap_rsa_aes = {
     .path = "key unwrap rsa-aes",
     .summary = "Unwrap a key with the RSA-AES mechanism",
     .description =
-	"Imports a key that was wrapped with CKM_RSA_AES_KEY_WRAP under the public half of an RSA "
-	"key in the cluster, for example by key wrap rsa-aes. The hash functions must be the ones "
-	"used to wrap it. The temporary AES key can be 128, 192 or 256 bits "
-	"long.\n\n" OPENSSL_UNDER_RSA "  openssl rand -out aes.bin 32\n" OPENSSL_OAEP(
+	"Imports a key that was wrapped with CKM_RSA_AES_KEY_WRAP under an RSA public key, for "
+	"example by 'key wrap rsa-aes'. The matching private key must be in the cluster. Specify "
+	"the same hash functions that were used to wrap the key. The temporary AES key can be 128, "
+	"192 or 256 bits long.\n\n"
+	OPENSSL_UNDER_RSA "  openssl rand -out aes.bin 32\n" OPENSSL_OAEP(
 	    "aes.bin", "wrapped-aes.bin") "  " OPENSSL_WRAP_PAD
 	    OPENSSL_KEY(
 		"aes.bin") " -in key.bin -out wrapped-key.bin\n"
@@ -420,10 +427,11 @@ const struct command command_key_unwrap_rsa_oaep = {
     .path = "key unwrap rsa-oaep",
     .summary = "Unwrap a key with the RSA-OAEP mechanism",
     .description =
-	"Imports a key from one block of RSA-OAEP (RFC 8017, MGF1 of the same hash, empty label) "
-	"that was encrypted under the public half of an RSA key in the cluster, for example by key "
-	"wrap rsa-oaep or openssl pkeyutl. The hash functions must be the ones used to wrap it.\n\n"
-	"Use it to import keys that were created elsewhere, including 24-byte 3DES keys "
+	"Imports a key that was encrypted with RSA-OAEP (RFC 8017), for example by 'key wrap "
+	"rsa-oaep' or 'openssl pkeyutl'. The matching RSA private key must be in the cluster. The "
+	"OAEP label must be empty, and MGF1 must use the same hash as OAEP. Specify the same hash "
+	"functions that were used to wrap the key.\n\n"
+	"Use this command to import keys that were created elsewhere, including 24-byte 3DES keys "
 	"(--key-type-class des3).\n\n" OPENSSL_UNDER_RSA OPENSSL_OAEP(
 	    "key.bin", "wrapped-oaep.bin") "\n" KEY_UNWRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
     UNWRAP_COMMAND(WRAP_RSA_OAEP, oaep_options, rsa_oaep_examples),
@@ -440,11 +448,11 @@ const struct command command_key_unwrap_rsa_pkcs = {
     .path = "key unwrap rsa-pkcs",
     .summary = "Unwrap a key with the RSA-PKCS mechanism",
     .description =
-	"Imports a key from one block of RSAES-PKCS1-v1_5 (RFC 8017, 7.2) that was encrypted under "
-	"the public half of an RSA key in the cluster, for example by key wrap rsa-pkcs or openssl "
-	"pkeyutl. Clusters in FIPS mode have not permitted this since 2024: see "
-	"localhsm-policy(7), and use rsa-oaep there.\n\n" OPENSSL_UNDER_RSA
-	"  openssl pkeyutl -encrypt -pubin -inkey wrapping.pem \\\n"
+	"Imports a key that was encrypted with RSAES-PKCS1-v1_5 (RFC 8017, section 7.2), for "
+	"example by 'key wrap rsa-pkcs' or 'openssl pkeyutl'. The matching RSA private key must be "
+	"in the cluster. Clusters in FIPS mode have rejected this mechanism since 2024, so use "
+	"rsa-oaep with them instead. See localhsm-policy(7).\n\n"
+	OPENSSL_UNDER_RSA "  openssl pkeyutl -encrypt -pubin -inkey wrapping.pem \\\n"
 	"    -in key.bin -out wrapped-pkcs.bin\n\n" KEY_UNWRAP_TEXT,
     UNWRAP_COMMAND(WRAP_RSA_PKCS, rsa_options, rsa_pkcs_examples),
     .check = check,

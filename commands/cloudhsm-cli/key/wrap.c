@@ -27,8 +27,8 @@ enum key_wrap_option {
 #define WRAPPED_PATH_OPTION                                                                        \
 	{                                                                                          \
 		.name = "path", .type = OPTION_PATH,                                               \
-		.help = "File to write the wrapped key to, in binary. If omitted, the answer "     \
-			"contains it in base64",                                                   \
+		.help = "File to write the wrapped key to, in binary. If omitted, the output "     \
+			"contains the wrapped key in base64",                                      \
 	}
 
 /* Those of all. key: "the AES key". The metavars of approvals are spelt as the service spells them.
@@ -41,21 +41,23 @@ enum key_wrap_option {
 	    FILTER_OPTION("wrapping-filter", key " for wrapping", OPTION_REQUIRED),                \
 	[OPT_PATH] = WRAPPED_PATH_OPTION,                                                          \
 	[OPT_WRAPPING_APPROVAL] = APPROVAL_FILE_OPTION("wrapping-approval", "WRAPPING_APPROVALR",  \
-	    "File with the signed quorum token that approves the use of the wrapping key"),        \
+	    "Signed quorum token file that approves the use of the wrapping key"),                 \
 	[OPT_PAYLOAD_APPROVAL] = APPROVAL_FILE_OPTION("payload-approval", "PAYLOAD_APPROVALR",     \
-	    "File with the signed quorum token that approves the wrapping of the payload key")
+	    "Signed quorum token file that approves the wrapping of the payload key")
 
 /* Paragraphs that close every description. */
 #define KEY_WRAP_TEXT                                                                              \
-	"Only the crypto user who owns the payload key may wrap it. It must be a secret or "       \
-	"private key with extractable=true; public keys and ML-DSA keys cannot be wrapped. The "   \
-	"wrapping key needs wrap=true, and must also be trusted if the payload key has "           \
-	"wrap-with-trusted=true. A secret key is wrapped as raw bytes, and a private key in PKCS " \
-	"#8 DER form.\n\n"                                                                         \
-	"With --path, the wrapped key is written to a file that only you can read (mode 0600), "   \
-	"and the answer names the file. An existing file is replaced.\n\n" KEY_APPROVAL_TEXT(      \
+	"The payload key is the key that you export, and only its owner can wrap it. It must be "  \
+	"a secret or private key with extractable=true. Public keys and ML-DSA keys can't be "     \
+	"wrapped. The wrapping key must have wrap=true. If the payload key has "                   \
+	"wrap-with-trusted=true, the wrapping key must also have trusted=true. A secret key is "   \
+	"wrapped as raw bytes, and a private key in PKCS #8 DER format.\n\n"                       \
+	"With --path, the wrapped key is written to a file that only you can read (mode 0600). "   \
+	"The output then contains the file's path. An existing file is "                           \
+	"replaced.\n\n" KEY_APPROVAL_TEXT(                                                         \
 	    "--payload-approval", "key-management",                                                \
-	    "the payload key") " --wrapping-approval does the same for the wrapping key."
+	    "the payload key") " If the wrapping key requires approval, pass its token file with " \
+		"--wrapping-approval."
 
 /* What it holds is of use to nobody without the unwrapping key, but nobody else's business either.
  */
@@ -173,8 +175,9 @@ static int place(struct output *output, struct error *err)
 	output->draft = NULL;
 	if (rc != 0)
 		error_advise(err,
-		    "The HSM had already wrapped the key, so any approvals are used up and the "
-		    "audit log records the export. Specify a regular file, or omit --path.");
+		    "The HSM wrapped the key before the write failed. Any approval tokens have "
+		    "been used, and the audit log records the export. Specify a regular file, or "
+		    "omit --path.");
 	return rc;
 }
 
@@ -222,10 +225,10 @@ static const struct option_spec rsa_options[] = {
 	.check = check, .run = run
 
 static const struct example aes_gcm_examples[] = {
-    {"Wrap a key into a file; the answer contains the IV",
+    {"Wrap a key into a file, and print the IV",
 	"key wrap aes-gcm --payload-filter attr.label=data --wrapping-filter attr.label=kek "
 	"--tag-length-bits 128 --path data.gcm"},
-    {"Add four bytes of authenticated data, which are needed to unwrap the key",
+    {"Wrap a key with four bytes of additional authenticated data",
 	"key wrap aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
 };
@@ -235,11 +238,11 @@ const struct command command_key_wrap_aes_gcm = {
     .summary = "Wrap a key with the AES-GCM mechanism",
     .description =
 	"Encrypts a key under an AES key in the cluster with AES-GCM (NIST SP 800-38D). The "
-	"payload may be of any size.\n\n"
-	"The HSM generates a new 12-byte IV and returns it as iv. Keep it with the wrapped key, "
-	"because key unwrap aes-gcm needs it. The wrapped key is the ciphertext followed by the "
-	"tag, whose length is --tag-length-bits. The --aad value is authenticated but not "
-	"included, so you must give it again to unwrap the key.\n\n" KEY_WRAP_TEXT,
+	"payload can be any size.\n\n"
+	"The HSM generates a new 12-byte IV and returns it in the 'iv' field. Keep the IV with the "
+	"wrapped key, because 'key unwrap aes-gcm' requires it. The wrapped key is the ciphertext "
+	"followed by the tag, whose length is --tag-length-bits. The --aad value isn't stored in "
+	"the wrapped key, so you must specify it again to unwrap the key.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_AES_GCM, gcm_options, aes_gcm_examples),
     .reply = &key_wrap_iv_reply,
 };
@@ -248,7 +251,7 @@ static const struct example aes_no_pad_examples[] = {
     {"Wrap a key into a file",
 	"key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
 	"attr.label=kek --path data.kw"},
-    {"Wrap a key; the answer contains it in base64",
+    {"Wrap a key, and print the result in base64",
 	"key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter "
 	"attr.label=kek"},
 };
@@ -258,12 +261,13 @@ const struct command command_key_wrap_aes_no_pad = {
     .summary = "Wrap a key with the AES-NO-PAD mechanism",
     .description = "Encrypts a key under an AES key in the cluster with AES key wrap (RFC 3394, "
 		   "NIST SP 800-38F KW).\n\n"
-		   "The payload must be a multiple of 8 bytes long, and at least 16, as AES and "
-		   "3DES keys are. The wrapped key is 8 bytes longer. For generic secrets of other "
-		   "lengths use aes-zero-pad.\n\n"
-		   "For private keys use aes-zero-pad, too. Their PKCS #8 encoding is not always a "
-		   "multiple of 8 bytes: its length depends on the curve of an EC key, and varies "
-		   "between RSA keys of the same size.\n\n" KEY_WRAP_TEXT,
+		   "The payload's length must be a multiple of 8 bytes, and at least 16 bytes. All "
+		   "AES and 3DES keys meet this requirement. The wrapped key is 8 bytes longer "
+		   "than the payload.\n\n"
+		   "Use aes-zero-pad for generic secrets of other lengths, and for private keys. "
+		   "The length of a private key's PKCS #8 encoding isn't always a multiple of 8 "
+		   "bytes. It depends on the curve for EC keys, and varies even between RSA keys "
+		   "of the same size.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_AES_NO_PAD, aes_options, aes_no_pad_examples),
     .reply = &key_wrap_reply,
 };
@@ -272,7 +276,7 @@ static const struct example aes_pkcs5_pad_examples[] = {
     {"Wrap a private key into a file",
 	"key wrap aes-pkcs5-pad --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=kek --path sign.wrapped"},
-    {"Wrap a key; the answer contains it in base64",
+    {"Wrap a key, and print the result in base64",
 	"key wrap aes-pkcs5-pad --payload-filter attr.label=data --wrapping-filter "
 	"attr.label=kek"},
 };
@@ -283,9 +287,10 @@ const struct command command_key_wrap_aes_pkcs5_pad = {
     .description =
 	"Adds 1 to 8 bytes of PKCS #5 padding to a key, and encrypts it under an AES key in the "
 	"cluster with AES key wrap (RFC 3394). The payload must be at least 8 bytes long. The "
-	"wrapped key is 9 to 16 bytes longer.\n\n"
+	"wrapped key is 9 to 16 bytes longer than the payload.\n\n"
 	"This combination is not standardized, and few programs other than CloudHSM can unwrap the "
-	"result. aes-zero-pad takes the same keys and is standard.\n\n" KEY_WRAP_TEXT,
+	"result. For a standard format that supports the same keys, use "
+	"aes-zero-pad.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_AES_PKCS5_PAD, aes_options, aes_pkcs5_pad_examples),
     .reply = &key_wrap_reply,
 };
@@ -294,7 +299,7 @@ static const struct example aes_zero_pad_examples[] = {
     {"Wrap a private key into a file",
 	"key wrap aes-zero-pad --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=kek --path sign.kwp"},
-    {"Wrap a key; the answer contains it in base64",
+    {"Wrap a key, and print the result in base64",
 	"key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter "
 	"attr.label=kek"},
 };
@@ -304,8 +309,9 @@ const struct command command_key_wrap_aes_zero_pad = {
     .summary = "Wrap a key with the AES-ZERO-PAD mechanism",
     .description =
 	"Encrypts a key under an AES key in the cluster with AES key wrap with padding (RFC 5649, "
-	"NIST SP 800-38F KWP). The payload may be of any size. It is padded with zero bytes to a "
-	"multiple of 8, and the wrapped key is 8 bytes longer than that.\n\n" KEY_WRAP_TEXT,
+	"NIST SP 800-38F KWP). The payload can be any size. The payload is padded with zeros to a "
+	"multiple of 8 bytes. The wrapped key is 8 bytes longer than the padded "
+	"payload.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_AES_ZERO_PAD, aes_options, aes_zero_pad_examples),
     .reply = &key_wrap_reply,
 };
@@ -314,7 +320,7 @@ static const struct example cloudhsm_aes_gcm_examples[] = {
     {"Wrap a key into a file",
 	"key wrap cloudhsm-aes-gcm --payload-filter attr.label=data --wrapping-filter "
 	"attr.label=kek --tag-length-bits 128 --path data.gcm"},
-    {"Add four bytes of authenticated data, which are needed to unwrap the key",
+    {"Wrap a key with four bytes of additional authenticated data",
 	"key wrap cloudhsm-aes-gcm --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=kek --tag-length-bits 96 --aad 0x6b657931"},
 };
@@ -324,10 +330,10 @@ const struct command command_key_wrap_cloudhsm_aes_gcm = {
     .summary = "Wrap a key with the CLOUDHSM-AES-GCM mechanism",
     .description =
 	"Encrypts a key under an AES key in the cluster with AES-GCM (NIST SP 800-38D), like "
-	"CKM_CLOUDHSM_AES_GCM in CloudHSM's PKCS #11 library. The payload may be of any size.\n\n"
+	"CKM_CLOUDHSM_AES_GCM in CloudHSM's PKCS #11 library. The payload can be any size.\n\n"
 	"The wrapped key consists of a new 12-byte IV from the HSM, the ciphertext, and the tag, "
-	"whose length is --tag-length-bits. The --aad value is authenticated but not included, so "
-	"you must give it again to unwrap the key.\n\n" KEY_WRAP_TEXT,
+	"whose length is --tag-length-bits. The --aad value isn't stored in the wrapped key, so "
+	"you must specify it again to unwrap the key.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_CLOUDHSM_AES_GCM, gcm_options, cloudhsm_aes_gcm_examples),
     .reply = &key_wrap_reply,
 };
@@ -336,7 +342,7 @@ static const struct example rsa_aes_examples[] = {
     {"Wrap a key into a file",
 	"key wrap rsa-aes --payload-filter attr.label=data --wrapping-filter "
 	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path data.wrapped"},
-    {"Wrap a private key; the answer contains it in base64",
+    {"Wrap a private key, and print the result in base64",
 	"key wrap rsa-aes --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256"},
 };
@@ -344,14 +350,17 @@ static const struct example rsa_aes_examples[] = {
 const struct command command_key_wrap_rsa_aes = {
     .path = "key wrap rsa-aes",
     .summary = "Wrap a key with the RSA-AES mechanism",
-    .description = "Encrypts a key under an RSA public key in the cluster, for transfer to another "
-		   "cluster, to AWS KMS or to any other holder of the private key. The payload may "
-		   "be of any size, RSA private keys included. You can import the wrapping key "
-		   "with key import pem and wrap=true.\n\n"
-		   "The wrapped key is a new AES-256 key encrypted with RSA-OAEP (RFC 8017, with "
-		   "the given hash, MGF1 with the same hash and an empty label), followed by the "
-		   "payload, wrapped under that AES key with padding (RFC 5649). PKCS #11 calls "
-		   "this CKM_RSA_AES_KEY_WRAP.\n\n" KEY_WRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
+    .description = "Encrypts a key under an RSA public key in the cluster. Use this mechanism to "
+		   "transfer a key to another cluster, to AWS KMS, or to any other system that has "
+		   "the private key. The payload can be any size, so this mechanism can wrap RSA "
+		   "private keys. To import the wrapping key, run 'key import pem' with "
+		   "--attributes wrap=true.\n\n"
+		   "The wrapped key has two parts. The first is a temporary AES-256 key that is "
+		   "encrypted with RSA-OAEP (RFC 8017). OAEP uses the specified hash function, "
+		   "MGF1 with the same hash, and an empty label. The second part is the payload, "
+		   "wrapped under the temporary key with AES key wrap with padding (RFC 5649). "
+		   "PKCS #11 calls this CKM_RSA_AES_KEY_WRAP.\n\n"
+		   KEY_WRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
     WRAP_COMMAND(WRAP_RSA_AES, oaep_options, rsa_aes_examples),
     .reply = &key_wrap_oaep_reply,
 };
@@ -360,7 +369,7 @@ static const struct example rsa_oaep_examples[] = {
     {"Wrap an EC private key into a file",
 	"key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=wrapping --hash-function sha256 --mgf mgf1-sha256 --path key.wrapped"},
-    {"The same, with hash names as AWS KMS spells them",
+    {"Wrap a key, using AWS KMS's spelling of the hash names",
 	"key wrap rsa-oaep --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=wrapping --hash-function SHA-256 --mgf SHA-256"},
 };
@@ -369,14 +378,15 @@ const struct command command_key_wrap_rsa_oaep = {
     .path = "key wrap rsa-oaep",
     .summary = "Wrap a key with the RSA-OAEP mechanism",
     .description =
-	"Encrypts a key under an RSA public key in the cluster with RSA-OAEP (RFC 8017, with the "
-	"given hash, MGF1 with the same hash and an empty label). You can import the wrapping key "
-	"with key import pem and wrap=true.\n\n"
-	"The wrapped key is one block, as long as the modulus. The maximum payload is the modulus "
-	"length minus twice the hash length minus 2: 190 bytes for 2048 bits and sha256. That is "
-	"enough for AES and 3DES keys and for EC private keys on P-256 (138 bytes) and P-384 (185 "
-	"bytes), but not for RSA private keys. Use rsa-aes for those.\n\n" KEY_WRAP_TEXT
-	"\n\n" HASH_SPELLINGS_TEXT,
+	"Encrypts a key under an RSA public key in the cluster with RSA-OAEP (RFC 8017). OAEP uses "
+	"the specified hash function, MGF1 with the same hash, and an empty label. To import the "
+	"wrapping key, run 'key import pem' with --attributes wrap=true.\n\n"
+	"The wrapped key is one block, as long as the modulus. The maximum payload size is the "
+	"modulus length minus twice the hash length minus 2. For a 2048-bit key and sha256, the "
+	"limit is 190 bytes. This limit is large enough for AES and 3DES keys and for EC private "
+	"keys on P-256 (138 bytes) and P-384 (185 bytes), but not for RSA private keys. To wrap an "
+	"RSA private key, use rsa-aes.\n\n"
+	KEY_WRAP_TEXT "\n\n" HASH_SPELLINGS_TEXT,
     WRAP_COMMAND(WRAP_RSA_OAEP, oaep_options, rsa_oaep_examples),
     .reply = &key_wrap_oaep_reply,
 };
@@ -385,7 +395,7 @@ static const struct example rsa_pkcs_examples[] = {
     {"Wrap a key into a file",
 	"key wrap rsa-pkcs --payload-filter attr.label=data --wrapping-filter "
 	"attr.label=wrapping --path data.wrapped"},
-    {"Wrap an EC private key; the answer contains it in base64",
+    {"Wrap an EC private key, and print the result in base64",
 	"key wrap rsa-pkcs --payload-filter attr.label=sign-priv --wrapping-filter "
 	"attr.label=wrapping"},
 };
@@ -395,11 +405,12 @@ const struct command command_key_wrap_rsa_pkcs = {
     .summary = "Wrap a key with the RSA-PKCS mechanism",
     .description =
 	"Encrypts a key under an RSA public key in the cluster with RSAES-PKCS1-v1_5 (RFC 8017, "
-	"7.2). Clusters in FIPS mode have not permitted this since 2024: see localhsm-policy(7), "
-	"and use rsa-oaep there.\n\n"
-	"The wrapped key is one block, as long as the modulus. The maximum payload is the modulus "
-	"length minus 11: 245 bytes for 2048 bits. That is enough for AES and 3DES keys and for EC "
-	"private keys, but not for RSA private keys.\n\n" KEY_WRAP_TEXT,
+	"section 7.2). Clusters in FIPS mode have rejected this mechanism since 2024, so use "
+	"rsa-oaep with them instead. See localhsm-policy(7).\n\n"
+	"The wrapped key is one block, as long as the modulus. The maximum payload size is the "
+	"modulus length minus 11, which is 245 bytes for a 2048-bit key. This limit is large "
+	"enough for AES and 3DES keys and for EC private keys, but not for RSA private "
+	"keys.\n\n" KEY_WRAP_TEXT,
     WRAP_COMMAND(WRAP_RSA_PKCS, rsa_options, rsa_pkcs_examples),
     .reply = &key_wrap_reply,
 };

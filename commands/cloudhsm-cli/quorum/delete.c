@@ -50,9 +50,9 @@ const struct command command_quorum_token_sign_delete = {
     .path = "quorum token-sign delete",
     .summary = "Delete one or more Quorum Tokens",
     .description =
-	"Deletes tokens from every HSM of the cluster: your own, or those of all users. Files "
-	"of deleted tokens can no longer approve anything. Admins only. If there are none, that "
-	"is not an error.",
+	"Deletes your own quorum tokens, or those of all users, from every HSM in the cluster. A "
+	"token file can't approve an operation after its token is deleted. Only admins can run "
+	"this command. It succeeds even if there are no tokens to delete.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

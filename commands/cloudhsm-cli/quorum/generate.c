@@ -16,13 +16,13 @@ enum option { OPT_CLUSTER_ID, OPT_SERVICE, OPT_TOKEN, OPT_FILTER };
 /* In the order of enum quorum_service. */
 static const struct option_choice services[QUORUM_SERVICES] = {
     {.value = "user",
-	.help = "To create and delete users, and to change the password or MFA of others"},
-    {.value = "quorum", .help = "To set the quorum value of any service"},
-    {.value = "cluster", .help = "To configure the cluster as a whole, such as cluster mtls"},
-    {.value = "registration", .help = "To register a public key"},
-    {.value = "key-usage", .help = "To use a key: crypto sign"},
+	.help = "Create or delete a user, or change another user's password or MFA"},
+    {.value = "quorum", .help = "Set the quorum value of any service"},
+    {.value = "cluster", .help = "Change cluster-wide settings, such as mutual TLS"},
+    {.value = "registration", .help = "Register your public key for quorum authentication"},
+    {.value = "key-usage", .help = "Sign with a key"},
     {.value = "key-management",
-	.help = "To manage a key: wrap, unwrap, share, unshare, set-attribute"},
+	.help = "Wrap, unwrap, share, or unshare a key, or change its attributes"},
 };
 
 static const struct option_spec options[] = {
@@ -41,11 +41,11 @@ static const struct option_spec options[] = {
 	    .help = "File to write the unsigned token to",
 	    .flags = OPTION_REQUIRED,
 	},
-    [OPT_FILTER] = FILTER_OPTION("filter", "the key, for key-usage and key-management,", 0),
+    [OPT_FILTER] = FILTER_OPTION("filter", "the key for a key-usage or key-management token", 0),
 };
 
 static const struct example examples[] = {
-    {"Get a token to register your public key with",
+    {"Generate a token for registering your public key",
 	"quorum token-sign generate --service registration --token registration.token"},
 };
 
@@ -66,11 +66,12 @@ static int check(const struct args *args, struct error *err)
 
 	if (about_key && !args_has(args, OPT_FILTER))
 		return error_raise(err, ERR_USAGE,
-		    "the services key-usage and key-management need --filter, which selects the "
+		    "the 'key-usage' and 'key-management' services require --filter to select a "
 		    "key");
 	if (!about_key && args_has(args, OPT_FILTER))
 		return error_raise(
-		    err, ERR_USAGE, "--filter is for the services key-usage and key-management");
+		    err, ERR_USAGE, "--filter can be used only with the 'key-usage' and "
+			"'key-management' services");
 	return option_filter_check(args, OPT_FILTER, err);
 }
 
@@ -107,29 +108,30 @@ const struct command command_quorum_token_sign_generate = {
     .path = "quorum token-sign generate",
     .summary = "Generate a token",
     .description =
-	"Gets a token from every HSM of the cluster and writes them to a file, as JSON, for the "
-	"approvers to sign. A token is good for one operation, in the login that made it, for ten "
-	"minutes of the estate's clock. Generate it in an interactive session, and keep the "
-	"session open until the operation is done: a single command ends its login, and the token "
-	"with it.\n\n"
+	"Requests a quorum token from every HSM in the cluster, and writes the tokens to a JSON "
+	"file for approvers to sign. A token is valid for one operation, and expires after ten "
+	"minutes of simulated time. It also becomes invalid when you log out. A single command "
+	"logs out when it exits, so you must generate and use the token in one interactive "
+	"session. For example:\n\n"
 	"  login --username alice --role crypto-user\n"
 	"  quorum token-sign generate --service key-usage \\\n"
 	"    --filter attr.label=data --token usage.token\n\n"
-	"Admins get tokens for the services user, quorum and cluster, one at a time for each; "
-	"crypto users get tokens for key-usage and key-management of a key that is theirs or "
-	"shared with them, which --filter selects. The cluster service is for hsm2m.medium "
-	"only.\n\n"
-	"An approver decodes the token member of the file, which is the SHA-256 of its "
-	"approval_data, and signs it: openssl pkeyutl -sign -inkey user.key -pkeyopt "
-	"digest:sha256 -in token.bin. The signature goes into the signatures list, in base64, as "
-	"an object with username, role (admin or crypto-user) and signature. The user who "
-	"generates the token can be one of the approvers. Pass the file to the operation with "
-	"--approval. To rehearse, sign it with localhsm approve.\n\n"
-	"An HSM that joins meanwhile has no token of its own, and refuses the file: delete the "
-	"token and generate another.\n\n"
-	"A registration token involves no HSM, needs no login, and has a different format: sign "
-	"its unsigned value, and put the signature into signed. It does not expire. See user "
-	"change-quorum token-sign register.",
+	"Admins can generate tokens for the 'user', 'quorum', and 'cluster' services, and can have "
+	"one token for each service at a time. Only hsm2m.medium has the 'cluster' service. Crypto "
+	"users can generate tokens for the 'key-usage' and 'key-management' services. For these "
+	"services, use --filter to select a key that you own or that is shared with you.\n\n"
+	"The file's 'token' field contains the base64-encoded SHA-256 hash of its 'approval_data' "
+	"field. Each approver decodes the token and signs it, for example with 'openssl pkeyutl "
+	"-sign -inkey user.key -pkeyopt digest:sha256 -in token.bin'. The approver then adds an "
+	"object to the 'signatures' list, with the fields 'username', 'role', and 'signature'. The "
+	"role is admin or crypto-user, and the signature is in base64. The user who generated the "
+	"token can be one of the approvers. For testing, you can sign the file with 'localhsm "
+	"approve'. Finally, pass the signed file to the command with --approval.\n\n"
+	"If an HSM is added after you generate the token, that HSM rejects the file. In that case, "
+	"delete the token and generate a new one.\n\n"
+	"A token for the 'registration' service doesn't require a login, doesn't involve the HSMs, "
+	"and never expires. Its file has a different format. Sign its 'unsigned' value, and store "
+	"the signature in the 'signed' field. See 'user change-quorum token-sign register'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -44,11 +44,12 @@ const struct command command_quorum_token_sign_list_quorum_values = {
     .path = "quorum token-sign list-quorum-values",
     .summary = "List current quorum values",
     .description =
-	"Lists how many approvals the services user, quorum and (hsm2m.medium only) cluster "
-	"require. 1 means that no approval is needed. If the HSMs disagree, the highest is shown, "
-	"and a warning on standard error names those where fewer approvals are enough: set the "
-	"value again to repair that. No login is needed.\n\n"
-	"Quorum values of keys are in key list --verbose.",
+	"Lists the number of approvals that the 'user', 'quorum', and 'cluster' services require. "
+	"Only hsm2m.medium has the 'cluster' service. A value of 1 means that no approval is "
+	"required. This command doesn't require a login.\n\n"
+	"If the HSMs have different values, the output shows the highest, and a warning lists the "
+	"HSMs that require fewer approvals. To fix this, set the quorum value again.\n\n"
+	"To see the quorum values of keys, run 'key list --verbose'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -103,13 +103,14 @@ const struct command command_quorum_token_sign_list = {
     .path = "quorum token-sign list",
     .summary = "List the token-sign tokens in your cluster",
     .description =
-	"Lists the quorum tokens of all users that can still be used, in the order in which "
-	"they were made. Users can use only their own tokens.\n\n"
-	"For an admin service, it shows the required approvals and the seconds until the token "
-	"expires; number-of-approvals is always 0, since signatures are checked when the "
-	"operation is carried out. Tokens for a key service have one entry for each user, service "
-	"and key. Its minimum-token-count is the number of these tokens; if the HSMs differ, the "
-	"lowest.",
+	"Lists the valid quorum tokens of all users, oldest first. A token can be used only by the "
+	"user who generated it.\n\n"
+	"For admin tokens, the output shows the number of required approvals and the seconds until "
+	"the token expires. The number-of-approvals field is always 0, because signatures are "
+	"checked only when the token is used.\n\n"
+	"Tokens for key operations are grouped by user, service, and key. The minimum-token-count "
+	"field is the number of tokens in the group. If the HSMs have different counts, the field "
+	"shows the lowest.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -13,9 +13,10 @@ enum option { OPT_CLUSTER_ID, OPT_SERVICE, OPT_VALUE, OPT_APPROVAL };
 
 /* In the order of enum quorum_service. */
 static const struct option_choice services[QUORUM_VALUES] = {
-    {.value = "user", .help = "Users: create and delete them, change passwords and MFA of others"},
-    {.value = "quorum", .help = "Quorum values themselves"},
-    {.value = "cluster", .help = "The cluster as a whole, such as cluster mtls"},
+    {.value = "user", .help = "Creating and deleting users, and changing other users' passwords or "
+			      "MFA"},
+    {.value = "quorum", .help = "Changing quorum values"},
+    {.value = "cluster", .help = "Changing cluster-wide settings, such as mutual TLS"},
 };
 
 static const struct option_spec options[] = {
@@ -24,7 +25,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "service",
 	    CHOICES(services),
-	    .help = "Service whose value to set",
+	    .help = "Service whose quorum value you want to set",
 	    .flags = OPTION_REQUIRED,
 	},
     [OPT_VALUE] =
@@ -66,19 +67,21 @@ const struct command command_quorum_token_sign_set_quorum_value = {
     .path = "quorum token-sign set-quorum-value",
     .summary = "Set a quorum value",
     .description =
-	"Sets how many approvals a service needs, on every HSM of the cluster. 1 switches the "
-	"quorum of the service off. A value is " QUORUM_TEXT " and not above the number of "
-	"admins. Only admins who are registered with user change-quorum token-sign register can "
-	"approve; any admin may set the value, registered or not.\n\n"
-	"Raise the values of both user and quorum. While quorum is 1, a single admin can lower "
-	"the other values. While user is 1, a single admin can create approvers.\n\n" APPROVAL_TEXT(
-	    "quorum") " Lowering a value also needs approval.\n\n"
-		      "A value can only be lowered with approvals: always keep more registered "
-		      "admins than the value.\n\n"
-		      "HSMs do not exchange quorum values. An HSM that is joining the cluster, or "
-		      "out of reach, keeps the old value, so a single admin may be able to act "
-		      "alone there. A warning on standard error names such HSMs: set the value "
-		      "again once they can be reached.",
+	"Sets the number of approvals that a service requires, on every HSM in the cluster. The "
+	"value must be from " QUORUM_TEXT ", and can't exceed the number of admins. You can also "
+	"specify 1, which turns off quorum authentication for the service. Any admin can set the "
+	"value. However, only admins who have registered a key with 'user change-quorum token-sign "
+	"register' can approve operations.\n\n"
+	"Raise the values of both the 'user' and 'quorum' services. If the 'quorum' value is 1, a "
+	"single admin can lower the other values. If the 'user' value is 1, a single admin can "
+	"create more admins to act as approvers.\n\n" APPROVAL_TEXT(
+	    "quorum") " Lowering a quorum value also requires approval.\n\n"
+		"Always keep more registered admins than the quorum value. If too few approvers "
+		"remain, you can't lower the value.\n\n"
+		"Quorum values aren't synchronized between HSMs. An HSM that is unreachable or "
+		"still joining the cluster keeps its old value, which might let a single admin act "
+		"alone on that HSM. A warning lists any HSMs that weren't updated. Set the value "
+		"again when those HSMs are reachable.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -137,21 +137,24 @@ const struct command command_user_change_mfa_token_sign = {
     .path = "user change-mfa token-sign",
     .summary = "Register or Deregister a public key using token-sign mfa strategy",
     .description =
-	"Adds, replaces or removes the second factor of a user, and sets a new password with "
-	"it. Crypto users may do so for themselves, admins for every user who is not logged in "
-	"elsewhere.\n\n"
-	"With --token the command asks for the new password twice (unless --change-password "
-	"gives it), writes a file with a value for each HSM, and asks for the paths of the signed "
-	"file and of the public key, in PEM. Before you answer, decode each unsigned value, sign "
-	"it with openssl pkeyutl -sign -inkey user.key -pkeyopt digest:sha256, and put the "
-	"signatures into signed, in base64. The key must be RSA-2048. A session that reads a file "
-	"or a pipe takes its next two lines as the paths.\n\n"
-	"MFA and quorum use one key. A user with MFA is registered for the quorum, too; one "
-	"who is registered with another key must use that key, or change both with "
-	"--change-quorum.\n\n"
-	"--deregister removes the second factor, and the registration that came with it. With "
-	"--change-quorum, it also removes a registration without MFA.\n\n" APPROVAL_TEXT(
-	    "user") " Your own MFA needs no approval.",
+	"Turns multi-factor authentication (MFA) on or off for a user, or replaces the user's MFA "
+	"key. The command also sets a new password. Crypto users can change only their own MFA "
+	"settings. Admins can change the settings of any user who isn't logged in elsewhere.\n\n"
+	"To register a key, specify --token. The command prompts for the new password twice, "
+	"unless you specify --change-password. It then writes a file that contains one token for "
+	"each HSM, and prompts for the paths of the signed file and your public key. The public "
+	"key must be a 2048-bit RSA key in PEM format. If the session reads commands from a file "
+	"or pipe, the next two lines of input are used as the paths.\n\n"
+	"Before you respond, decode each 'unsigned' value in the token file from base64. Sign the "
+	"result, for example with 'openssl pkeyutl -sign -inkey user.key -pkeyopt digest:sha256'. "
+	"Store each signature in the corresponding 'signed' field, in base64.\n\n"
+	"Each user has one key for both MFA and quorum authentication. Turning on MFA therefore "
+	"also registers the key for quorum authentication. If the user already has a different "
+	"quorum key, either use that key for MFA or replace it by specifying --change-quorum.\n\n"
+	"The --deregister option turns off MFA, and removes the quorum registration that came with "
+	"it. To remove the quorum registration of a user who has no MFA, add "
+	"--change-quorum.\n\n" APPROVAL_TEXT(
+	    "user") " You don't need approval to change your own MFA settings.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

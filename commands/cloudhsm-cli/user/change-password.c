@@ -18,8 +18,8 @@ static const struct option_choice yes_or_no[] = {{.value = "true"}, {.value = "f
 #define DEREGISTER_OPTION(option_name, option_metavar, use)                                        \
 	{                                                                                          \
 		.name = (option_name), .type = OPTION_ENUM, .metavar = (option_metavar),           \
-		.help = "Whether to remove the user's " use " public key, if there is one; true "  \
-			"without a value",                                                         \
+		.help = "Whether to remove the user's " use " public key, if there is one. The "   \
+		    "option without a value means true",                                           \
 		.choices = yes_or_no, .n_choices = ARRAY_LENGTH(yes_or_no), .flags = OPTION_BARE,  \
 	}
 
@@ -32,7 +32,7 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Change your own password",
 	"user change-password --username alice --role crypto-user --password N3wPassw0rd"},
-    {"Change it, and remove your quorum registration",
+    {"Change your password, and remove your quorum registration",
 	"user change-password --username alice --role crypto-user --password N3wPassw0rd "
 	"--deregister-quorum true"},
 };
@@ -61,16 +61,18 @@ const struct command command_user_change_password = {
     .path = "user change-password",
     .summary = "Change a user's password",
     .description =
-	"Sets a new password for a user on every HSM of the cluster. Crypto users may change their "
-	"own, and admins may change anyone's. The old password is not asked for. A user who was "
-	"locked by too many wrong passwords is unlocked.\n\n"
-	"A password has " PASSWORD_TEXT ", none of them a colon. Without --password you are "
-	"prompted twice; with no terminal the command fails at once.\n\n"
-	"You can change your own password, but not that of another user who is logged in.\n\n"
-	"A user with a second factor keeps it, but has to register for the quorum again: the "
-	"registration is removed with the old password. --deregister-mfa removes the second "
-	"factor, and --deregister-quorum the registration.\n\n" APPROVAL_TEXT(
-	    "user") " Your own password needs no approval.",
+	"Sets a new password for a user on every HSM in the cluster. Crypto users can change only "
+	"their own password. Admins can change any user's password, unless that user is logged in "
+	"elsewhere. The command doesn't ask for the old password. Changing the password also "
+	"unlocks a user who was locked after too many failed logins.\n\n"
+	"The password must have " PASSWORD_TEXT ", and can't contain a colon. If you omit "
+	"--password, the command prompts for the password twice, or fails if there is no "
+	"terminal.\n\n"
+	"If the user has multi-factor authentication (MFA), it stays enabled. However, that user's "
+	"quorum registration is removed, so the user must register again. To turn off MFA, specify "
+	"--deregister-mfa. To remove any user's quorum registration, specify "
+	"--deregister-quorum.\n\n" APPROVAL_TEXT(
+	    "user") " You don't need approval to change your own password.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -17,14 +17,14 @@ static const struct option_spec options[] = {
 	{
 	    .name = "public-key",
 	    .type = OPTION_PATH,
-	    .help = "File with your public key, in PEM",
+	    .help = "PEM file that contains your public key",
 	    .flags = OPTION_REQUIRED,
 	},
     [OPT_SIGNED_TOKEN] =
 	{
 	    .name = "signed-token",
 	    .type = OPTION_PATH,
-	    .help = "File with the registration token, signed with your private key",
+	    .help = "Registration token file that you signed with your private key",
 	    .flags = OPTION_REQUIRED,
 	},
 };
@@ -52,17 +52,19 @@ const struct command command_user_change_quorum_token_sign_register = {
     .path = "user change-quorum token-sign register",
     .summary = "Register a user for quorum authentication with a public key",
     .description =
-	"Registers the public key of the user who is logged in, on every HSM of the cluster, so "
-	"that the user's signatures count as approvals: an admin's for the services user, quorum "
-	"and cluster, a crypto user's for keys that are theirs or shared with them. A key that "
-	"was registered before is replaced.\n\n"
-	"The key must be RSA-2048. Generate it yourself: openssl genrsa -out user.key 2048, then "
-	"openssl rsa -in user.key -pubout -out user.pub. To prove that you have the private half, "
-	"get a token with quorum token-sign generate --service registration, decode its unsigned "
-	"value, sign that (openssl pkeyutl -sign -inkey user.key -pkeyopt digest:sha256) and put "
-	"the signature into signed, in base64. localhsm approve --key does the signing.\n\n"
-	"MFA and quorum use one key: the key of a user with MFA must be the one that is "
-	"registered for MFA.",
+	"Registers your public key on every HSM in the cluster, so that you can approve operations "
+	"that require a quorum. Admins can approve operations of the 'user', 'quorum', and "
+	"'cluster' services. Crypto users can approve operations on keys that they own or that are "
+	"shared with them. The new key replaces any key that you registered earlier.\n\n"
+	"The key must be a 2048-bit RSA key that you generate yourself. For example, run 'openssl "
+	"genrsa -out user.key 2048', and then 'openssl rsa -in user.key -pubout -out user.pub'.\n\n"
+	"To prove that you have the private key, you must sign a registration token. Generate the "
+	"token with 'quorum token-sign generate --service registration', and decode its 'unsigned' "
+	"value from base64. Sign the result, for example with 'openssl pkeyutl -sign -inkey "
+	"user.key -pkeyopt digest:sha256'. Store the signature in the 'signed' field, in base64. "
+	"Alternatively, sign the token file with 'localhsm approve --key'.\n\n"
+	"If you use multi-factor authentication (MFA), you must register the same key that you use "
+	"for MFA.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -9,7 +9,8 @@
 #include "localhsm/user.h"
 
 static const struct option_spec options[] = {
-    USER_PASSWORD_OPTIONS("Username of the new user: " USERNAME_TEXT " letters, digits and _"),
+    USER_PASSWORD_OPTIONS("Username of the new user, with " USERNAME_TEXT " letters, digits, or "
+	"underscores"),
 };
 
 static const struct example examples[] = {
@@ -29,14 +30,14 @@ const struct command command_user_create = {
     .path = "user create",
     .summary = "Create a new user",
     .description =
-	"Creates a user on every HSM of the cluster. Admins only.\n\n"
-	"A username has " USERNAME_TEXT
-	" characters, which must be letters, digits or _, and is stored in lower case, so "
-	"usernames are case-insensitive. A password has " PASSWORD_TEXT ", "
-	"none of them a colon. Without --password you are prompted twice; with no terminal the "
-	"command fails at once.\n\n"
-	"If a user is missing on some HSMs (cluster-coverage is inconsistent in user list), "
-	"create the user again with the same role and password.\n\n" APPROVAL_TEXT("user"),
+	"Creates a user on every HSM in the cluster. Only admins can run this command.\n\n"
+	"The username must have " USERNAME_TEXT " characters, and can contain only letters, "
+	"digits, and underscores. Usernames are case-insensitive, and are stored in lowercase. The "
+	"password must have " PASSWORD_TEXT ", and can't contain a colon. If you omit --password, "
+	"the command prompts for the password twice, or fails if there is no terminal.\n\n"
+	"If a user is missing from some HSMs, 'user list' shows the user's cluster-coverage as "
+	"\"inconsistent\". To fix this, create the user again with the same role and "
+	"password.\n\n" APPROVAL_TEXT("user"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -45,15 +45,16 @@ const struct command command_user_delete = {
     .path = "user delete",
     .summary = "Delete a user",
     .description =
-	"Deletes a user from every HSM of the cluster. Admins only.\n\n"
-	"You cannot delete a user who owns keys (delete the keys first, as their owner), or one "
-	"who is logged in anywhere, yourself included. The role must match, or the user is not "
-	"found.\n\n"
-	"If user management needs a quorum, keep more registered admins than it requires: below "
-	"that number, no user can be created, deleted or changed any more, and this cannot be "
-	"undone. The user's key shares are removed regardless of quorum. If that leaves a key "
-	"with fewer users than its quorum requires, its operations can never be approved "
-	"again.\n\n" APPROVAL_TEXT("user"),
+	"Deletes a user from every HSM in the cluster. Only admins can run this command.\n\n"
+	"You can't delete a user who owns keys, so log in as that user and delete the keys first. "
+	"You also can't delete a user who is logged in, including yourself. If --role doesn't "
+	"match the user's role, the command reports that the user wasn't found.\n\n"
+	"If user management requires a quorum, keep more registered admins than the quorum value. "
+	"With too few admins, you permanently lose the ability to create, delete, or change "
+	"users.\n\n"
+	"Deleting a user also removes that user's access to shared keys, even if those keys "
+	"require a quorum. If a key is left with fewer users than its quorum value, its operations "
+	"can never be approved again.\n\n" APPROVAL_TEXT("user"),
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

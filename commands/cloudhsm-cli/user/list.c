@@ -49,16 +49,18 @@ const struct command command_user_list = {
     .path = "user list",
     .summary = "List the users in your cluster",
     .description =
-	"Lists the users of the cluster in the order in which they were created, the HSMs' own "
-	"app_user last. No login is needed. But if CLOUDHSM_ROLE and CLOUDHSM_PIN are set, a "
-	"single command logs in with them, and fails if they are wrong.\n\n"
-	"locked is a string: \"false\", \"true\", or \"inconsistent\" when the HSMs disagree. "
-	"cluster-coverage is \"full\" when the user is the same on every HSM that is now in "
-	"the cluster, otherwise \"inconsistent\": create the user again to repair that. role "
-	"may be \"inconsistent\" too, or \"unactivated-admin\" for the first admin of a "
-	"cluster that has not been activated. mfa and quorum hold the strategy token-sign with "
-	"the status \"enabled\", or \"inconsistent\" when the HSMs disagree, for users with a "
-	"second factor and for those who are registered for the quorum.",
+	"Lists the cluster's users in the order in which they were created. The built-in user "
+	"app_user is listed last. This command doesn't require a login. However, if CLOUDHSM_ROLE "
+	"and CLOUDHSM_PIN are set, a single command logs in with them and fails if they are "
+	"wrong.\n\n"
+	"The 'locked' field is the string \"true\" or \"false\". The 'role' field is "
+	"\"unactivated-admin\" for the first admin of a cluster that hasn't been activated. The "
+	"'mfa' and 'quorum' fields list the token-sign strategy as \"enabled\" if the user has "
+	"registered a key for that purpose. Any of these fields can show \"inconsistent\" if the "
+	"HSMs disagree.\n\n"
+	"The cluster-coverage field is \"full\" if the user is identical on every HSM in the "
+	"cluster, and \"inconsistent\" otherwise. To fix inconsistent coverage, create the user "
+	"again.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -52,20 +52,22 @@ const struct command command_user_replicate = {
     .path = "user replicate",
     .summary = "Replicate a user from a source to a destination cluster",
     .description =
-	"Copies a user to a clone of the cluster, with the hash of the password and the public "
-	"key for MFA and quorum. Clusters are clones when one was made from a backup of the "
-	"other, or both from backups of a third. Both must be in the configuration file.\n\n"
-	"An admin has to be logged in to both clusters. In an interactive session, log in to "
-	"each with --cluster-id. As a single command, set CLOUDHSM_ROLE and CLOUDHSM_PIN for "
-	"the source, DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN for the "
+	"Copies a user to a clone of the cluster, including the user's password hash and the "
+	"public key for MFA and quorum authentication. Two clusters are clones if one was created "
+	"from a backup of the other, or if both were created from backups of the same cluster. "
+	"Both clusters must be in the configuration file.\n\n"
+	"You must be logged in to both clusters as an admin. In an interactive session, log in to "
+	"each cluster with --cluster-id. For a single command, set CLOUDHSM_ROLE and CLOUDHSM_PIN "
+	"for the source, and DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN for the "
 	"destination.\n\n"
-	"All HSMs of the source must have the user, and agree on role, lock, MFA and quorum. An "
-	"HSM of the destination that has the same user already is not changed; one that has "
-	"another of that name refuses, and the answer says how many did. Each HSM stores the whole "
-	"user or nothing, and successful copies are kept. Users cannot be copied from hsm2m.medium "
-	"to hsm1.medium.\n\n"
-	"If the destination's quorum value for the user service is 2 or more, new users are "
-	"refused, because this command accepts no approval. Use user create instead.",
+	"The user must exist on all of the source's HSMs, with the same role, lock status, MFA "
+	"settings, and quorum registration. A destination HSM that already has the user is "
+	"unchanged. An HSM rejects the copy if it has a different user with the same name. The "
+	"error message says how many HSMs rejected the user. The other HSMs keep their complete "
+	"copies. You can't copy users from hsm2m.medium to hsm1.medium.\n\n"
+	"This command doesn't accept quorum approval. It therefore can't add a user if the "
+	"destination's 'user' service has a quorum value of 2 or more. In that case, use 'user "
+	"create' instead.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -205,10 +205,10 @@ static void explain_region(struct command_context *context, const struct json *i
 	id = id ? id : json_member(input, "ResourceId");
 	if (id && estate_region_of(app->host.estate, json_string(id), region, &ignored) != 0)
 		region[0] = '\0';
-	bytes_append_format(&text, "This was asked of region %s.", app->aws.region);
+	bytes_append_format(&text, "The request was sent to Region %s.", app->aws.region);
 	if (region[0] && strcmp(region, app->aws.region) != 0)
 		bytes_append_format(
-		    &text, " The cluster is in %s: add --region %s.", region, region);
+		    &text, " The cluster is in Region %s, so add --region %s.", region, region);
 	context_explain(context, bytes_text(&text));
 	bytes_done(&text);
 }
@@ -238,7 +238,8 @@ static void explain_file(
 	if (!is_found)
 		return;
 	bytes_append_format(&text,
-	    "%s has the name of a file. To give what is in the file, put %s:// before it.",
+	    "The value of %s is a file name. To pass the file's contents, put %s:// before the "
+	    "name.",
 	    option.flag, is_blob ? "fileb" : "file");
 	context_explain(context, bytes_text(&text));
 	bytes_done(&text);

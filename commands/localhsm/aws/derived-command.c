@@ -89,13 +89,14 @@ static struct form form_of(const struct api_shape *shape, bool is_negation)
 		return (struct form){"BLOB", "base64 data, or fileb://PATH for a binary file"};
 	if (shape->flags & API_TIME)
 		return (struct form){
-		    "TIME", "a time such as 2030-01-31T12:00:00Z, or seconds since 1970"};
+		    "TIME", "a time such as 2030-01-31T12:00:00Z, or seconds since the Unix epoch"};
 	if (shape->type == JSON_BOOL)
 		return (struct form){NULL, is_negation ? "false" : "true"};
 	if (shape->type == JSON_NUMBER)
 		return (struct form){"NUMBER", "a whole number"};
 	if (shape->type == JSON_OBJECT)
-		return (struct form){"NAME=VALUE,...", "names and values, in shorthand or JSON"};
+		return (struct form){"NAME=VALUE,...", "name-value pairs, in shorthand syntax or "
+						       "JSON"};
 	if (shape->words)
 		return (struct form){"WORD", "one of the possible values"};
 	return (struct form){"TEXT", "text"};
@@ -106,7 +107,7 @@ static void write_help(const struct api_member *member, const char *form, char h
 	const struct api_shape *element = element_of(member->shape);
 
 	(void)snprintf(help, HELP_MAX, "%s: %s%s", member->name,
-	    element != member->shape ? "a list. Each word is " : "", form);
+	    element != member->shape ? "a list. Each item is " : "", form);
 	for (size_t i = 0; i < element->n_members; i++) {
 		size_t len = strlen(help);
 
