@@ -175,8 +175,8 @@ static int check_end(const struct lexer *lexer, struct error *err)
 		    lexer->quote == ESCAPES ? "'" : "");
 	if (lexer->fault)
 		return error_raisef(err, ERR_USAGE,
-		    "%.*s is not a valid escape sequence in $'...' quotes. Use \\n"
-		    ", \\t, \\r, \\\\, \\', \\xHH, or \\uHHHH. NUL characters are not allowed",
+		    "%.*s is not a valid escape sequence in $'...' quotes. Use \\n, \\t, \\r, "
+		    "\\\\, \\', \\xHH, or \\uHHHH. NUL characters are not allowed",
 		    (int)lexer->fault_len, lexer->fault);
 	return 0;
 }

@@ -28,8 +28,7 @@ enum together { MTLS = 1, TUNNEL };
 	{                                                                                          \
 		.name = "client-key-hsm-tls-file", .type = OPTION_PATH, .metavar = "FILE",         \
 		.together = MTLS,                                                                  \
-		.help = "Unencrypted private key for the mutual TLS client "                       \
-			"certificate",                                                             \
+		.help = "Unencrypted private key for the mutual TLS client certificate",           \
 	}
 
 #endif

@@ -156,7 +156,8 @@ if [ "$own_home" != /root ]; then
 	same 'the users of bob' 'admin app_user' "$(jq -r '.data.users[].username' users.json | sort | paste -sd ' ')"
 	rm "$(jq -r .data.config up.json)"
 	bob env LOCALHSM_ERROR_DETAIL=1 /opt/cloudhsm/bin/configure-cli --log-level info 2>err.txt && fail 'no sudo'
-	grep -qF "For a client of your own, begin with 'configure-cli --cluster-id " err.txt || fail "$(cat err.txt)"
+	grep -qF "To create a private configuration instead, run 'configure-cli --cluster-id " err.txt ||
+		fail "$(cat err.txt)"
 	bob /opt/cloudhsm/bin/configure-cli --cluster-id "$(jq -r '.data."cluster-id"' up.json)"
 	bob /opt/cloudhsm/bin/configure-cli --log-level info
 	bob /opt/cloudhsm/bin/cloudhsm-cli user list | grep -q app_user || fail 'bob has no client of his own'

@@ -52,9 +52,9 @@ class LookTest(lab.LabTest):
                     self.assertRegex(result.stderr, rf"(?s)^Error: unknown option.*\nSyntax: {command.path}")
 
     def test_usage_errors_come_before_the_login(self):
-        for line, text in (("genSymKey -t 31", "missing -s"), ("deleteKey -k", "needs a value"),
-                           ("deleteKey -k x", "invalid value 'x'"), ("deleteKey -k 6 -k 7", "given twice"),
-                           ("genSymKey -l -t 31", "needs a value"), ("genSymKey \u2013nex", "ASCII hyphen"),
+        for line, text in (("genSymKey -t 31", "missing -s"), ("deleteKey -k", "requires a value"),
+                           ("deleteKey -k x", "invalid value 'x'"), ("deleteKey -k 6 -k 7", "more than once"),
+                           ("genSymKey -l -t 31", "requires a value"), ("genSymKey \u2013nex", "ASCII hyphen"),
                            ("findKey findKey", "unexpected argument"), ("findKey -l=x", "unknown option"),
                            ("findkey", "Did you mean 'findKey'?"), ("-hpswd findKey", "cannot be used with")):
             with self.subTest(line=line):

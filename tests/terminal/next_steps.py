@@ -180,7 +180,7 @@ class NextStepTest(LabTest):
         self.begin("hsm2m")
         self.estate.write("input.json", "{}")
         call = ("localhsm", "cloudhsmv2", "describe-clusters", "--cli-input-json")
-        self.assertIn("--cli-input-json has the name of a file. To give what is in the file, put file:// before it.",
+        self.assertIn("--cli-input-json is a file name. To pass the file's contents, put file:// before the name.",
                       self.on_terminal(*call, "input.json").stderr)
         self.assertEqual(self.on_terminal(*call, "file://input.json").status, 0)
         self.assertNotIn("file://", self.on_terminal(*call, "{").stderr)

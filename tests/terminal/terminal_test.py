@@ -142,7 +142,7 @@ class FirstStepTest(TerminalLab):
         for words in (), ("--help",):
             with self.terminal("cloudhsm-cli", *words) as terminal:
                 terminal.expect("Usage: cloudhsm-cli")
-                terminal.expect("Hint: No cluster is configured here yet. Run 'localhsm up'")
+                terminal.expect("Hint: No cluster is configured yet. Run 'localhsm up'")
                 terminal.wait()
         with self.terminal("localhsm", "up", "--hsms", "1") as terminal:
             terminal.expect("Hint: .*first admin.*Enter password:")

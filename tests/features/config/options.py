@@ -65,10 +65,10 @@ class OptionTest(LabTest):
             for program in programs:
                 with self.subTest(program=program, line=line):
                     done = estate.run(program, *line.format(cluster=estate.clusters["source"]).split(), check=True)
-                    self.assertRegex(done.stderr, rf"^Warning: {options[0]} has no effect here: .*\n$")
+                    self.assertRegex(done.stderr, rf"^Warning: {options[0]} has no effect in localhsm, because .*\n$")
                     text = " ".join(estate.run(program, "--help", check=True).stdout.split())
                     for option in set(options) - HIDDEN:
-                        self.assertRegex(text, rf"{option} [^.]*\. It has no effect here: ")
+                        self.assertRegex(text, rf"{option} [^.]*\. This option has no effect in localhsm, ")
 
 
 if __name__ == "__main__":

@@ -42,12 +42,12 @@ START_TEST(of_options)
 
 	print("echo", &page);
 	expect(&page, ".It Fl t , Fl \\-text Ar \"\\&TEXT\"\n");
-	expect(&page, "A number from 1 to 10.\nThe default is 3.\n");
+	expect(&page, "The value must be a number from 1 to 10.\nThe default is 3.\n");
 	expect(&page, ".It Cm \"\\&red\"\nThe colour of a tomato\n");
 	expect(&page, "  words: array of string\n");
 	expect(&page, "  text: string (optional)\n");
 	expect(&page, ".Bl -dash -compact\n.It\n");
-	expect(&page, "Not simulated by this version.\n");
+	expect(&page, "This version of localhsm doesn't simulate this option.\n");
 	ck_assert_ptr_null(strstr(bytes_text(&page), "undocumented"));
 	bytes_clear(&page);
 	print("pick", &page);

@@ -237,7 +237,7 @@ static const struct {
 	"decimal digits\n" CLAP_END},
     {"echo --large 18446744073709551616",
 	"error: invalid value '18446744073709551616' for '--large <LARGE>': it must be 7 or more, "
-	"and 18446744073709551615 at the most\n" CLAP_END},
+	"and at most 18446744073709551615\n" CLAP_END},
     {"echo --large 6",
 	"error: invalid value '6' for '--large <LARGE>': it must be 7 or more\n" CLAP_END},
     {"echo --file ''",
@@ -247,12 +247,12 @@ static const struct {
     {"echo --place=",
 	"error: a value is required for '--place <PLACE>' but none was supplied\n" CLAP_END},
     {"echo --single a b",
-	"error: invalid value 'b' for '--single <SINGLE>...': one value is taken; "
-	"put one that holds blanks in quotes\n" CLAP_END},
+	"error: invalid value 'b' for '--single <SINGLE>...': this option accepts only one value; "
+	"if the value contains spaces, enclose it in quotes\n" CLAP_END},
     {"echo --single a --single b",
 	"error: the argument '--single <SINGLE>...' cannot be used multiple times\n" ECHO_USAGE},
-    {"echo --hex ab", "error: invalid value 'ab' for '--hex <HEX>': it must be 0x and hexadecimal "
-		      "digits\n" CLAP_END},
+    {"echo --hex ab", "error: invalid value 'ab' for '--hex <HEX>': it must be 0x followed by "
+		      "hexadecimal digits\n" CLAP_END},
     {"echo --text a --text b",
 	"error: the argument '--text <TEXT>' cannot be used multiple times\n" ECHO_USAGE},
     {"echo -a 1 -a 2",

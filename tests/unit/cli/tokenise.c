@@ -59,9 +59,8 @@ START_TEST(divides)
 END_TEST
 
 #define NO_CHARACTER                                                                               \
-	" in $'' is no character: there are \\n, \\t, \\r, \\\\, \\', \\xHH and "      \
-	"\\uHHHH, and "                                                                            \
-	"none for NUL"
+	" is not a valid escape sequence in $'...' quotes. Use \\n, \\t, \\r, \\\\, \\', "         \
+	"\\xHH, or \\uHHHH. NUL characters are not allowed"
 
 static const struct {
 	const char *line;
