@@ -57,13 +57,14 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 	if (count == 0)
 		rc = error_raisef(err, ERR_PLAN,
 		    "Can't choose a source cluster, because the inventory has no users or keys to "
-		    "migrate. Run the collect script with --cluster-id set to the ID of the source "
-		    "cluster. The inventory contains descriptions of these clusters: %s",
+		    "migrate. Collect the inventory again, and pass the source cluster's ID to the "
+		    "collect script with --cluster-id. The inventory contains descriptions of "
+		    "these clusters: %s",
 		    lists_name_clusters(lists, &ids));
 	else if (count > 1)
 		rc = error_raisef(err, ERR_USAGE,
 		    "the inventory contains %zu clusters, so you must specify one with "
-		    "--source-cluster-id: %s",
+		    "--source-cluster-id. The cluster IDs are %s",
 		    lists->n_clusters, lists_name_clusters(lists, &ids));
 	bytes_done(&ids);
 	return rc;

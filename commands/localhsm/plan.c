@@ -63,8 +63,8 @@ static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV};
 
 static const struct option_spec options[] = {
     INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Plan a migration of real clusters, using the inventory that the collect script saved in "
-	"this directory"),
+	"The directory that contains an inventory of your real clusters, as saved by the collect "
+	"script"),
     [OPT_SOURCE_CLUSTER_ID] = {.name = "source-cluster-id",
 	.type = OPTION_STRING,
 	.help = "The ID or name of the cluster to migrate from",
@@ -88,12 +88,12 @@ static const struct option_spec options[] = {
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
 	.default_text = "the source's mode",
-	.help = "The mode of the new cluster. This option requires --to cluster"},
+	.help = "The cluster mode (FIPS or non-FIPS) of the new cluster. This option requires --to "
+		"cluster"},
     [OPT_UNRELATED] = {.name = "unrelated",
 	.type = OPTION_FLAG,
-	.help =
-	    "Migrate to an empty cluster that is unrelated to the source, instead of restoring a "
-	    "backup. The new cluster gets its own certificate. This option requires --to cluster"},
+	.help = "Migrate to a new, empty cluster instead of restoring a backup of the source. The "
+		"new cluster gets its own certificate. This option requires --to cluster"},
     [OPT_REGION] = {.name = "region",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
@@ -102,8 +102,9 @@ static const struct option_spec options[] = {
     [OPT_KEY_USAGE] = {.name = "key-usage",
 	CHOICES(usages),
 	.help = "The KMS key usage for private keys that can be used in more than one way, such as "
-		"for both signing and decryption. It also applies to private keys whose usage "
-		"attributes are all false. This option requires --to kms"},
+		"for both signing and decryption. This option also applies to private keys that "
+		"have no usage attribute (such as 'sign' or 'decrypt') set to true. This option "
+		"requires --to kms"},
     [OPT_HMAC_HASH] = {.name = "hmac-hash",
 	CHOICES(hashes),
 	.default_text = "sha256",
@@ -238,9 +239,10 @@ static void advise_rehearsal(
 	bytes_append_text(&hint, " --rehearsal --credentials FILE");
 	if (!bytes_failed(&script) && !bytes_failed(&hint))
 		context_hint_lines_after(context,
-		    plan->is_from_lists ? "To rehearse the migration, create a local replica by "
-					  "running 'localhsm twin' on the inventory, and then run:"
-					: "To rehearse the migration, run:",
+		    plan->is_from_lists
+			? "To rehearse the migration, first use 'localhsm twin' to create a local "
+			  "replica from the inventory. Then run this command:"
+			: "To rehearse the migration, run:",
 		    bytes_text(&hint));
 	bytes_done(&script);
 	bytes_done(&hint);
@@ -256,11 +258,11 @@ static int write_runbook(struct command_context *context, const char *directory,
 
 	if (saved) {
 		bytes_append_text(&text,
-		    "The output directory contains an earlier plan that you probably used for a "
-		    "migration. To avoid overwriting that plan, localhsm saved it as ");
+		    "The output directory contains an earlier plan that you probably used "
+		    "for a migration. Keep the earlier plan, because it may be the only "
+		    "record of the source's keys and users before that migration. localhsm "
+		    "saved a copy in this file: ");
 		quoted_append_word(&text, saved);
-		bytes_append_text(&text, ". Keep that file, because it may be the only record of "
-					 "the source's keys and users before the migration.");
 		context_warn_after(context, bytes_text(&text));
 	}
 	bytes_done(&text);
@@ -366,11 +368,12 @@ const struct command command_plan = {
     .path = "plan",
     .summary = "Plan a migration to another cluster or to KMS",
     .description =
-	"Shows which keys and users of a cluster can be migrated to a destination, and how. The "
-	"plan first shows how many keys can be migrated, and names the keys that will exist only "
-	"on the source. It then lists the preparation steps, the people who must take part, and "
-	"the settings that will change. It also describes the downtime, cutover, rollback, and "
-	"required IAM permissions. The command doesn't change any cluster or log in to any HSM.\n\n"
+	"Shows which of a cluster's keys and users can be migrated, and the migration method for "
+	"each one. The plan first shows how many keys can be migrated, and names the keys that "
+	"will exist only on the source. It then lists the preparation steps, the people who must "
+	"take part, and the settings that will change. It also describes the downtime, cutover, "
+	"rollback, and required IAM permissions. The command doesn't change any cluster or log in "
+	"to any HSM.\n\n"
 	"To plan the migration of a real cluster, run the collect script on one of its client "
 	"hosts, and pass the resulting directory with --inventory. The plan reports any data that "
 	"is missing from the inventory, and lists the values that it assumed. To migrate keys that "
@@ -379,11 +382,11 @@ const struct command command_plan = {
 	"the migration of a simulated cluster.\n\n"
 	"With '--to cluster', the command chooses the migration method that preserves the most "
 	"keys and settings. If only the HSM type changes and you don't specify --region, AWS "
-	"upgrades the source cluster in place. When an in-place upgrade doesn't apply, the "
+	"upgrades the source cluster in place. If the cluster isn't upgraded in place, the "
 	"destination is a clone of the source. A clone is a new cluster that is restored from a "
 	"backup. If the backup can't be restored, or if you specify --unrelated, the destination "
-	"is an empty cluster, and each key is copied separately. Only an in-place migration or a "
-	"clone preserves keys that aren't extractable.\n\n"
+	"is an empty cluster, and each key is copied separately. Non-extractable keys can be "
+	"migrated only in place or to a clone.\n\n"
 	"The plan assigns a migration method to each key. The methods 'in-place', 'restore' (from "
 	"a backup), and 'replicate' preserve the key's reference. The methods 'wrap' and "
 	"'trusted-wrap' encrypt the key with a temporary wrapping key for the transfer. For "
@@ -398,9 +401,10 @@ const struct command command_plan = {
 	"With --runbook, the command also writes migrate.sh, a script that performs the migration "
 	"and verifies each key. The script requires Python 3.7 or later. To rehearse the "
 	"migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal --credentials FILE'. The "
-	"script has been tested only against the localhsm simulator, never against AWS. If you "
-	"reuse the directory of an earlier migration, the command replaces its plan.json file. If "
-	"that migration changed a cluster, the command first saves the old file as plan-DATE.json.",
+	"script has been tested only against the localhsm simulator, never against AWS. If the "
+	"--runbook directory already contains a plan.json file, the command replaces that file. If "
+	"migrate.sh has already used the old plan to change a cluster, the command first saves the "
+	"old plan as plan-DATE.json.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

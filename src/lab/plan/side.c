@@ -57,8 +57,8 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 
 	if (!*obstacle && faulty)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
-		    "HSM %s has an injected fault (a simulated failure) and the migration requires "
-		    "every HSM to be working. To see the fault, run 'localhsm fault list'.",
+		    "The migration requires all HSMs to be healthy, but a simulated fault is "
+		    "active on HSM %s. To see the fault, run 'localhsm fault list'.",
 		    faulty->hsm_id);
 	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) && entry->is_known &&
 	    !entry->takes_one_hsm)
@@ -213,8 +213,8 @@ static int check_type_and_mode(const struct planner *planner, struct error *err)
 	if (rc != ERR_API_INVALID_REQUEST)
 		return plan_internal_error(rc, &refusal, err);
 	return error_raisef(err, ERR_PLAN,
-	    "Can't create an %s cluster in %s mode. %s Choose another HSM type with --hsm-type, or "
-	    "another mode with --mode",
+	    "Can't create a cluster with HSM type %s in %s mode. %s Choose another HSM type with "
+	    "--hsm-type, or another mode with --mode",
 	    hsm_type_name(to->type), cluster_mode_name(to->mode), refusal.text);
 }
 

@@ -84,29 +84,34 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 		bytes_append_text(
 		    out, " You must repair the source first, because its HSMs are inconsistent.");
 	if (plan_filter_matches_nothing(plan) && plan_carries_all_keys(plan))
-		bytes_append_text(out, " This migration method includes every key, regardless of "
-				       "the filter. However, migrate.sh won't verify any keys, "
-				       "because it verifies only those that match the filter.");
+		bytes_append_text(out,
+		    " This migration method includes every key, regardless of the filter. "
+		    "However, migrate.sh verifies only the keys that match the filter. "
+		    "Because no keys match, none will be verified.");
 	if (impossible > 0)
 		bytes_append_format(out, " %zu %s can't be migrated.", COUNTED(impossible, "key"));
 	if (excluded > 0)
 		bytes_append_format(out, " You excluded %zu %s.", COUNTED(excluded, "key"));
 	if (undecided > 0)
 		bytes_append_format(out,
-		    " The plan marks %zu %s as 'undecided' because of problems that you must fix "
-		    "first.",
+		    " The plan can't choose a migration method for %zu %s (marked 'undecided') "
+		    "until you fix the reported problems.",
 		    COUNTED(undecided, "key"));
 	if (unknown > 0)
 		bytes_append_format(out,
 		    " The inventory is missing details that are needed to migrate %zu %s.",
 		    COUNTED(unknown, "key"));
 	if (plan->n_source_only > 0)
-		bytes_append_format(out, " As a result, %zu %s will exist only on the source.",
+		bytes_append_format(out,
+		    " After the migration, %zu %s will exist only on the source.",
 		    COUNTED(plan->n_source_only, "key"));
 	if (plan->n_labels_taken > 0)
 		bytes_append_format(out,
-		    " For %zu %s, the destination already has a different key with the same label.",
-		    COUNTED(plan->n_labels_taken, "key"));
+		    BY_COUNT(plan->n_labels_taken,
+			" %zu source key has the same label as a different key on the destination.",
+			" %zu source keys have the same labels as different keys on the "
+			"destination."),
+		    plan->n_labels_taken);
 }
 
 void plan_write_summary(struct plan *plan)

@@ -62,8 +62,9 @@ static size_t decide_existing(
 
 	if (!plan_user_is_consistent(&planner->destination, there))
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The user is inconsistent across the destination's HSMs. Run 'localhsm check' "
-		    "to see how to fix the inconsistency, and then create a new plan.");
+		    "The destination cluster's HSMs have inconsistent data for this user. Run "
+		    "'localhsm check' to see how to fix the inconsistency, and then create a new "
+		    "plan.");
 	if (there->row.role != user->row.role)
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "The destination has a user with the same name but a different role. Resolve "
@@ -72,8 +73,8 @@ static size_t decide_existing(
 	if (planner->plan->kind == DESTINATION_CLONE && partition_user_equal(&ours, &theirs))
 		return plan_decide(planner, ROUTE_RESTORE, NULL, "The clone already has the user.");
 	return plan_decide(planner, ROUTE_EXISTS, NULL,
-	    "The destination already has a user with this name and role. That user's password is "
-	    "unchanged.");
+	    "The destination already has a user with this name and role. The migration doesn't "
+	    "change that user's password.");
 }
 
 /*
@@ -119,15 +120,17 @@ static int decide_missing(
 	planner->new_users++;
 	if (is_clone && refusal.code == ERR_OK && !user->differs)
 		*decision = plan_decide(planner, ROUTE_REPLICATE, NULL,
-		    "The user is copied with 'user replicate', including the password and any "
-		    "registered signing key.");
+		    "migrate.sh copies the user with the 'user replicate' command, which also "
+		    "copies the user's password and any registered signing key.");
 	else
 		*decision = plan_decide(planner, ROUTE_CREATE,
 		    refusal.code == ERR_QUORUM_REQUIRED ? guess_text(GUESS_REPLICATE_USER_QUORUM)
 							: NULL,
-		    is_clone ? "The user can't be replicated to the clone, and is instead "
-			       "re-created without MFA or a registered signing key."
-			     : "The user is re-created without MFA or a registered signing key.");
+		    is_clone ? "The user can't be replicated to the cloned cluster, so migrate.sh "
+			       "re-creates the user there. The new user won't have MFA or a quorum "
+			       "signing key."
+			     : "migrate.sh re-creates the user on the destination. The new user "
+			       "won't have MFA or a quorum signing key.");
 	return rc;
 }
 
@@ -148,13 +151,13 @@ static int decide(
 		    "can be moved only to a clone of the source.");
 	else if (!plan_user_is_consistent(&planner->source, user))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The user is inconsistent across the source's HSMs. Run 'localhsm check' to "
-		    "see how to fix the inconsistency, and then create a new plan.");
+		    "The source cluster's HSMs have inconsistent data for this user. Run 'localhsm "
+		    "check' to see how to fix the inconsistency, and then create a new plan.");
 	else if (kind == DESTINATION_IN_PLACE)
 		*decision = plan_decide(planner, ROUTE_IN_PLACE, NULL, "The user is unchanged.");
 	else if (kind == DESTINATION_NEW_CLONE)
 		*decision = plan_decide(planner, ROUTE_RESTORE, NULL,
-		    "The user is restored from the backup, including the password and any "
+		    "The user is restored from the backup with the same password and any "
 		    "registered signing key.");
 	else if (kind == DESTINATION_NEW_CLUSTER && strcmp(user->row.name, FIRST_ADMIN) == 0 &&
 		 user->row.role == ROLE_ADMIN)
@@ -231,7 +234,7 @@ void plan_drop_unneeded_users(struct planner *planner)
 
 		if (!planner->is_needed[i] && (route == ROUTE_CREATE || route == ROUTE_REPLICATE))
 			plan->users[i].decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "This user won't be migrated, because none of the migrated keys is "
-			    "owned by or shared with this user.");
+			    "This user won't be migrated, because the user doesn't own or share "
+			    "any of the migrated keys.");
 	}
 }

@@ -6,7 +6,7 @@
 const struct setting_name plan_setting_names[] = {
     {SHOWN_REGION, "region", "the Region"},
     {SHOWN_TYPE, "hsm-type", "the HSM type"},
-    {SHOWN_MODE, "mode", "the mode"},
+    {SHOWN_MODE, "mode", "the cluster mode"},
     {SHOWN_HSMS, "hsms", "the number of HSMs"},
     {SHOWN_SUBNETS, "availability-zones", "the Availability Zones"},
     {SHOWN_RETENTION, "backup-retention-days", "the backup retention period"},

@@ -111,7 +111,7 @@ class VerdictTest(LabTest):
         self.assertTrue(self.verdict(estate, "plan", "--to", "cluster", "--region", "eu-west-1", "--check")["passed"])
         self.assertEqual(self.verdict(estate, "plan", "--to", "kms", "--check")["summary"],
                          "0 of 1 key can be migrated; 1 key can't be migrated; "
-                         "as a result, 1 key will exist only on the source.")
+                         "after the migration, 1 key will exist only on the source.")
         self.assertIs(estate.lab_command("plan", "--to", "kms").data["passed"], False)
         self.assertFalse(self.verdict(estate, "plan", "--to", "kms", "--filter", "attr.label=x", "--check")["passed"])
 

@@ -129,7 +129,7 @@ class Destination(ChangeCase):
         self.assertEqual(sorted(taken), ["<b>\x7f", "lent", "master", "open"])
         self.assertEqual(taken["master"]["label-taken-by"], [master["key"]["key-reference"]])
         self.assertIn("different key with the same label", taken["master"]["reason"])
-        self.assertIn("For 4 keys, the destination already has a different key", plan["verdict"]["summary"])
+        self.assertIn("4 source keys have the same labels as different keys", plan["verdict"]["summary"])
         self.assertRegex(said(plan, "first"), r"label conflict for 4 keys: .*master.*Java's KeyStore")
         self.assertNotIn("<b>", json.dumps(plan["verdict"]))
         self.assertRegex(said(plan, "cut-over"), '2 keys will have the same label.*"twice".*KeyStore')
@@ -174,7 +174,7 @@ class Situations(ChangeCase):
                 ("first", "subnets in Region eu-west-1, .* network route", ["clone"]),
                 ("cut-over", "Attach the destination's security group", ["clone", "unrelated"]),
                 ("cut-over", "Point each client library", ["clone", "unrelated"]),
-                ("first", r"connected in the last 7 days.*SDK 5\.9.*5\.13 or later to verify ECDSA", ["in place"]),
+                ("first", r"connected in the last 7 days.*SDK 5\.9.*verify ECDSA.*5\.13 or later", ["in place"]),
                 ("first", r"Upgrade all clients.*SDK 5\.9.*5\.12\.0.*5\.16\.2", ["in place"]),
                 ("cut-over", r"Upgrade all clients.*SDK 5\.9.*5\.12\.0.*5\.16\.2", ["clone", "unrelated"]),
                 ("downtime", "can fail while .*backup", ["in place", "clone"]),
@@ -188,10 +188,10 @@ class Situations(ChangeCase):
                 ("first", "DeleteHsm permission.*policy for power users", ["clone"]),
                 ("first", "regenerate .* files that refer to keys.*KSP", ["in place"]),
                 ("cut-over", "regenerate .* files that refer to keys.*KSP", ["clone", "unrelated"]),
-                ("way-back", "any that you deleted are restored", ["in place"]),
+                ("way-back", "you deleted after that backup are restored", ["in place"]),
                 ("way-back", "can't export keys from KMS.*encrypt it again", ["kms"]),
                 ("cut-over", "key store", []),
-                ("first", "inconsistent data", [])):
+                ("first", "differ between the HSMs", [])):
             for name, plan in plans.items():
                 with self.subTest(words=words, plan=name):
                     (self.assertRegex if name in expected else self.assertNotRegex)(said(plan, part), words)
@@ -206,7 +206,7 @@ class Situations(ChangeCase):
         plan = self.to("cluster")
         self.assertIn("disconnect it", said(plan, "first"))
         self.assertRegex(said(plan, "downtime"), "key store.*are unavailable.*--allow-connected-key-store")
-        self.assertRegex(said(plan, "present"), "without the crypto users.*--allow-missing-passwords")
+        self.assertRegex(said(plan, "present"), "doesn't need the crypto users.*--allow-missing-passwords")
         self.assertIn("reconnect the key store", said(plan, "cut-over"))
         plan = self.to("cluster", "--region", "eu-west-1")
         self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) uses the source cluster.*disconnect")
@@ -228,7 +228,7 @@ class Situations(ChangeCase):
         result = self.run_plan(self.estate, *words)
         self.assertEqual((result.status, result.data["all-keys-move"]), (1, False))
         self.assertIn("repair the source first", result.stderr)
-        self.assertIn("inconsistent data for 1 user (bob) and 1 key.", said(result.data, "first"))
+        self.assertIn("HSMs of the source cluster: 1 user (bob) and 1 key.", said(result.data, "first"))
         self.assertIn("data of a single HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
 
     def test_a_client_that_knows_one_hsm_by_its_address_uses_no_key(self):

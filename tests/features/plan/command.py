@@ -137,7 +137,7 @@ class Routes(PlanCase):
         rows = {key["label"]: key for key in plan["keys"]}
         self.assertEqual(rows["signer-public"]["private-key"], rows["signer"]["key-reference"])
         self.assertIn("This affects 2 AES keys", said(plan, "lost"))
-        self.assertIn("uses a default for 2 HMAC keys", said(plan, "presumed"))
+        self.assertIn("default hash function for 2 HMAC keys", said(plan, "presumed"))
         self.assertIn("Ed25519", said(plan, "guesses"))
 
         plan, found = kinds("--hmac-hash", "sha512", "--key-usage", "KEY_AGREEMENT")
@@ -167,10 +167,10 @@ class Routes(PlanCase):
 
     def test_advice_names_the_options_that_prevent_a_clone(self):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}), hsm_type="hsm2m.medium")
-        for words, advice in ((["--to", "cluster", "--mode", "NON_FIPS"], "without --mode."),
-                              (["--to", "cluster", "--mode", "FIPS", "--unrelated"], "without --unrelated."),
+        for words, advice in ((["--to", "cluster", "--mode", "NON_FIPS"], "omit --mode from"),
+                              (["--to", "cluster", "--mode", "FIPS", "--unrelated"], "omit --unrelated from"),
                               (["--to", "cluster", "--hsm-type", "hsm1.medium", "--region", "us-gov-west-1"],
-                               "without --hsm-type and --region."),
+                               "omit --hsm-type and --region from"),
                               (["--destination-cluster-id", estate.up("other")["cluster-id"]],
                                "instead of --destination-cluster-id.")):
             self.assertIn(advice, said(self.plan(estate, *words), "split"))
@@ -215,7 +215,7 @@ class Routes(PlanCase):
             "The HSM type changes from hsm1.medium to hsm2m.medium.", "The HSMs get new IDs.",
             "Applications can no longer use Client SDK 3."]))
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "eu-west-1")), {"sealed": "restore"})
-        self.assertIn("To migrate 1 more key, run 'localhsm plan' again without --mode.",
+        self.assertIn("To migrate 1 more key, omit --mode from your 'localhsm plan' command",
                       said(self.plan(estate, "--to", "cluster", "--mode", "NON_FIPS"), "split"))
         estate.run("key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s", "alice", "-p", PASSWORD, "findKey",
                    check=True)
@@ -269,7 +269,7 @@ class Obstacles(PlanCase):
         plan = result.data
         rows = {key["label"]: key for key in plan["keys"]}
         for label, reason in {"torn": "key is inconsistent", "locked": "bob, is locked", "unapproved": "register",
-                              "lent": "no key list for user erin", "clashes": "shared with frank"}.items():
+                              "lent": "list of keys for user erin", "clashes": "shared with user frank"}.items():
             self.assertEqual(rows[label]["route"], "undecided", label)
             self.assertIn(reason, rows[label]["reason"])
         self.assertEqual([rows[label]["route"] for label in ("fine", "approved", "of-kms")], ["wrap", "wrap", "stays"])
@@ -283,7 +283,7 @@ class Obstacles(PlanCase):
         self.assertRegex(said(plan, "cut-over"), r'"approved", [^.]*\. At least 2 [^.]*: carol and dave\.')
         lost = said(self.run_plan(estate, "--to", "kms").data, "lost")
         self.assertIn('1 key will lose that protection: "approved".', lost)
-        self.assertIn('key sharing, which affects 2 keys: "approved" and "clashes".', lost)
+        self.assertIn('migrated to KMS. This affects 2 keys: "approved" and "clashes".', lost)
 
         self.assertFalse(plan["complete"])
         self.assertIn("plan is incomplete", result.stderr)
@@ -312,7 +312,7 @@ class Obstacles(PlanCase):
     def test_a_fault_stops_clients_but_no_backup(self):
         estate = self.twin(keys_of({"aes": TABLE["aes"]}))
         estate.lab_command("fault", "set", "--hsm-id", lists.hsm(0)["HsmId"], "--kind", "unreachable")
-        self.assertIn("has an injected fault", self.plan(estate, "--to", "kms")["keys"][0]["reason"])
+        self.assertIn("a simulated fault is active", self.plan(estate, "--to", "kms")["keys"][0]["reason"])
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "us-west-2")), {"aes": "restore"})
 
     def test_locked_admins_add_nothing(self):
@@ -397,7 +397,7 @@ class Output(PlanCase):
         plan = self.plan(estate, *words)
         self.assertEqual(plan["verdict"]["summary"],
                          "1 of 4 keys can be migrated. 1 key can't be migrated. You excluded 2 keys. "
-                         "As a result, 3 keys will exist only on the source.")
+                         "After the migration, 3 keys will exist only on the source.")
         self.assertRegex(said(plan, "cut-over"), r'Replace the key "sealed".*you excluded[^.]*"guarded"[^.]*"signer"')
         for options, tone, text in ((["--unrelated", "--leave-key", "sealed"], "warning", "only on the source"),
                                     (["--filter", "attr.label=typo"], "bad", "filter doesn't match any key"),

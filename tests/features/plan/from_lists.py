@@ -184,7 +184,7 @@ class Facts(ListsCase):
             "CloudHsmClusterId": CLUSTER}]}
         plan = self.plan(files, "--to", "cluster", "--mode", "NON_FIPS")
         self.assertEqual(routes(plan), {"k": "wrap"})
-        self.assertRegex(said(plan, "first"), "Add an HSM to the source.*source, which enforces mutual TLS")
+        self.assertRegex(said(plan, "first"), "Add an HSM to the source.*source cluster enforces mutual TLS")
         self.assertRegex(said(plan, "lost"), "1 copied key as trusted.*doesn't enforce mutual TLS")
         self.assertIn("key store cks-1234567890abcdef0 uses the source", said(plan, "cut-over"))
 
@@ -218,7 +218,7 @@ class CatchingUp(ListsCase):
         self.assertEqual({label for label, row in rows.items() if "label-taken-by" in row}, {"taken", "own-hmac"})
         self.assertEqual({label for label, row in rows.items() if "can't tell" in row["reason"]}, {"hmac", "unseen"})
         self.assertEqual({label for label, row in rows.items() if row["route"] != "wrap"}, {"weakened"})
-        self.assertIn('may already have 2 keys: "hmac" and "unseen"', said(plan, "unknown"))
+        self.assertIn('a copy of 2 source keys: "hmac" and "unseen"', said(plan, "unknown"))
         self.assertEqual(sorted(by_label(plan["destination"]["other-keys"])), ["hmac", "own-hmac", "taken", "unseen"])
 
     def test_keys_are_paired_by_what_the_lists_show(self):

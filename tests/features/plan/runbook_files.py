@@ -81,7 +81,7 @@ class FilesTest(Case):
     def test_another_programs_plan_is_kept(self):
         self.book.mkdir(parents=True)
         (self.book / "plan.json").write_text("mine")
-        self.assertIn("plan.json would be overwritten", self.plan(*TO_KMS, status=1).data)
+        self.assertRegex(self.plan(*TO_KMS, status=1).data, r"would have to overwrite the file .*plan\.json")
         self.assertEqual(self.files(), {"plan.json": b"mine"})
 
     def test_unedited_scripts_of_each_release_are_replaced(self):

@@ -120,7 +120,7 @@ class Runs(ChangeCase):
                         as_user=ADMIN)
         self.estate.write("people", self.estate.read("people").decode() + f"admin second:{PASSWORD}\n")
         plan = self.assertComesTrue("cluster", "--destination-cluster-id", self.estate.up("other")["cluster-id"])
-        self.assertRegex(said(plan, "lost"), r"from 7 to 90 days.*1 tag that the source has: team.*from 3 to 2")
+        self.assertRegex(said(plan, "lost"), r"from 7 to 90 days.*1 of the source cluster's tags: team.*from 3 to 2")
 
     def test_kms(self):
         self.make_neglected_source()
@@ -190,7 +190,7 @@ class Lists(ListsCase):
         plan = self.run_plan(files, "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data
         self.assertEqual({name for name, fate in fates(plan).items() if fate == "unknown"},
                          {"NetworkType", "BackupRetentionPolicy"})
-        self.assertIn("preserves the network type and the backup retention period", said(plan, "unknown"))
+        self.assertIn("cluster settings: the network type and the backup retention period", said(plan, "unknown"))
         self.assertNotIn("DUALSTACK", json.dumps(plan["verdict"]["lost"]))
 
 

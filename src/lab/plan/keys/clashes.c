@@ -175,7 +175,7 @@ static void check_key(struct planner *planner, struct plan_key *key, const struc
 	key->shares_id = same_id.count > 0;
 	if (key->shares_id)
 		plan_add_reason(planner, key,
-		    "Another key has the same 'id' attribute, so AWS may reject this key.");
+		    "AWS might reject this key, because another key has the same 'id' attribute.");
 }
 
 static bool arrives(const struct plan *plan, const struct plan_key *key)

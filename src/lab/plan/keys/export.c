@@ -24,8 +24,9 @@ int plan_step_owner_logs_in(struct candidate *candidate, struct error *err UNUSE
 		    "The key's owner, %s, is not a crypto user on the source.", name);
 	if (!plan_user_is_consistent(source, owner))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The key's owner, %s, is inconsistent across the source's HSMs. Run 'localhsm "
-		    "check' to see how to fix the inconsistency, and then create a new plan.",
+		    "The source cluster's HSMs have inconsistent data for the key's owner, %s. Run "
+		    "'localhsm check' to see how to fix the inconsistency, and then create a new "
+		    "plan.",
 		    name);
 	if (partition_user_is_locked(&owner->row))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
@@ -34,8 +35,9 @@ int plan_step_owner_logs_in(struct candidate *candidate, struct error *err UNUSE
 		    name);
 	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The inventory has no key list for user %s, who owns this key. Run the collect "
-		    "script with that user's password, and then create a new plan.",
+		    "The inventory is missing the list of keys for user %s, who owns this key. "
+		    "Collect the inventory again with that user's password, and then create a new "
+		    "plan.",
 		    name);
 	return 0;
 }
@@ -118,9 +120,9 @@ int plan_step_approvers(struct candidate *candidate, struct error *err UNUSED)
 	if (approvers >= needed)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "Wrapping the key requires %u approvals, but too few approvers have registered a "
-	    "signing key on the source. The possible approvers are the key's owner and the users "
-	    "who share the key. Ask them to register signing keys for quorum authentication, and "
-	    "then create a new plan.",
+	    "Wrapping the key requires %u quorum approvals, but too few approvers have registered "
+	    "a signing key on the source. The key's owner and the users that the key is shared "
+	    "with can act as approvers. Ask these users to register signing keys, and then create "
+	    "a new plan.",
 	    needed);
 }

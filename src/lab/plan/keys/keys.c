@@ -158,8 +158,8 @@ static void add_caveats(struct candidate *candidate)
 			presumed++;
 		(void)snprintf(sentence, sizeof(sentence),
 		    "The inventory doesn't show the key's '%s' attribute, so the plan assumes a "
-		    "value. If that value is wrong, the key might need a different migration "
-		    "method.",
+		    "value. If the assumed value is wrong, the key might need a different "
+		    "migration method.",
 		    key_attribute_name(presumed));
 		plan_add_reason(planner, candidate->row, sentence);
 	}
@@ -169,8 +169,8 @@ static void add_caveats(struct candidate *candidate)
 	    candidate->copy == COPY_POSSIBLE
 		? "The destination has a key with the same label, but localhsm can't tell whether "
 		  "it is a copy of this key. %s."
-		: "localhsm can't tell whether the key on the destination has the same key "
-		  "material. %s.",
+		: "localhsm can't tell whether the source key and the destination key have the "
+		  "same key material. %s.",
 	    candidate->doubt);
 	plan_add_reason(planner, candidate->row, sentence);
 }

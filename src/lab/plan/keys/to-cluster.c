@@ -23,8 +23,8 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
 		return 0;
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "The key belongs to a KMS key store. A key store can be moved only to a clone (a "
-	    "cluster restored from a backup of the source).");
+	    "The key belongs to a KMS custom key store. You can move a key store only to a cluster "
+	    "that was restored from a backup of the source.");
 }
 
 /*
@@ -111,7 +111,7 @@ static int block_on_user(struct candidate *candidate, const char *name, bool is_
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 	    is_owner ? "This plan doesn't migrate the key's owner, %s. Include that user in the "
 		       "migration, or exclude the key with --leave-key."
-		     : "The key is shared with %s, but this plan doesn't migrate that user. "
+		     : "The key is shared with user %s, but this plan doesn't migrate that user. "
 		       "Include that user in the migration, or exclude the key with --leave-key.",
 	    name);
 }
@@ -188,13 +188,14 @@ static int step_recreate(struct candidate *candidate, struct error *err UNUSED)
 		    present);
 	if (candidate->needs_trust)
 		return DECIDE(candidate, ROUTE_TRUSTED_WRAP, guess_text(GUESS_TRUSTED_RSA),
-		    "migrate.sh logs in as the owner and wraps the key, using a temporary key that "
-		    "is generated on the destination. An admin must first mark the temporary key "
-		    "as trusted, because this key has the 'wrap-with-trusted' attribute.%s",
+		    "migrate.sh generates a temporary wrapping key on the destination. The script "
+		    "then logs in to the source as the key's owner and wraps the key. An admin "
+		    "must mark the wrapping key as trusted, because the key to be migrated has the "
+		    "'wrap-with-trusted' attribute.%s",
 		    present);
 	return DECIDE(candidate, ROUTE_WRAP, NULL,
-	    "migrate.sh logs in as the owner and wraps the key, using a temporary key that is "
-	    "generated on the destination.%s",
+	    "migrate.sh generates a temporary wrapping key on the destination. The script then "
+	    "logs in to the source as the key's owner and wraps the key.%s",
 	    present);
 }
 
@@ -282,8 +283,8 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	    there->holders == clone->n_partitions && is_only_stricter(candidate, replica)) {
 		candidate->is_present = true;
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
-		    "The clone already has the key. The clone's copy has stricter attributes than "
-		    "the original, but applications can still use it.");
+		    "The cloned cluster already has a copy of the key. The copy has stricter "
+		    "attributes than the original, but applications can still use it.");
 	}
 	if (rc == ERR_KEY_EXISTS)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
@@ -296,7 +297,8 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	if (there && there->holders == clone->n_partitions &&
 	    (there->differs || !replica->is_inconsistent))
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
-		    candidate->doubt ? "The clone has a key with the same reference and attributes."
+		    candidate->doubt ? "The cloned cluster has a key with the same key reference "
+				       "and attributes as this key."
 				     : "The clone already has the key.");
 	return 0;
 }
@@ -320,7 +322,8 @@ static int step_replicate(struct candidate *candidate, struct error *err UNUSED)
 	if (candidate->is_decided)
 		return rc;
 	return DECIDE(candidate, ROUTE_REPLICATE, NULL,
-	    "The key is copied with 'key replicate', and keeps its reference and attributes.");
+	    "migrate.sh copies the key with the 'key replicate' command, which preserves the key "
+	    "reference and attributes.");
 }
 
 int plan_to_cluster(struct candidate *candidate, struct error *err)
@@ -331,10 +334,11 @@ int plan_to_cluster(struct candidate *candidate, struct error *err)
 
 	if (kind == DESTINATION_IN_PLACE)
 		return DECIDE(candidate, ROUTE_IN_PLACE, NULL,
-		    "The key remains in the cluster, unchanged, while AWS replaces the HSMs.");
+		    "The key remains unchanged in the cluster while AWS replaces the HSMs.");
 	if (kind == DESTINATION_NEW_CLONE)
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
-		    "The key is restored from the backup, and keeps its reference and attributes.");
+		    "The key is restored from the backup with the same key reference and "
+		    "attributes.");
 	return kind == DESTINATION_CLONE ? plan_run_steps(candidate, to_clone, err)
 					 : recreate(candidate, err);
 }

@@ -81,8 +81,8 @@ static int choose(struct candidate *candidate, const struct kms_import *import, 
 	candidate->row->kms_spec = import->spec;
 	candidate->row->kms_usage = import->usage;
 	return DECIDE(candidate, ROUTE_KMS, guess,
-	    "migrate.sh logs in as the owner and wraps the key. KMS imports it with the key spec "
-	    "%s and the key usage %s.%s%s",
+	    "migrate.sh logs in as the key's owner and wraps the key. KMS imports the key with the "
+	    "key spec %s and the key usage %s.%s%s",
 	    import->spec, import->usage,
 	    candidate->needs_trust ? " An admin must first mark the wrapping key as trusted." : "",
 	    remark);
@@ -104,14 +104,15 @@ static int choose_hmac(struct candidate *candidate, const struct imports *import
 	}
 	if (!chosen)
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
-		    "The generic secret is too short for a KMS HMAC key that uses %s.",
+		    "The generic secret key is too short to import into KMS as an HMAC key for the "
+		    "%s hash function.",
 		    hash_function_name(hash));
 	candidate->planner->tally.assumed_hash += !request->has_hmac_hash;
 	return choose(candidate, chosen,
 	    request->has_hmac_hash
 		? ""
-		: " CloudHSM doesn't record a hash function for HMAC keys, so confirm that this "
-		  "key spec matches the hash function that your applications use.");
+		: " CloudHSM doesn't record which hash function an HMAC key is used with. Confirm "
+		  "that the KMS key spec matches the hash function that your applications use.");
 }
 
 /*
@@ -135,12 +136,13 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 	}
 	if (n_used > 1 && !chosen)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    wanted ? "The key allows both %s and %s, but a KMS key has only one usage. The "
-			     "key doesn't allow the usage that you specified with --key-usage. "
-			     "Create a separate plan for this key: select the key with --filter, "
-			     "and choose one of its usages with --key-usage."
-			   : "The key allows both %s and %s, but a KMS key has only one usage. "
-			     "Choose one with --key-usage.",
+		    wanted
+			? "The key can be used for both %s and %s, but a KMS key can have only one "
+			  "key usage. The --key-usage value that you specified isn't valid for "
+			  "this key. Create a separate plan for this key. In that plan, select the "
+			  "key with --filter, and set --key-usage to a value that the key supports."
+			: "The key can be used for both %s and %s, but a KMS key can have only one "
+			  "key usage. Choose one with --key-usage.",
 		    used[0]->usage, used[1]->usage);
 	tally->limited_usage += n_used > 1;
 	tally->assumed_usage += n_used == 0 && !chosen;
@@ -186,8 +188,8 @@ static void follow_private_key(
 		    "KMS derives the public key from the imported private key.");
 	} else if (decision->route == ROUTE_UNDECIDED) {
 		public->decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "KMS derives the public key from the private key, so fix the problem with the "
-		    "private key first.");
+		    "KMS derives this public key from its private key, which can't be migrated "
+		    "yet. Fix the problem that the plan reports for the private key.");
 	}
 }
 

@@ -270,8 +270,8 @@ void plan_put_keys(struct page *page, const struct plan *plan)
 		page_fact(page, "not selected");
 	}
 	if (filtered < plan->other_keys.count) {
-		page_say(page, "The key appears in the inventory, but without the details that "
-			       "migrate.sh needs to copy or verify it.");
+		page_say(page, "migrate.sh can't copy or verify the key, because the inventory is "
+			       "missing the key's details.");
 		page_fact(page, "unknown");
 	}
 }

@@ -10,10 +10,10 @@ static void note_assumed_key_settings(struct planner *planner)
 
 	if (tally->assumed_hash > 0)
 		plan_note(planner, NOTE_ASSUMPTION,
-		    "CloudHSM doesn't record a hash function for HMAC keys, so the plan uses a "
-		    "default for %zu HMAC %s. The default is SHA-256, or SHA-224 if a key is too "
-		    "short for SHA-256. Find out which hash function your applications use, and "
-		    "specify it with --hmac-hash.",
+		    "CloudHSM doesn't record which hash function an HMAC key is used with, so the "
+		    "plan assumes the default hash function for %zu HMAC %s. The default is "
+		    "SHA-256, or SHA-224 if a key is too short for SHA-256. Find out which hash "
+		    "function your applications use, and specify it with --hmac-hash.",
 		    COUNTED(tally->assumed_hash, "key"));
 	if (tally->assumed_usage > 0)
 		plan_note(planner, NOTE_ASSUMPTION,
@@ -33,9 +33,10 @@ static void note_unknown_settings(
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The %s cluster is a local replica that was created by an earlier version of "
 		    "localhsm. That version didn't record which settings it copied from the real "
-		    "cluster. As a result, the following data might be inaccurate: key attributes, "
-		    "HSMs, backup retention, quorum values, mutual TLS settings, and key stores. "
-		    "To use the real cluster's data, run 'localhsm plan' with --inventory.",
+		    "cluster. As a result, the replica might have inaccurate data about key "
+		    "attributes, HSMs, backup retention, quorum values, mutual TLS settings, and "
+		    "key stores. To use the real cluster's data, run 'localhsm plan' with "
+		    "--inventory.",
 		    plan_side_name(planner, side));
 		return;
 	}
@@ -84,10 +85,11 @@ static void note_unknown_key_data(struct planner *planner)
 		    COUNTED(without_quorum, "key"));
 	if (possible.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The destination may already have %zu %s: %s. In each case, the destination "
-		    "has a key with the same label, but the inventory doesn't show whether the key "
-		    "material matches. migrate.sh compares the two keys. If they differ, the "
-		    "destination will have two keys with that label.",
+		    "The destination might already have a copy of %zu source %s: %s. The "
+		    "destination has keys with the same labels, but the inventory doesn't show "
+		    "whether the key material matches. During the migration, migrate.sh compares "
+		    "the source key with the destination key. If the keys differ, the destination "
+		    "will have two keys with the same label.",
 		    COUNTED(possible.count, "key"), name_list_text(planner, &possible));
 }
 
@@ -152,7 +154,7 @@ static void note_unchecked(struct planner *planner)
 		plan_note(planner, NOTE_UNCHECKED,
 		    "While a KMS key store is connected, only KMS knows the password for " KMS_USER
 		    ". Without that password, localhsm can't read the details of the keys in the "
-		    "key store. It therefore reports that it can't verify those keys.");
+		    "key store. As a result, localhsm reports those keys as unverified.");
 	plan_note_unapplied_rules(planner, &planner->source);
 	plan_note_unapplied_rules(planner, &planner->destination);
 }

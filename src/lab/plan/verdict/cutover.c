@@ -27,8 +27,9 @@ static void note_source_only_keys(struct planner *planner)
 		    BY_COUNT(keys.count,
 			"Replace the key %s, which can't be migrated and exists only on the "
 			"source. Don't delete the source cluster while you still need this key.",
-			"Replace the keys that can't be migrated and exist only on the source: %s. "
-			"Don't delete the source cluster while you still need any of these keys."),
+			"Replace the following keys, which can't be migrated and exist only on the "
+			"source: %s. Don't delete the source cluster while you still need any of "
+			"these keys."),
 		    name_list_text(planner, &keys));
 	keys = name_source_only_keys(plan, OUTCOME_EXCLUDED);
 	if (keys.count > 0)
@@ -43,14 +44,16 @@ static void note_source_only_keys(struct planner *planner)
 	keys = name_source_only_keys(plan, OUTCOME_UNDECIDED);
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Keep the source cluster until you have also migrated the keys that this plan "
-		    "marks as 'undecided': %s. These keys exist only on the source.",
+		    "The following keys exist only on the source, because the plan couldn't choose "
+		    "a migration method for them: %s. Keep the source cluster until you have "
+		    "migrated these keys.",
 		    name_list_text(planner, &keys));
 	keys = name_source_only_keys(plan, OUTCOME_UNKNOWN);
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Keep the source cluster until you have also migrated these keys, which have "
-		    "incomplete data in the inventory: %s. They may exist only on the source.",
+		    "The following keys might exist only on the source, because the inventory is "
+		    "missing the details needed to migrate them: %s. Keep the source cluster until "
+		    "you have migrated these keys.",
 		    name_list_text(planner, &keys));
 }
 
@@ -91,7 +94,8 @@ static void note_security_group(struct planner *planner)
 
 	plan_note(planner, NOTE_CUTOVER,
 	    "Attach the destination's security group%s to each client instance. For clients in "
-	    "another VPC or Region, add a route and allow ports 2223-2225.",
+	    "another VPC or Region, add a network route to the cluster, and allow traffic on ports "
+	    "2223-2225.",
 	    is_known ? pool_format(&planner->plan->pool, " (%s)", to->security_group) : "");
 }
 
@@ -174,9 +178,9 @@ static void note_key_stores(struct planner *planner)
 	    "the source cluster until you have finished.";
 
 	if (plan->kind == DESTINATION_IN_PLACE)
-		step = "If you disconnected the key store, set the new " KMS_USER
-		       " password with 'aws kms update-custom-key-store', and then reconnect the "
-		       "key store.";
+		step = "If you disconnected the key store, give KMS the new " KMS_USER
+		       " password by running 'aws kms update-custom-key-store', and then reconnect "
+		       "the key store.";
 	else if (!plan_is_unrelated(plan) && plan->kind != DESTINATION_KMS)
 		step = "To move the key store, first disconnect it. Then point it at the clone "
 		       "with 'aws kms update-custom-key-store', and reconnect it.";
@@ -185,8 +189,8 @@ static void note_key_stores(struct planner *planner)
 		    name_list_text(planner, &source->key_stores), step);
 	else if (plan_may_have_key_store(source))
 		plan_note(planner, NOTE_CUTOVER,
-		    "Run 'aws kms describe-custom-key-stores', because the inventory doesn't show "
-		    "whether a KMS key store uses the source cluster. %s",
+		    "The inventory doesn't show whether a KMS key store uses the source cluster. "
+		    "To find out, run 'aws kms describe-custom-key-stores'. %s",
 		    step);
 }
 
@@ -203,9 +207,9 @@ static void note_kms_applications(struct planner *planner)
 	    "Storage Provider (KSP) don't work with KMS.");
 	if (planner->tally.symmetric > 0)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Decrypt existing AES-encrypted data with the source cluster, and encrypt it "
-		    "again with KMS. Keep the source cluster until you have finished, because KMS "
-		    "can't decrypt that data.");
+		    "Use the source cluster to decrypt your existing AES-encrypted data, and then "
+		    "re-encrypt the data with KMS. Keep the source cluster until you have "
+		    "finished, because KMS can't decrypt that data.");
 }
 
 static void note_clients(struct planner *planner)

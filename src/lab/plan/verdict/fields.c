@@ -68,7 +68,7 @@ static const char *lost_mode(struct planner *planner)
 
 	return plan->destination.mode == plan->source.mode
 		   ? NULL
-		   : pool_format(&planner->plan->pool, "The mode changes from %s to %s.",
+		   : pool_format(&planner->plan->pool, "The cluster mode changes from %s to %s.",
 			 cluster_mode_name(plan->source.mode),
 			 cluster_mode_name(plan->destination.mode));
 }
@@ -162,12 +162,13 @@ static const char *lost_tags(struct planner *planner)
 	}
 	if (keys.count == 0)
 		return NULL;
-	return keys.named == 0 ? pool_format(&plan->pool,
-				     "The destination is missing %zu %s that the source has.",
-				     COUNTED(keys.count, "tag"))
-			       : pool_format(&plan->pool,
-				     "The destination is missing %zu %s that the source has: %s.",
-				     COUNTED(keys.count, "tag"), name_list_text(planner, &keys));
+	return keys.named == 0
+		   ? pool_format(&plan->pool,
+			 "The destination cluster is missing %zu of the source cluster's tags.",
+			 keys.count)
+		   : pool_format(&plan->pool,
+			 "The destination cluster is missing %zu of the source cluster's tags: %s.",
+			 keys.count, name_list_text(planner, &keys));
 }
 
 /* The fields of the DescribeClusters response, in the order in which the plan lists changes. */
@@ -178,7 +179,8 @@ static const struct field {
 	unsigned facts;
 	const char *display_name; /* The name of the setting, for use in a sentence. */
 } fields[] = {
-    {"Mode", lost_mode, SHOWN_MODE, "the mode"}, {"HsmType", lost_type, SHOWN_TYPE, "the HSM type"},
+    {"Mode", lost_mode, SHOWN_MODE, "the cluster mode"},
+    {"HsmType", lost_type, SHOWN_TYPE, "the HSM type"},
     {"NetworkType", lost_network_type, SHOWN_NETWORK_TYPE, "the network type"},
     {"BackupRetentionPolicy", lost_retention, SHOWN_RETENTION, "the backup retention period"},
     {"TagList", lost_tags, SHOWN_TAGS, "the tags"}, {"Certificates", lost_certificates},
@@ -261,6 +263,7 @@ void plan_note_cluster_fields(struct planner *planner)
 	note_changes(planner);
 	if (unknown.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The inventory doesn't show whether the migration preserves %s.",
+		    "The inventory doesn't have enough data to show whether the migration "
+		    "preserves these cluster settings: %s.",
 		    name_list_text(planner, &unknown));
 }

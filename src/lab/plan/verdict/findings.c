@@ -124,14 +124,14 @@ static const struct {
 } scopes[SCOPES] = {
     [SCOPE_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE),
 	" To avoid this issue, migrate to a new cluster. To do so, run 'localhsm plan' again with "
-	"--region, which you can set to the current Region."},
+	"the --region option. You can specify the cluster's current Region."},
     [SCOPE_INCONSISTENCY] = {KIND(IN_PLACE), 0,
 	" Fix this issue before you migrate. Otherwise, you could lose data."},
     [SCOPE_SETTINGS] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},
     [SCOPE_HSM_TYPE] = {LIKE_SOURCE, ALL_KINDS,
 	" To avoid this issue, run 'localhsm plan' again without --hsm-type."},
     [SCOPE_CERTIFICATE] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
-	" To avoid this issue, migrate to an empty cluster, which gets a new certificate. To do "
+	" To avoid this issue, migrate to a new, empty cluster that has its own certificate. To do "
 	"so, run 'localhsm plan' again with --unrelated."},
     [SCOPE_CONTENTS] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)), ""},
     [SCOPE_KEY_COUNT] = {LIKE_SOURCE, ~BY_BACKUP, ""},

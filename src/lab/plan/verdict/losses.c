@@ -21,8 +21,9 @@ static void note_policies(struct planner *planner)
 		    "The destination doesn't enforce mutual TLS, and the source's trust anchors "
 		    "aren't copied.");
 	else if (from->n_anchors > to->n_anchors)
-		plan_note(planner, NOTE_CHANGE, "The destination is missing %zu mutual TLS %s.",
-		    COUNTED(from->n_anchors - to->n_anchors, "trust anchor"));
+		plan_note(planner, NOTE_CHANGE,
+		    "The destination is missing %zu of the source's mutual TLS trust anchors.",
+		    from->n_anchors - to->n_anchors);
 }
 
 static void note_keys(struct planner *planner)
@@ -32,12 +33,14 @@ static void note_keys(struct planner *planner)
 	if (tally->recreated > 0)
 		plan_note(planner, NOTE_CHANGE,
 		    BY_COUNT(tally->recreated,
-			"%zu migrated key gets a new key reference. Its 'local' and "
-			"'always-sensitive' attributes are false on the destination, so they no "
-			"longer show an auditor that the key was generated in an HSM.",
+			"%zu migrated key gets a new key reference. The key's 'local' and "
+			"'always-sensitive' attributes are false on the destination. As a result, "
+			"you can't use these attributes to prove to an auditor that the key was "
+			"generated in an HSM.",
 			"%zu migrated keys get new key references. Their 'local' and "
-			"'always-sensitive' attributes are false on the destination, so they no "
-			"longer show an auditor that the keys were generated in an HSM."),
+			"'always-sensitive' attributes are false on the destination. As a result, "
+			"you can't use these attributes to prove to an auditor that the keys were "
+			"generated in an HSM."),
 		    tally->recreated);
 	if (tally->templates > 0)
 		plan_note(planner, NOTE_CHANGE,
@@ -58,7 +61,7 @@ static void note_keys(struct planner *planner)
 	if (tally->unlabeled > 0)
 		plan_note(planner, NOTE_CHANGE,
 		    "The source has %zu %s without a label. When migrate.sh copies an unlabeled "
-		    "key, it uses the original key's reference as the label.",
+		    "key, it sets the copy's label to the key reference of the original.",
 		    COUNTED(tally->unlabeled, "key"));
 }
 
@@ -75,8 +78,8 @@ static void note_users(struct planner *planner)
 
 	if (created.count > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "Passwords aren't copied. migrate.sh sets the passwords of these users from "
-		    "the credentials file: %s.",
+		    "Passwords aren't copied. migrate.sh gives the following users the passwords "
+		    "that you list in the credentials file: %s.",
 		    name_list_text(planner, &created));
 	if (signers.count > 0)
 		plan_note(planner, NOTE_CHANGE,
@@ -96,8 +99,8 @@ static void note_cluster_losses(struct planner *planner)
 		plan_note(planner, NOTE_CHANGE, "Applications can no longer use Client SDK 3.");
 	if (plan->kind == DESTINATION_NEW_CLONE)
 		plan_note(planner, NOTE_CHANGE,
-		    "Changes that you make on the source after the backup don't reach the clone "
-		    "unless you replicate them.");
+		    "If you change the source after the backup is created, you must replicate "
+		    "those changes to the clone yourself.");
 	note_keys(planner);
 	note_users(planner);
 	/*
@@ -132,8 +135,8 @@ static void note_kms_access(struct planner *planner)
 		    COUNTED(with_quorum.count, "key"), name_list_text(planner, &with_quorum));
 	if (shared.count > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "KMS doesn't preserve key sharing, which affects %zu %s: %s. Grant access with "
-		    "key policies instead.",
+		    "Key sharing settings aren't migrated to KMS. This affects %zu %s: %s. Grant "
+		    "access with key policies instead.",
 		    COUNTED(shared.count, "key"), name_list_text(planner, &shared));
 }
 
@@ -154,8 +157,8 @@ static void note_kms_losses(struct planner *planner)
 	note_kms_access(planner);
 	if (tally->limited_usage > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "A KMS key has only one usage, so %zu %s will be limited to the usage that you "
-		    "chose with --key-usage.",
+		    "A KMS key can have only one key usage, so %zu %s will support only the usage "
+		    "that you specified with --key-usage.",
 		    COUNTED(tally->limited_usage, "key"));
 	if (tally->decrypting > 0)
 		plan_note(planner, NOTE_CHANGE,

@@ -61,14 +61,14 @@ static void note_logins(struct planner *planner)
 		    name_list_text(planner, &others));
 	if (planner->plan->kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_PARTICIPANTS,
-		    "The in-place migration itself works without the crypto users' passwords. If "
-		    "you can't get a user's password, pass --allow-missing-passwords to "
-		    "migrate.sh. Without the password, the script can't check whether any of that "
-		    "user's keys were lost.");
+		    "AWS doesn't need the crypto users' passwords to perform an in-place "
+		    "migration. If you can't get a user's password, pass --allow-missing-passwords "
+		    "to migrate.sh. Without the password, the script can't check whether any of "
+		    "that user's keys were lost.");
 	if (with_mfa.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
 		    "If migrate.sh logs in as a user who has MFA, that user must be available to "
-		    "sign the login token. MFA is enabled for %s.",
+		    "sign the login token. These users have MFA enabled: %s.",
 		    name_list_text(planner, &with_mfa));
 }
 
@@ -108,9 +108,10 @@ static void note_approvals(struct planner *planner)
 			"Exporting the key %s requires %u quorum approvals. The approvers must be "
 			"available during the migration to sign approval tokens with their private "
 			"keys. These users can approve: %s.",
-			"Exporting the keys %s requires up to %u quorum approvals for each key. "
-			"The approvers must be available during the migration to sign approval "
-			"tokens with their private keys. These users can approve: %s."),
+			"You need quorum approval to export these keys: %s. Each key requires up "
+			"to %u approvals. The approvers must be available during the migration to "
+			"sign approval tokens with their private keys. These users can approve: "
+			"%s."),
 		    name_list_text(planner, &keys), most, name_list_text(planner, &approvers));
 	if (admins >= QUORUM_MIN)
 		plan_note(planner, NOTE_PARTICIPANTS,
@@ -178,8 +179,8 @@ static void note_passwords(struct planner *planner)
 	if (theirs.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
 		    "Get the passwords of these crypto users, who exist only on the destination: "
-		    "%s. migrate.sh logs in as each of these users to list that user's keys. To "
-		    "skip a user, exclude the user with --leave-user.",
+		    "%s. migrate.sh logs in as each user to list the user's keys. To skip a user, "
+		    "specify the user name with --leave-user.",
 		    name_list_text(planner, &theirs));
 }
 

@@ -15,11 +15,12 @@ static void note_gaps(struct planner *planner)
 	if (plan->gaps > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    plan->is_from_lists
-			? "Collect the data that the inventory is missing (%zu %s), and then "
+			? "The inventory is missing %zu %s. Collect the missing data, and then "
 			  "create a new plan. Until then, this plan may omit keys or users."
-			: "Collect the data that 'localhsm twin' reported as missing (%zu %s). "
-			  "Then rebuild the simulated cluster with 'localhsm twin', and create a "
-			  "new plan. Until then, this plan may omit keys or users.",
+			: "The 'localhsm twin' command reported that the inventory is missing %zu "
+			  "%s. Collect the missing data. Then rebuild the simulated cluster with "
+			  "'localhsm twin', and create a new plan. Until then, this plan may omit "
+			  "keys or users.",
 		    COUNTED(plan->gaps, "item"));
 }
 
@@ -43,14 +44,15 @@ static void note_keys(struct planner *planner)
 		    "only if it matches every condition of the filter.");
 	if (undecided.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Fix the problems that this plan reports for the keys marked as 'undecided' "
-		    "(%s), and then create a new plan.",
+		    "The plan can't choose a migration method for these keys: %s. Fix the problems "
+		    "that it reports for them, and then create a new plan.",
 		    name_list_text(planner, &undecided));
 	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. migrate.sh "
 		    "can't copy these keys, because their details are missing from the inventory. "
-		    "This happens with keys in a KMS key store, for example.",
+		    "For example, the inventory can't show the details of keys in a connected KMS "
+		    "key store.",
 		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
@@ -128,8 +130,8 @@ static void note_inconsistency(struct planner *planner, const struct plan_side *
 		      "other HSMs won't be copied to the clone.";
 	}
 	plan_note(planner, NOTE_PREREQUISITE,
-	    "The HSMs of the %s cluster have inconsistent data for %s. Run 'localhsm check', and "
-	    "follow its advice to repair the cluster. %s",
+	    "The following items differ between the HSMs of the %s cluster: %s. Run 'localhsm "
+	    "check', and follow its advice to repair the cluster. %s",
 	    plan_side_name(planner, side), name_list_text(planner, &parts), why);
 }
 
@@ -164,14 +166,16 @@ static void note_clashes(struct planner *planner)
 static const char *describe_label_impact(const struct plan *plan, size_t recreated)
 {
 	if (plan->kind == DESTINATION_KMS)
-		return "The label is copied to the KMS key's description, so the description will "
-		       "also contain U+FFFD.";
+		return "Each key's label becomes the description of its KMS key. If the label "
+		       "contains the Unicode replacement character (U+FFFD), the description will "
+		       "contain it too.";
 	if (recreated > 0)
-		return "The label of the copy will contain the replacement character, so an "
-		       "application that searches for the original label won't find the key. "
-		       "Rename the key on the source and in the application.";
-	return "The keys keep their labels. However, if a label isn't valid UTF-8, migrate.sh and "
-	       "'localhsm verify' can't confirm that it is unchanged.";
+		return "The migrated key's label will contain the Unicode replacement character "
+		       "(U+FFFD), so applications won't find the key by its original label. Change "
+		       "the key's label on the source, and update your applications to use the new "
+		       "label.";
+	return "The keys keep their labels. However, migrate.sh and 'localhsm verify' can't verify "
+	       "a label that contains invalid UTF-8.";
 }
 
 static void note_inexact_labels(struct planner *planner)
@@ -191,8 +195,8 @@ static void note_inexact_labels(struct planner *planner)
 	}
 	if (keys.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Check the label of %zu %s: %s. An inventory shows the replacement character "
-		    "U+FFFD for bytes that aren't valid UTF-8. %s",
+		    "Check the label of %zu %s: %s. If a label contains bytes that aren't valid "
+		    "UTF-8, the inventory shows them as the replacement character (U+FFFD). %s",
 		    COUNTED(keys.count, "key"), name_list_text(planner, &keys),
 		    describe_label_impact(plan, recreated));
 }
@@ -207,14 +211,14 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 		return;
 	if (check_find(&side->checks, RULE_ONE_HSM, NULL))
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Add an HSM to the %s, or configure the client with "
+		    "Add an HSM to the %s cluster, or configure the client with "
 		    "--disable-key-availability-check. The cluster has only one HSM, but by "
 		    "default the client requires each key to exist on at least two HSMs.",
 		    plan_side_name(planner, side));
 	if (side->cluster.mtls_level == MTLS_CLUSTER)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Make sure that the host that runs migrate.sh has a client certificate for the "
-		    "%s, which enforces mutual TLS.",
+		    "The %s cluster enforces mutual TLS. Make sure that the host that runs "
+		    "migrate.sh has a client certificate for that cluster.",
 		    plan_side_name(planner, side));
 }
 
@@ -225,13 +229,14 @@ static void note_in_place(struct planner *planner)
 	plan_note(planner, NOTE_PREREQUISITE,
 	    "Check the cluster's recent client activity. At least one client must have connected "
 	    "in the last 7 days. Every client that connected during that time must have used "
-	    "Client SDK 5.9 or later. Clients need 5.13 or later to verify ECDSA signatures. Also "
-	    "make sure that no client uses a deprecated mechanism. If these conditions aren't met, "
-	    "AWS may reject or roll back the migration.");
+	    "Client SDK 5.9 or later. Clients that verify ECDSA signatures need version 5.13 or "
+	    "later. Also make sure that no client uses a deprecated mechanism. If these conditions "
+	    "aren't met, AWS may reject or roll back the migration.");
 	plan_note(planner, NOTE_PREREQUISITE,
-	    "If Terraform manages the cluster, set 'prevent_destroy', and don't run 'terraform "
-	    "apply' until you have updated 'hsm_type'. If the cluster's HSM type differs from the "
-	    "configuration, Terraform may replace the cluster, which deletes all of its keys.");
+	    "If Terraform manages the cluster, set 'prevent_destroy' on the cluster resource. "
+	    "Don't run 'terraform apply' until you have updated 'hsm_type'. If the cluster's HSM "
+	    "type differs from the Terraform configuration, Terraform may replace the cluster, "
+	    "which deletes all of its keys.");
 	if (plan_may_have_key_store(&planner->source))
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "If a KMS key store is connected to the cluster, disconnect it, and have an "
@@ -269,9 +274,12 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 	if (!planner->source.cluster.twin)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Raise your CloudHSM quotas in Region %s. %s On AWS, request an increase in "
-		    "Service Quotas. In the simulator, set higher limits with %s'localhsm set "
-		    "quota-hsms'.",
-		    region, need, clusters > 0 ? "'localhsm set quota-clusters' and " : "");
+		    "Service Quotas. %s",
+		    region, need,
+		    clusters > 0
+			? "In the simulator, set higher limits with 'localhsm set quota-clusters' "
+			  "and 'localhsm set quota-hsms'."
+			: "In the simulator, set a higher limit with 'localhsm set quota-hsms'.");
 	else
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Look up your CloudHSM quotas for Region %s in Service Quotas, because the "
@@ -297,12 +305,13 @@ static void note_quotas(struct planner *planner)
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);
 	if (most > planner->quotas.hsms_per_cluster)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "The migration needs %zu HSMs in one cluster, which exceeds the quota. %s",
+		    "The migration needs %zu HSMs in one cluster, which exceeds the quota for HSMs "
+		    "per cluster. %s",
 		    most,
-		    has_extra_hsm
-			? "One of these HSMs is added temporarily to trigger a backup. To use an "
-			  "existing backup instead, pass its ID to migrate.sh with --backup-id."
-			: "Raise the quota with 'localhsm set quota-hsms-per-cluster'.");
+		    has_extra_hsm ? "migrate.sh temporarily adds one HSM to the source cluster to "
+				    "trigger a backup. To use an existing backup instead, pass its "
+				    "ID to migrate.sh with --backup-id."
+				  : "Raise the quota with 'localhsm set quota-hsms-per-cluster'.");
 }
 
 static void note_new_cluster(struct planner *planner)
@@ -335,7 +344,8 @@ static void note_new_cluster(struct planner *planner)
 	else
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Be ready to attach the new cluster's security group to the host that runs "
-		    "migrate.sh. The script can't reach the new HSMs until you do.");
+		    "migrate.sh. The script can't reach the new HSMs until you attach the security "
+		    "group.");
 }
 
 /*
@@ -347,13 +357,13 @@ static void note_freeze(struct planner *planner)
 	plan_note(planner, NOTE_PREREQUISITE,
 	    planner->plan->kind == DESTINATION_IN_PLACE
 		? "Don't change users or token (persistent) keys until the migration ends. If the "
-		  "users or keys no longer match this plan, create a new plan. To continue with "
-		  "the outdated plan, pass --allow-new-keys and --allow-warnings to migrate.sh. In "
-		  "that case, new or changed keys can't be verified."
+		  "users or keys no longer match this plan, create a new plan. Alternatively, to "
+		  "keep using the outdated plan, pass --allow-new-keys and --allow-warnings to "
+		  "migrate.sh. If you do, the script can't verify new or changed keys."
 		: "Don't create token (persistent) keys on the source until cutover. If the source "
-		  "has keys that aren't in this plan, create a new plan. To continue with the "
-		  "outdated plan, pass --allow-new-keys to migrate.sh. In that case, you might "
-		  "need a second migration to copy the new keys.");
+		  "has keys that aren't in this plan, create a new plan. Alternatively, to keep "
+		  "using the outdated plan, pass --allow-new-keys to migrate.sh. If you do, you "
+		  "might need a second migration to copy the new keys.");
 }
 
 void plan_note_prerequisites(struct planner *planner)

@@ -44,13 +44,14 @@ static void note_users(struct planner *planner)
 
 	if (signers.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Have %s register a signing key on the destination with 'user change-quorum "
-		    "token-sign register'. migrate.sh does this only for users whose private keys "
-		    "you provide with --signing-keys.",
+		    "These users must register a signing key on the destination with 'user "
+		    "change-quorum token-sign register': %s. If you provide a user's private key "
+		    "with --signing-keys, migrate.sh registers the signing key for that user.",
 		    name_list_text(planner, &signers));
 	if (with_mfa.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Have %s set up MFA on the destination with 'user change-mfa token-sign'.",
+		    "These users must set up MFA on the destination with 'user change-mfa "
+		    "token-sign': %s.",
 		    name_list_text(planner, &with_mfa));
 }
 
@@ -117,10 +118,12 @@ static void note_key_group(struct planner *planner, const struct key_group *grou
 {
 	plan_note(planner, NOTE_CUTOVER,
 	    BY_COUNT(group->keys.count,
-		"Before you use the key %s, confirm that its quorum can be met. At least %u of "
-		"these users must have registered a signing key on the destination: %s.",
-		"Before you use the keys %s, confirm that their quorums can be met. At least %u of "
-		"these users must have registered a signing key on the destination: %s."),
+		"Before you use the key %s, confirm that enough users can approve operations on "
+		"it. At least %u of these users must have registered a signing key on the "
+		"destination: %s.",
+		"Before you use the keys %s, confirm that enough users can approve operations on "
+		"them. At least %u of these users must have registered a signing key on the "
+		"destination: %s."),
 	    name_list_text(planner, &group->keys), group->missing,
 	    name_list_text(planner, &group->users));
 }
@@ -194,15 +197,17 @@ static void note_service(
 		    name, needed);
 	else if (admins->registered < needed)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Confirm that the quorum for the '%s' service can be met. At least %u of these "
-		    "admins must have registered a signing key on the destination: %s.",
+		    "Confirm that enough admins can approve operations of the '%s' quorum service. "
+		    "At least %u of these admins must have registered a signing key on the "
+		    "destination: %s.",
 		    name, needed - admins->registered,
 		    name_list_text(planner, &admins->unregistered));
 	if (wanted > current)
 		plan_note(planner, NOTE_CUTOVER,
 		    "After enough admins have registered signing keys, restore the quorum on the "
 		    "destination with 'quorum token-sign set-quorum-value --service %s --value "
-		    "%u'. Setting the value too early can lock out all admins.",
+		    "%u'. If you set the quorum value before the keys are registered, all admins "
+		    "can be locked out.",
 		    name, wanted);
 }
 

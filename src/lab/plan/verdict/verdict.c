@@ -27,11 +27,12 @@ static void note_why_not_clone(struct planner *planner)
 
 	if (planner->request->is_unrelated) {
 		plan_note(planner, NOTE_METHOD,
-		    "The destination is not a clone, because you specified --unrelated.");
+		    "Because you specified --unrelated, the destination is an empty cluster "
+		    "instead of a clone of the source.");
 	} else if (plan->source.mode != plan->destination.mode) {
 		plan_note(planner, NOTE_METHOD,
-		    "The destination can't be a clone, because restoring a backup can't change the "
-		    "mode.");
+		    "The destination can't be a clone, because a restored backup always keeps the "
+		    "source's cluster mode (FIPS or non-FIPS).");
 	} else if (changes_aws_partition(plan)) {
 		plan_note(planner, NOTE_METHOD,
 		    "The destination can't be a clone, because a backup can't be copied to another "
@@ -42,8 +43,8 @@ static void note_why_not_clone(struct planner *planner)
 		    "older HSM type.");
 	} else {
 		plan_note(planner, NOTE_METHOD,
-		    "The destination can't be a clone, because its HSM type rejects the source's "
-		    "3DES keys in FIPS mode.");
+		    "The destination can't be a clone, because the source has 3DES keys. The "
+		    "destination's HSM type rejects 3DES keys in FIPS mode.");
 		planner->assumes_des3_rejection = true;
 	}
 }
@@ -78,8 +79,8 @@ static void note_method(struct planner *planner)
 	    [DESTINATION_CLUSTER] =
 		"The destination is not a clone of the source (a cluster restored from its "
 		"backup), so migrate.sh re-creates the users and copies each key separately.",
-	    [DESTINATION_NEW_CLONE] = "migrate.sh creates a clone, which is a new cluster that is "
-				      "restored from a fresh backup of the source.",
+	    [DESTINATION_NEW_CLONE] = "migrate.sh backs up the source, and restores the backup to "
+				      "a new cluster (a clone).",
 	    [DESTINATION_NEW_CLUSTER] = "migrate.sh creates an empty cluster, re-creates the "
 					"users, and copies each key separately.",
 	    [DESTINATION_IN_PLACE] =
@@ -100,8 +101,8 @@ static void note_method(struct planner *planner)
 		note_why_not_clone(planner);
 	if (plan_carries_all_keys(plan) && plan->n_keys < plan->total_keys)
 		plan_note(planner, NOTE_METHOD,
-		    "This method can't omit keys, so it also migrates the %zu %s that the filter "
-		    "doesn't match.",
+		    "This migration method always includes every key, so it also migrates the %zu "
+		    "%s that your filter excludes.",
 		    COUNTED(plan->total_keys - plan->n_keys, "key"));
 }
 
@@ -116,7 +117,7 @@ static void note_new_destination(struct planner *planner)
 	    : plan->destination.n_hsms > plan->source.n_hsms
 		? "The new cluster has %zu HSMs, because clients require each key to exist on at "
 		  "least two HSMs."
-		: "The new cluster has %zu HSMs, which is the same number as the source.",
+		: "The new cluster has the same number of HSMs as the source (%zu).",
 	    plan->destination.n_hsms);
 	if (plan->retention_days > 0)
 		plan_note(planner, NOTE_DESTINATION, "Backups are retained for %u days.",
@@ -203,15 +204,17 @@ static void advise_clone(struct planner *planner, size_t gained)
 		if (options.count == 0)
 			return;
 		plan_note(planner, NOTE_ALTERNATIVE,
-		    "To migrate %zu more %s, run 'localhsm plan' again without %s.",
+		    "To migrate %zu more %s, omit %s from your 'localhsm plan' command, and run it "
+		    "again.",
 		    COUNTED(gained, "key"), name_list_text(planner, &options));
 	}
 	plan_note(planner, NOTE_ALTERNATIVE,
 	    plan->source.type == HSM_TYPE_HSM1_MEDIUM
 		? "The new plan will upgrade the source in place or create a clone (a cluster "
 		  "restored from a backup). With either method, the cluster remains in %s mode."
-		: "The new plan will create a clone (a cluster restored from a backup). Restoring "
-		  "a backup can't change the mode, so the clone remains in %s mode.",
+		: "The new plan will create a clone (a cluster restored from a backup). A clone "
+		  "always has the same cluster mode as its source, so the clone will be in %s "
+		  "mode.",
 	    cluster_mode_name(plan->source.mode));
 }
 
@@ -234,9 +237,9 @@ static void note_alternative(struct planner *planner)
 	plan_note(planner, NOTE_ALTERNATIVE,
 	    "You can migrate %zu more %s by splitting the migration in two. First, migrate only "
 	    "the 3DES keys to a separate cluster with the options '--to cluster --mode NON_FIPS "
-	    "--filter attr.key-type=des3'. Keep each 3DES key on the source until 'localhsm "
-	    "verify' has verified its copy and your applications use that copy. Then remove the "
-	    "3DES keys from the source, and clone the source to migrate the remaining keys.",
+	    "--filter attr.key-type=des3'. Next, check the copies with 'localhsm verify', and "
+	    "switch your applications to them. Only then remove the 3DES keys from the source, and "
+	    "clone the source to migrate the remaining keys.",
 	    COUNTED(left - tally->omitted_by_clone, "key"));
 	planner->assumes_des3_rejection = true;
 }
@@ -288,9 +291,10 @@ static void note_rollback(struct planner *planner)
 		    "--hsm-type %s'.",
 		    plan->source.region, plan->source.cluster_id, hsm_type_name(plan->source.type));
 		plan_note(planner, NOTE_ROLLBACK,
-		    "If the migration has already finished, a rollback restores the backup from "
-		    "before the migration. Users and keys that you created after that backup are "
-		    "lost, and any that you deleted are restored.");
+		    "If you roll back after the migration has finished, AWS restores the backup "
+		    "that it created before the migration. You lose any users and keys that you "
+		    "created after that backup. Any users and keys that you deleted after that "
+		    "backup are restored.");
 		return;
 	}
 	if (plan->kind == DESTINATION_KMS) {
@@ -304,11 +308,12 @@ static void note_rollback(struct planner *planner)
 	}
 	plan_note(planner, NOTE_ROLLBACK,
 	    "The source keeps all its keys. To roll back, restore each client's previous "
-	    "configuration, so that it connects to the source, and restart your applications.");
+	    "configuration so that the client connects to the source. Then restart your "
+	    "applications.");
 	plan_note(planner, NOTE_ROLLBACK,
 	    plan_is_unrelated(plan)
 		? "If you created new keys on the destination, wrap them there and unwrap them on "
-		  "the source. This works only for extractable keys."
+		  "the source. Only extractable keys can be copied back this way."
 		: "If you created new keys on the destination, copy them to the source with 'key "
 		  "replicate'.");
 	if (!plan_is_unrelated(plan) && plan->source.type == HSM_TYPE_HSM1_MEDIUM &&
