@@ -1,15 +1,18 @@
 #!/usr/bin/env bash
-# Adds an HSM while users are being created. Users who are created after its snapshot and before it becomes
-# active are missing on it, until an admin creates them again.
+# This example shows what happens to users that you create while an HSM is being added to a cluster. A new HSM starts
+# from a snapshot of an existing HSM. It misses any user that is created after the snapshot and before it becomes
+# active. An admin must create such a user again.
 #
-# Based on "Cluster synchronization" in the user guide, and what operators measured: a snapshot 34 to 65
-# seconds after create-hsm, and an active HSM after 313.
+# The example is based on "Cluster synchronization" in the AWS CloudHSM User Guide. The delays come from operators'
+# measurements: the snapshot was taken 34 to 65 seconds after create-hsm, and the HSM was active after 313 seconds.
 #
-# usage: adding-an-hsm.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: adding-an-hsm.sh
+#
+# localhsm, cloudhsm-cli, configure-cli, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
-# A user's coverage: "full" or "inconsistent".
+# coverage_of USER: prints "full" if every HSM has the user, and "inconsistent" otherwise.
 coverage_of() {
 	cloudhsm-cli user list |
 		jq -r --arg name "$1" '.data.users[] | select(.username == $name)["cluster-coverage"]'
@@ -19,41 +22,41 @@ pass() {
 	run localhsm clock advance --by "$1" >/dev/null
 }
 
-step 'Before: two HSMs, and realistic delays'
+step 'Create a cluster with two HSMs, and turn on realistic delays'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
 user_on "$cluster" before
 run localhsm set lag realistic >/dev/null
 
-step 'Request a third HSM, and keep creating users'
+step 'Add a third HSM, and create users while it starts'
 run api create-hsm --cluster-id "$cluster" --availability-zone us-east-1c --query Hsm.State
 user_on "$cluster" soon
-note 'the snapshot is taken'
+note 'AWS takes the snapshot for the new HSM during the next 50 seconds.'
 pass 50s
 user_on "$cluster" late
 aes_on "$cluster" before key-of-before
 aes_on "$cluster" late key-of-late
-same 'coverage of the user late, as long as the HSM does not serve' full "$(coverage_of late)"
+same 'Coverage of user "late" before the new HSM is active' full "$(coverage_of late)"
 
-step 'The HSM becomes active'
+step 'Wait for the new HSM to become active'
 pass 5m
-same 'HSMs that serve' 3 "$(api describe-clusters \
+same 'Number of active HSMs' 3 "$(api describe-clusters \
 	--query "length(Clusters[0].Hsms[?State=='ACTIVE'])")"
-same 'coverage of the user before' full "$(coverage_of before)"
-same 'coverage of the user soon' full "$(coverage_of soon)"
-same 'coverage of the user late' inconsistent "$(coverage_of late)"
-note 'token keys were synchronized, if the HSM has their owner'
-same 'coverage of a key of the user before' full "$(as crypto-user before cloudhsm-cli key list \
+same 'Coverage of user "before"' full "$(coverage_of before)"
+same 'Coverage of user "soon"' full "$(coverage_of soon)"
+same 'Coverage of user "late"' inconsistent "$(coverage_of late)"
+note 'AWS has synchronized the token keys whose owners exist on the new HSM.'
+same 'Coverage of the key that user "before" owns' full "$(as crypto-user before cloudhsm-cli key list \
 	--verbose | jq -r '.data.matched_keys[0]["key-info"]["cluster-coverage"]')"
 
-step 'Users are never synchronized, however long you wait'
+step 'Wait for a day. The user is still missing, because AWS never synchronizes users'
 pass 1d
-same 'coverage of the user late' inconsistent "$(coverage_of late)"
+same 'Coverage of user "late"' inconsistent "$(coverage_of late)"
 
-step 'The repair: create the user again, with the same password'
+step 'To fix the problem, create the user again with the same password'
 user_on "$cluster" late
-same 'coverage of the user late' full "$(coverage_of late)"
-note 'and now the keys follow, too'
+same 'Coverage of user "late"' full "$(coverage_of late)"
+note 'Now that every HSM has the user, AWS can synchronize the keys that the user owns.'
 pass 10m
-same 'coverage of a key of the user late' full "$(as crypto-user late cloudhsm-cli key list \
+same 'Coverage of the key that user "late" owns' full "$(as crypto-user late cloudhsm-cli key list \
 	--verbose | jq -r '.data.matched_keys[0]["key-info"]["cluster-coverage"]')"

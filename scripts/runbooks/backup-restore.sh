@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# Backups bring back what was deleted later, and lose what was made later; they are kept as long as the
-# cluster's policy says, and a deleted one can be restored for a week.
+# This example restores a cluster from a backup. The restored cluster has the keys that were deleted after the backup,
+# but not the keys that were created after it. The example also shows how long backups are kept, and that you can
+# recover a deleted backup for seven days.
 #
-# Based on AWS's post "Migrate CloudHSM Classic to CloudHSM": backups; and "AWS CloudHSM cluster backups" in
-# the user guide.
+# The example is based on the discussion of backups in the AWS blog post "Migrate CloudHSM Classic to CloudHSM", and
+# on "AWS CloudHSM cluster backups" in the AWS CloudHSM User Guide.
 #
-# usage: backup-restore.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: backup-restore.sh
+#
+# localhsm, cloudhsm-cli, configure-cli, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -14,33 +17,33 @@ newest() {
 		--query 'sort_by(Backups,&CreateTimestamp)[-1].BackupId'
 }
 
-step 'Before: a cluster with two keys'
+step 'Create a cluster with two keys'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
 user_on "$cluster" crypto_user
 aes_on "$cluster" crypto_user precious
 aes_on "$cluster" crypto_user common
 
-step 'A backup is made automatically once a day'
+step 'Wait for the automatic daily backup'
 run localhsm clock advance --by 1d >/dev/null
 backup=$(newest)
-note "the backup of today: $backup"
+note "Today's backup is $backup."
 
-step 'Later a key is deleted by mistake, and another is made'
+step 'After the backup, delete one key by mistake, and create another key'
 run as crypto-user crypto_user cloudhsm-cli key delete --filter attr.label=precious >/dev/null
 aes_on "$cluster" crypto_user later
-same 'keys of the cluster' 'common later' "$(labels_on "$cluster" crypto_user)"
+same 'Keys in the original cluster' 'common later' "$(labels_on "$cluster" crypto_user)"
 
-step 'A cluster made from the backup has the deleted key, but not the new one'
+step 'Restore the backup. The restored cluster has the deleted key, but not the new key'
 restored=$(cluster_up --source-backup-id "$backup")
-same 'keys of the restored cluster' 'common precious' "$(labels_on "$restored" crypto_user)"
+same 'Keys in the restored cluster' 'common precious' "$(labels_on "$restored" crypto_user)"
 
-step 'Replicate the lost key back: the clusters are clones'
+step 'Replicate the deleted key to the original cluster. This works because the restored cluster is a clone'
 run on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=precious \
 	--source-cluster-id "$restored" --destination-cluster-id "$cluster" | jq -r .data.message >&2
-same 'keys of the cluster' 'common later precious' "$(labels_on "$cluster" crypto_user)"
+same 'Keys in the original cluster' 'common later precious' "$(labels_on "$cluster" crypto_user)"
 
-step 'All HSMs are deleted: the last leaves a backup, from which the next one is filled'
+step 'Delete all HSMs, and add new ones. AWS restores the users and keys from the latest backup'
 for hsm in $(api describe-clusters --filters "clusterIds=$cluster" \
 	--query 'Clusters[0].Hsms[].HsmId'); do
 	run api delete-hsm --cluster-id "$cluster" --hsm-id "$hsm" >/dev/null
@@ -48,25 +51,26 @@ done
 for zone in us-east-1a us-east-1b; do
 	run api create-hsm --cluster-id "$cluster" --availability-zone "$zone" >/dev/null
 done
-same 'keys of the cluster' 'common later precious' "$(labels_on "$cluster" crypto_user)"
+same 'Keys in the original cluster' 'common later precious' "$(labels_on "$cluster" crypto_user)"
 
-step 'Backups are kept for 90 days, or as long as the policy says; the last one stays'
+step 'Reduce the backup retention period from 90 days to 7 days, and exempt one backup from expiration'
+note 'The most recent backup of a cluster is kept even after the retention period ends.'
 run api modify-cluster --cluster-id "$cluster" --backup-retention-policy Type=DAYS,Value=7 \
 	--query Cluster.BackupRetentionPolicy.Value
 keep=$(newest)
 run api modify-backup-attributes --backup-id "$keep" --never-expires --query Backup.NeverExpires
 run localhsm clock advance --by 30d >/dev/null
-same 'backups of the last week' true "$(localhsm cloudhsmv2 describe-backups \
+same 'Backups older than a week have expired' true "$(localhsm cloudhsmv2 describe-backups \
 	--filters "clusterIds=$cluster,neverExpires=false" | jq '.Backups | length <= 8')"
-same 'the one that never expires' READY "$(api describe-backups --filters "backupIds=$keep" \
+same 'State of the backup that never expires' READY "$(api describe-backups --filters "backupIds=$keep" \
 	--query 'Backups[0].BackupState')"
 
-step 'A deleted backup can be restored for seven days'
+step 'Delete a backup. You have seven days to recover it'
 run api delete-backup --backup-id "$keep" --query Backup.BackupState
 refused PENDING_DELETION localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \
 	--subnet-ids subnet-0000000000000001a --source-backup-id "$keep"
 run localhsm clock advance --by 6d >/dev/null
-same 'state of the backup' READY "$(run api restore-backup --backup-id "$keep" --query Backup.BackupState)"
+same 'State of the recovered backup' READY "$(run api restore-backup --backup-id "$keep" --query Backup.BackupState)"
 run api delete-backup --backup-id "$keep" --query Backup.BackupState
 run localhsm clock advance --by 7d >/dev/null
 refused 'does not exist' localhsm cloudhsmv2 restore-backup --backup-id "$keep"

@@ -1,34 +1,37 @@
 #!/usr/bin/env bash
-# From hsm1.medium to hsm2m.medium with both in service: the green cluster is made from a backup of the blue
-# one, keys are replicated both ways while applications move over, and the way back stays open.
+# This example migrates from hsm1.medium to hsm2m.medium with a blue/green deployment. It creates the new (green)
+# cluster from a backup of the old (blue) cluster. While applications move to the green cluster, keys are replicated
+# in both directions, so that you can still roll back.
 #
-# Based on AWS's post "How to migrate your AWS CloudHSM cluster from hsm1 to hsm2m": high availability,
-# approach 2 (one client for both clusters), replicating keys, rollback.
+# The example is based on the AWS blog post "How to migrate your AWS CloudHSM cluster from hsm1 to hsm2m". It follows
+# the sections on high availability (approach 2, with one client for both clusters), key replication, and rollback.
 #
-# usage: blue-green.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: blue-green.sh
+#
+# localhsm, cloudhsm-cli, configure-cli, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
-step 'Before: the blue cluster, an hsm1.medium of two HSMs, and what an application keeps there'
+step 'Create the blue cluster with two hsm1.medium HSMs, and add users and a key'
 run localhsm set password-cost fast >/dev/null
 blue=$(cluster_up --hsm-type hsm1.medium)
 user_on "$blue" crypto_user auditor
 aes_on "$blue" crypto_user example-aes-1 --share-crypto-users auditor
-same 'keys on blue' 'example-aes-1' "$(labels_on "$blue" crypto_user)"
+same 'Keys in the blue cluster' 'example-aes-1' "$(labels_on "$blue" crypto_user)"
 
-step 'Trigger a backup: a periodic one may be a day old. Adding and deleting an HSM makes a new one'
+step 'Add and delete an HSM to trigger a new backup, because the latest automatic backup can be a day old'
 zone=$(api describe-clusters --filters "clusterIds=$blue" --query 'Clusters[0].Hsms[0].AvailabilityZone')
 extra=$(run api create-hsm --cluster-id "$blue" --availability-zone "$zone" --query Hsm.HsmId)
 run api delete-hsm --cluster-id "$blue" --hsm-id "$extra" >/dev/null
 backup=$(api describe-backups --filters "clusterIds=$blue,states=READY" \
 	--query 'sort_by(Backups,&CreateTimestamp)[-1].BackupId')
-note "the newest backup: $backup"
+note "The newest backup is $backup."
 
-step 'Create the green cluster from the backup, in the same subnets, with as many HSMs as blue has'
+step 'Create the green cluster from the backup. Use the same subnets and number of HSMs as the blue cluster'
 subnets=$(api describe-clusters --filters "clusterIds=$blue" --query 'values(Clusters[0].SubnetMapping)')
 refused 'cannot be in NON_FIPS mode' localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium \
 	--mode NON_FIPS --source-backup-id "$backup" --subnet-ids "${subnets%%	*}"
-# The subnets are words on purpose.
+# $subnets is unquoted so that each subnet ID becomes a separate argument.
 # shellcheck disable=SC2086
 green=$(run api create-cluster --hsm-type hsm2m.medium --mode FIPS --source-backup-id "$backup" \
 	--subnet-ids $subnets --query Cluster.ClusterId)
@@ -36,23 +39,23 @@ zones=$(api describe-clusters --filters "clusterIds=$blue" --query 'Clusters[0].
 for zone in $zones; do
 	run api create-hsm --cluster-id "$green" --availability-zone "$zone" --query Hsm.State >/dev/null
 done
-same 'state of green' ACTIVE "$(state_of "$green")"
-same 'HSMs of green' 2 "$(api describe-clusters --filters "clusterIds=$green" \
+same 'State of the green cluster' ACTIVE "$(state_of "$green")"
+same 'Number of HSMs in the green cluster' 2 "$(api describe-clusters --filters "clusterIds=$green" \
 	--query 'length(Clusters[0].Hsms)')"
 
-step 'Configure the client for both: the trust anchor of blue serves green, too'
+step 'Add the green cluster to the client configuration. Both clusters use the same CA certificate'
 run configure-cli add-cluster --cluster-id "$green" \
 	--hsm-ca-cert "$LOCALHSM_HOME/client/etc/customerCA.crt"
 refused 'Please specify' cloudhsm-cli user list
-same 'keys on green' 'example-aes-1' "$(labels_on "$green" crypto_user)"
+same 'Keys in the green cluster' 'example-aes-1' "$(labels_on "$green" crypto_user)"
 
-step 'Read-only traffic: both answer alike'
-same 'what compare finds' true "$(localhsm compare --source-cluster-id "$blue" \
+step 'Check that both clusters have the same users and keys, so that either one can serve read-only traffic'
+same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
-step 'Write to blue: a new key is on blue only, until it is replicated'
+step 'Create a key in the blue cluster, and then replicate it to the green cluster'
 aes_on "$blue" crypto_user example-aes-2 --share-crypto-users auditor
-same 'keys on green' 'example-aes-1' "$(labels_on "$green" crypto_user)"
+same 'Keys in the green cluster' 'example-aes-1' "$(labels_on "$green" crypto_user)"
 session --cluster-id "$blue" >session.json <<END
 login --username crypto_user --role crypto-user --password Passw0rd!
 login --username crypto_user --role crypto-user --password Passw0rd! --cluster-id $green
@@ -64,10 +67,10 @@ key replicate \\
 --destination-cluster-id $green
 quit
 END
-same 'error codes of the session' '0 0 0 0 0' "$(jq -r .error_code session.json | paste -sd ' ')"
-same 'keys on green' 'example-aes-1 example-aes-2' "$(labels_on "$green" crypto_user)"
+same 'Error codes of the five commands' '0 0 0 0 0' "$(jq -r .error_code session.json | paste -sd ' ')"
+same 'Keys in the green cluster' 'example-aes-1 example-aes-2' "$(labels_on "$green" crypto_user)"
 
-step 'Its owner, and everybody it is shared with, must be on the other side first'
+step 'Before you replicate a key, replicate its owner and any users that it is shared with'
 user_on "$blue" newcomer
 aes_on "$blue" newcomer of-newcomer
 refused newcomer on_both admin admin cloudhsm-cli key replicate --filter attr.label=of-newcomer \
@@ -77,29 +80,29 @@ run on_both admin admin cloudhsm-cli user replicate --username newcomer --role c
 run on_both admin admin cloudhsm-cli key replicate --filter attr.label=of-newcomer \
 	--source-cluster-id "$blue" --destination-cluster-id "$green" | jq -r .data.message >&2
 
-step 'Write to green: the other way round, for as long as blue is read'
+step 'Create a key in the green cluster. Replicate it to the blue cluster, which some applications still use'
 aes_on "$green" crypto_user example-aes-3
 run on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=example-aes-3 \
 	--source-cluster-id "$green" --destination-cluster-id "$blue" | jq -r .data.message >&2
-same 'keys on blue' 'example-aes-1 example-aes-2 example-aes-3' "$(labels_on "$blue" crypto_user)"
-same 'what compare finds' true "$(localhsm compare --source-cluster-id "$blue" \
+same 'Keys in the blue cluster' 'example-aes-1 example-aes-2 example-aes-3' "$(labels_on "$blue" crypto_user)"
+same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
-step 'Rollback: the application goes back to blue, but keys that need hsm2m.medium cannot'
+step 'Roll back to the blue cluster. Keys that require hsm2m.medium cannot be replicated to it'
 aes_on "$green" crypto_user example-aes-4
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$green" \
 	--filter attr.label=example-aes-4 --name extractable --value false >/dev/null
 refused 'hsm1.medium' on_both crypto-user crypto_user cloudhsm-cli key replicate \
 	--filter attr.label=example-aes-4 --source-cluster-id "$green" --destination-cluster-id "$blue"
 localhsm compare --source-cluster-id "$blue" --destination-cluster-id "$green" |
-	jq -r '.data.differences[] | "   what differs: \(.kind) \(.label), mended by: \(.command)"' >&2
-note 'until nobody needs that key any more, both clusters are read, and blue alone is written'
+	jq -r '.data.differences[] | "   The clusters differ in \(.kind) \(.label). Suggested command: \(.command)"' >&2
+note 'Keep the green cluster available until that key is no longer needed. Create new keys only in the blue cluster.'
 run as crypto-user crypto_user cloudhsm-cli key delete --cluster-id "$green" \
 	--filter attr.label=example-aes-4 >/dev/null
-same 'what compare finds' true "$(localhsm compare --source-cluster-id "$blue" \
+same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
-step 'If a key is changed on one side only, replication reports the conflict and writes nothing'
+step 'Change a key in only one cluster. Replication then fails instead of overwriting the other copy'
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$green" \
 	--filter attr.label=example-aes-3 --name decrypt --value true >/dev/null
 refused 'Key replicate failed on 2 of 2 connections' on_both crypto-user crypto_user cloudhsm-cli key \
@@ -107,15 +110,15 @@ refused 'Key replicate failed on 2 of 2 connections' on_both crypto-user crypto_
 	--destination-cluster-id "$blue"
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$blue" \
 	--filter attr.label=example-aes-3 --name decrypt --value true >/dev/null
-same 'what compare finds' true "$(localhsm compare --source-cluster-id "$blue" \
+same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
-step 'After: blue is deleted, and its last backup stays'
+step 'Finish the migration by deleting the blue cluster. AWS keeps its backups'
 for hsm in $(api describe-clusters --filters "clusterIds=$blue" --query 'Clusters[0].Hsms[].HsmId'); do
 	run api delete-hsm --cluster-id "$blue" --hsm-id "$hsm" >/dev/null
 done
 run api delete-cluster --cluster-id "$blue" --query Cluster.State
 run configure-cli remove-cluster --cluster-id "$blue" >/dev/null
-same 'a backup of blue that can be restored' true "$(localhsm cloudhsmv2 describe-backups \
+same 'The blue cluster still has a usable backup' true "$(localhsm cloudhsmv2 describe-backups \
 	--filters "clusterIds=$blue,states=READY" | jq '.Backups | length > 0')"
-same 'keys on green' 'example-aes-1 example-aes-2 example-aes-3' "$(labels_on "$green" crypto_user)"
+same 'Keys in the green cluster' 'example-aes-1 example-aes-2 example-aes-3' "$(labels_on "$green" crypto_user)"

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# The private key of an intermediate CA cannot leave its Luna, so the offline root certifies a new key in a cluster.
+# This example moves an intermediate certificate authority (CA) from a CloudHSM Classic (Luna) appliance to a cluster.
+# The CA's private key can't be exported, so the offline root CA certifies a new key in the cluster instead.
 #
-# Based on AWS's guide to migrating from CloudHSM Classic, on rotating private keys.
+# The example is based on the advice about rotating private keys in AWS's guide to migrating from CloudHSM Classic.
 #
-# usage: classic-ca.sh        (localhsm's programs on the PATH; OpenSSL finds the engine cloudhsm)
+# usage: classic-ca.sh
+#
+# localhsm's programs, openssl, and jq must be on the PATH. OpenSSL must be able to find the 'cloudhsm' engine.
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -13,12 +16,12 @@ by_root=(-CA root.crt -CAkey root.key -extfile ca.ext -days 365)
 new_key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes)
 printf '%s\n' 'basicConstraints=critical,CA:TRUE,pathlen:0' 'keyUsage=digitalSignature,keyCertSign' >ca.ext
 
-# handle_of CLASS
+# handle_of CLASS: prints the handle of the appliance's only object of this class (public, private, or certificate).
 handle_of() {
 	cmu list "${token[@]}" -class "$1" -display handle | cut -d= -f2
 }
 
-step 'Before: an offline root, and an intermediate CA on a Luna that has signed a release'
+step 'Create an offline root CA and an intermediate CA on a Luna appliance, and sign a software release'
 run localhsm set password-cost fast >/dev/null
 run localhsm up --hsm-type luna --admin-password so-password --partition-password password >/dev/null
 run openssl req -x509 "${new_key[@]}" -keyout root.key -subj /CN=Root -days 3650 -out root.crt
@@ -30,11 +33,11 @@ printf release-1 >release
 # Open a session, log in, sign with SHA256_RSA_PKCS, and quit.
 printf '%s\n' 1 1 1 3 1 password 42 4 release-1 "$(handle_of private)" 0 | run ckdemo >/dev/null
 
-step 'The certificate can leave the Luna, and its private key cannot'
+step 'Export the intermediate CA certificate. The appliance does not allow exporting the private key'
 run cmu export "${token[@]}" -handle "$(handle_of certificate)" -outputFile old.crt
 refused 'never leave' cmu export "${token[@]}" -key -handle "$(handle_of private)" -outputFile old.key
 
-step 'Make a new key and its request in a cluster'
+step 'Generate a new CA key in a cluster, and create a certificate signing request (CSR) for it'
 user_on "$(cluster_up --hsms 2)" issuer
 run as crypto-user issuer cloudhsm-cli key generate-asymmetric-pair rsa --public-label ca-public --private-label ca \
 	--modulus-size-bits 2048 --public-exponent 65537 --private-attributes sign=true extractable=false >/dev/null
@@ -42,14 +45,14 @@ run as crypto-user issuer cloudhsm-cli key generate-file --encoding reference-pe
 	--filter attr.label=ca >/dev/null
 run as crypto-user issuer openssl req -engine cloudhsm -new -key new.key -subj /CN=Issuing-2 -out new.csr
 
-step 'The root signs the request, and the new CA issues a certificate'
+step 'Sign the CSR with the root CA, and then issue a certificate from the new intermediate CA'
 run openssl x509 -req -in new.csr "${by_root[@]}" -out new.crt
 run openssl req -new "${new_key[@]}" -keyout web.key -subj /CN=web -out web.csr
 run as crypto-user issuer openssl x509 -engine cloudhsm -req -in web.csr -CA new.crt -CAkey new.key -out web.crt
-same 'under the same root' 'web.crt: OK' "$(openssl verify -CAfile root.crt -untrusted new.crt web.crt)"
+same 'Verification of the new certificate with the original root CA' 'web.crt: OK' "$(openssl verify -CAfile root.crt -untrusted new.crt web.crt)"
 
-step 'Old signatures still verify after the Luna is zeroized'
+step 'Erase the Luna appliance, and check that old signatures can still be verified'
 run lunash hsm factoryReset -force >/dev/null
-same 'the old certificate' 'old.crt: OK' "$(openssl verify -CAfile root.crt old.crt)"
+same 'Verification of the old CA certificate' 'old.crt: OK' "$(openssl verify -CAfile root.crt old.crt)"
 openssl x509 -in old.crt -noout -pubkey >kept.pub
-same 'the old signature' 'Verified OK' "$(openssl dgst -sha256 -verify kept.pub -signature SIGN.BIN release)"
+same 'Verification of the old signature' 'Verified OK' "$(openssl dgst -sha256 -verify kept.pub -signature SIGN.BIN release)"

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# CloudHSM Classic: an HA partition group is set up, cloned to a second group, and survives the loss of an HSM.
+# This example sets up a high-availability partition group (HAPG) in CloudHSM Classic, and clones it to a second
+# group. It then shows that the keys remain available when an HSM fails.
 #
-# After the questions on high availability and cloning in AWS's FAQ of CloudHSM Classic.
+# The example is based on the questions about high availability and cloning in AWS's CloudHSM Classic FAQ.
 #
-# usage: classic-clone.sh        (localhsm, cloudhsm, cmu and openssl on the PATH)
+# usage: classic-clone.sh
+#
+# localhsm, cloudhsm, cmu, openssl, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -21,7 +24,7 @@ tools() {
 	run cloudhsm "$@" --conf_file cloudhsm.conf
 }
 
-# new_hsm ZONE: an initialized HSM; prints its ARN.
+# new_hsm LETTER: creates and initializes an HSM, and prints its ARN. LETTER selects the subnet and the HSM's label.
 new_hsm() {
 	local arn
 	arn=$(run localhsm cloudhsm create-hsm --subnet-id "subnet-0000001$1" --ssh-key 'ssh-rsa AAAA' --output text \
@@ -29,7 +32,8 @@ new_hsm() {
 	tools initialize-hsm --hsm-arn "$arn" --label "hsm-$1" >/dev/null && echo "$arn"
 }
 
-# new_group LABEL HSM...: sets $group to a group that the client can use.
+# new_group LABEL HSM...: creates a partition group on these HSMs, and registers the client with it. Sets $group to the
+# group's ARN.
 new_group() {
 	local hsm
 	group=$(tools create-hapg --group-label "$1" | jq -r .HapgArn)
@@ -39,22 +43,23 @@ new_group() {
 	tools register-client-to-hapg --client-arn "$client" --hapg-arn "$group" >/dev/null
 }
 
-# slot_of LABEL: from the menu of cmu. Slots are renumbered when partitions come and go.
+# slot_of LABEL: prints the slot number of the token that has this label, as cmu's menu shows it. Slot numbers change
+# when partitions are added or removed.
 slot_of() {
 	{ cmu list </dev/null 2>&1 || true; } | sed -n "s/^ \[\([0-9]*\)\] Token Label: $1\$/\1/p"
 }
 
-# key_in LABEL: the fingerprint of the private key in that token.
+# key_in LABEL: prints the label and fingerprint of the private key in the token that has this label.
 key_in() {
 	cmu list -slot "$(slot_of "$1")" -password password -class private -display label,fingerprintSha1
 }
 
-# lose HSM
+# lose HSM: simulates an outage of the HSM that has this ARN.
 lose() {
 	run localhsm fault set --kind unreachable --hsm-id "$(tools describe-hsm -H "$1" | jq -r .SerialNumber)" >/dev/null
 }
 
-step 'Two HSMs, a client, and a group with a key pair'
+step 'Create two HSMs, a client, and a partition group that contains a key pair'
 run localhsm set password-cost fast >/dev/null
 first=$(new_hsm a)
 second=$(new_hsm b)
@@ -63,28 +68,28 @@ client=$(tools create-client --certificate-file app.pem | jq -r .ClientArn)
 new_group live "$first" "$second"
 run cmu generatekeypair -slot "$(slot_of live)" -password password -keyType=ECDSA -curveType=3 -label=signing -sign=1
 key=$(key_in live)
-same 'the key' label=signing "${key%% *}"
+same 'Private key in the group' label=signing "${key%% *}"
 live=$group
 
-step 'Clone the group'
+step 'Clone the partition group'
 new_group copy "$second"
-same 'the new group has' '' "$(key_in copy)"
+same 'Private key in the new group before cloning' '' "$(key_in copy)"
 tools clone-hapg --src-hapg-arn "$live" --dest-hapg-arn "$group" --force
-same 'the new group has' "$key" "$(key_in copy)"
+same 'Private key in the new group after cloning' "$key" "$(key_in copy)"
 
-step 'An HSM fails, and the group keeps working'
+step 'Make the first HSM unreachable, and check that the group still works'
 lose "$first"
-same 'state of the group' DEGRADED "$(tools describe-hapg --hapg-arn "$live" | jq -r .State)"
-same 'the group has' "$key" "$(key_in live)"
+same 'State of the original group' DEGRADED "$(tools describe-hapg --hapg-arn "$live" | jq -r .State)"
+same 'Private key in the original group' "$key" "$(key_in live)"
 
-step 'Clone the other HSM to a new one: that takes the password and the domain of each partition'
+step 'Clone the second HSM to a new HSM. This requires the password and cloning domain of each partition'
 third=$(new_hsm c)
 printf '%s\n' password payments password other |
 	refused 'same cloning domain' cloudhsm clone-hsm -S "$second" -D "$third" --force --conf_file cloudhsm.conf
-same 'partitions after the refusal' 0 "$(tools describe-hsm -H "$third" | jq '.Partitions | length')"
+same 'Number of partitions on the new HSM after the failed attempt' 0 "$(tools describe-hsm -H "$third" | jq '.Partitions | length')"
 printf '%s\n' password payments password payments | tools clone-hsm -S "$second" -D "$third" --force
 
-step 'The clone alone serves both groups'
+step 'Make the second HSM unreachable too, and check that the new HSM serves both groups'
 lose "$second"
-same 'the group has' "$key" "$(key_in live)"
-same 'its clone has' "$key" "$(key_in copy)"
+same 'Private key in the original group' "$key" "$(key_in live)"
+same 'Private key in the cloned group' "$key" "$(key_in copy)"

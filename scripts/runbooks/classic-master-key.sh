@@ -1,15 +1,18 @@
 #!/usr/bin/env bash
-# Replaces a master key that cannot leave its Luna: each data key moves under a new master key in a cluster.
+# This example replaces a master key that can't be exported from a CloudHSM Classic (Luna) appliance. It moves each
+# data key to a cluster, and encrypts it there with a new master key.
 #
-# Based on AWS's guide for upgrading from CloudHSM Classic: "Symmetric Keys for Envelope Encryption".
+# The example is based on "Symmetric Keys for Envelope Encryption" in AWS's guide for upgrading from CloudHSM Classic.
 #
-# usage: classic-master-key.sh        (all programs of localhsm on the PATH)
+# usage: classic-master-key.sh
+#
+# localhsm's programs, openssl, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/ckdemo.sh
 . "$(dirname -- "$0")/ckdemo.sh"
 
 tables=(customers orders payments)
 
-step 'An application has a data key for each table, encrypted by the master key in the Luna'
+step 'Encrypt each table with its own data key, and encrypt the data keys with a master key on the Luna appliance'
 both_up
 old_master=$(aes_key 0)
 for table in "${tables[@]}"; do
@@ -20,18 +23,19 @@ for table in "${tables[@]}"; do
 	rm data.key
 done
 
-step 'Generate the new master key'
+step 'Generate the new master key in the cluster'
 new_master=$(kmu alice genSymKey -t 31 -s 32 -l master -nex | handle)
 
 make_transport_pair
+# Set CKA_WRAP on the imported public key.
 menu 25 "$wrapping" 1 16 1 0 >/dev/null
 
-step 'The old master key cannot leave'
+step 'Confirm that the old master key cannot be exported or made extractable'
 refused CKR_KEY_UNEXTRACTABLE menu 60 26 0 "$wrapping" "$old_master"
 refused CKR_ATTRIBUTE_READ_ONLY menu 25 "$old_master" 1 43 1 0
 
 for table in "${tables[@]}"; do
-	step "Move the key of $table, which is never in clear outside of an HSM"
+	step "Migrate the data key for the $table table. The key is always encrypted while it is outside an HSM"
 	key=$(new_key 61 21 "$old_master" "$table.key" 16 32 1 1 1 0 0 0 0 1 0)
 	menu 60 26 0 "$wrapping" "$key" 22 "$key" >/dev/null
 	key=$(kmu alice unWrapKey -f wrapped.key -w "$private" -m 8 -noheader -l "$table" -kc 4 -kt 31 | handle)
@@ -39,10 +43,10 @@ for table in "${tables[@]}"; do
 	kmu alice deleteKey -k "$key" >/dev/null
 done
 
-step 'The application reads its tables with the new master key'
+step 'Decrypt the data keys with the new master key, and read the tables'
 for table in "${tables[@]}"; do
 	kmu alice aesWrapUnwrap -m 0 -f "$table.new-key" -w "$new_master" -out data.key >/dev/null
-	same "$table" "all $table" "$(openssl enc -d -aes-256-cbc -K "$(hex <data.key)" -iv "$(iv)" -in "$table.enc")"
+	same "Contents of the $table table" "all $table" "$(openssl enc -d -aes-256-cbc -K "$(hex <data.key)" -iv "$(iv)" -in "$table.enc")"
 	rm data.key
 done
 

@@ -1,10 +1,14 @@
 #!/usr/bin/env bash
-# One crypto user keeps the keys, another uses them: the custodian owns and shares, the application
-# encrypts and signs, and cannot export, change or share the key.
+# This example separates key management from key use. One crypto user, the custodian, owns the keys and shares them
+# with a second crypto user, the application. The application can use the keys, but can't export, change, share, or
+# delete them.
 #
-# Based on AWS's post "Migrate CloudHSM Classic to CloudHSM": users and keys.
+# The example is based on the discussion of users and keys in the AWS blog post "Migrate CloudHSM Classic to
+# CloudHSM".
 #
-# usage: custodian.sh        (localhsm, cloudhsm-cli and configure-cli on the PATH)
+# usage: custodian.sh
+#
+# localhsm's programs, openssl, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -16,32 +20,32 @@ application() {
 	run as crypto-user application cloudhsm-cli "$@"
 }
 
-step 'Users: an admin makes them, and has no keys'
+step 'Create two crypto users as the admin. The admin cannot create keys'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
 user_on "$cluster" custodian application
 refused 'A CryptoUser must be logged in' as admin admin cloudhsm-cli key generate-symmetric aes --label master \
 	--key-length-bytes 32
 
-step 'The custodian makes the keys, and a wrapping key'
+step 'As the custodian, generate a master key, a wrapping key, and a signing key pair'
 custodian key generate-symmetric aes --label master --key-length-bytes 32 >/dev/null
 custodian key generate-symmetric aes --label escrow --key-length-bytes 32 \
 	--attributes wrap=true unwrap=true >/dev/null
 custodian key generate-asymmetric-pair rsa --public-label signing --private-label signing \
 	--modulus-size-bits 2048 --public-exponent 65537 --private-attributes sign=true >/dev/null
-same 'keys that the application sees' 'signing' "$(labels_on "$cluster" application)"
-note 'which is the public half: anybody may see that'
+same 'Keys that the application can see' 'signing' "$(labels_on "$cluster" application)"
+note 'That key is the public key of the signing key pair. All crypto users can see public keys.'
 
-step 'The custodian shares the keys that the application needs'
+step 'As the custodian, share the keys that the application needs'
 for filter in 'attr.label=master' 'attr.label=signing attr.class=private-key'; do
-	# The filter is words on purpose.
+	# $filter is unquoted so that each condition becomes a separate argument.
 	# shellcheck disable=SC2086
 	custodian key share --filter $filter --username application --role crypto-user |
 		jq -r .data.message >&2
 done
-same 'keys that the application sees' 'master signing signing' "$(labels_on "$cluster" application)"
+same 'Keys that the application can see' 'master signing signing' "$(labels_on "$cluster" application)"
 
-step 'The application uses them'
+step 'As the application, sign an invoice with the shared private key'
 printf 'an invoice' >invoice
 application crypto sign rsa-pkcs --key-filter attr.label=signing attr.class=private-key \
 	--hash-function sha256 --data-path invoice | jq -r .data.signature | base64 -d >signature
@@ -49,7 +53,7 @@ custodian key generate-file --encoding pem --path signing.pem \
 	--filter attr.label=signing attr.class=public-key >/dev/null
 run openssl dgst -sha256 -verify signing.pem -signature signature invoice >&2
 
-step 'The application cannot manage them'
+step 'Confirm that the application cannot export, change, share, or delete a shared key'
 application key generate-symmetric aes --label mine --key-length-bytes 32 --attributes wrap=true >/dev/null
 refused 'owner' as crypto-user application cloudhsm-cli key wrap aes-gcm --payload-filter attr.label=master \
 	--wrapping-filter attr.label=mine --tag-length-bits 128 --path master.wrapped
@@ -57,11 +61,11 @@ refused 'owner' as crypto-user application cloudhsm-cli key set-attribute --filt
 refused 'owner' as crypto-user application cloudhsm-cli key share --filter attr.label=master --username custodian --role crypto-user
 refused 'owner' as crypto-user application cloudhsm-cli key delete --filter attr.label=master
 
-step 'The custodian can still export the key'
+step 'As the custodian, export the master key'
 custodian key wrap aes-gcm --payload-filter attr.label=master --wrapping-filter attr.label=escrow \
 	--tag-length-bits 128 --path master.wrapped | jq -r .error_code >&2
 
-step 'The custodian unshares the key'
+step 'As the custodian, stop sharing the master key'
 custodian key unshare --filter attr.label=master --username application --role crypto-user |
 	jq -r .data.message >&2
-same 'keys that the application sees' 'mine signing signing' "$(labels_on "$cluster" application)"
+same 'Keys that the application can see' 'mine signing signing' "$(labels_on "$cluster" application)"

@@ -1,25 +1,29 @@
 #!/usr/bin/env bash
-# Private keys leave a cluster for AWS KMS, and sign there: an EC key by one block of RSA, and an RSA key, which is
-# too long for that, in two steps. openssl verifies with the public keys that the cluster has exported.
+# This example migrates two private keys from a cluster to AWS KMS. The EC key is small enough to wrap directly with
+# RSA-OAEP. The RSA key is too large for that, so it is wrapped with RSA-AES. Each key then signs a message in KMS,
+# and openssl verifies the signature with the public key from the cluster.
 #
-# Based on "How to migrate asymmetric keys from CloudHSM to AWS KMS", an article of the AWS Security Blog. Its commands
-# have --endpoint-url here, and spell the hash functions as the help of cloudhsm-cli does.
+# The example is based on the AWS Security Blog post "How to migrate asymmetric keys from CloudHSM to AWS KMS". Unlike
+# the post, it adds --endpoint-url to each aws command, and spells the hash functions as the cloudhsm-cli help does.
 #
-# usage: kms.sh     (localhsm, cloudhsm-cli, configure-cli, aws and openssl on the PATH)
+# usage: kms.sh
+#
+# localhsm, cloudhsm-cli, configure-cli, aws, openssl, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
-# Made up: the endpoint takes any. Nothing is asked of the machine's real account.
+# The local endpoint accepts any credentials. These dummy values keep the AWS CLI from using your real AWS account.
 export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test AWS_DEFAULT_REGION=us-east-1
 export AWS_EC2_METADATA_DISABLED=true AWS_PAGER=''
 
-# kms OPERATION OPTION...
+# kms OPERATION OPTION...: prints an "aws kms" command, and sends it to the local endpoint.
 kms() {
 	printf '   $ aws --endpoint-url %s kms %s\n' "$endpoint" "$*" >&2
 	aws --endpoint-url "$endpoint" kms "$@"
 }
 
-# import LABEL SPEC ALGORITHM MECHANISM: moves the private key of that label, and prints the id that it has in KMS.
+# import LABEL SPEC ALGORITHM MECHANISM: imports the private key that has this label into KMS, and prints the KMS key ID.
+# ALGORITHM is the wrapping algorithm's name in KMS, and MECHANISM is its name in cloudhsm-cli.
 import() {
 	local label=$1 id
 	id=$(kms create-key --origin EXTERNAL --key-spec "$2" --key-usage SIGN_VERIFY \
@@ -37,23 +41,23 @@ key wrap $4 --payload-filter attr.label=$label attr.class=private-key --wrapping
 key generate-file --encoding pem --path $label.pem --filter attr.label=$label attr.class=private-key
 quit
 END
-	same 'answers of the cluster' '0 0 0 0' "$(jq -r .error_code answers.json | paste -sd ' ')"
+	same 'Error codes of the four commands' '0 0 0 0' "$(jq -r .error_code answers.json | paste -sd ' ')"
 	openssl enc -d -base64 -A -in ImportToken.b64 -out ImportToken.bin
 	kms import-key-material --key-id "$id" --encrypted-key-material "fileb://$label.bin" \
 		--import-token fileb://ImportToken.bin --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE >&2
 	echo "$id"
 }
 
-# sign ID ALGORITHM LABEL
+# sign ID ALGORITHM LABEL: signs the test message with a KMS key, and verifies the signature with the file LABEL.pem.
 sign() {
 	kms sign --key-id "$1" --message fileb://msg_base64.txt --message-type RAW --signing-algorithm "$2" \
 		--query Signature --output text >signature.sig
 	openssl enc -d -base64 -A -in signature.sig -out signature.bin
-	same "signature of $3" 'Verified OK' \
+	same "Verification of the signature from key $3" 'Verified OK' \
 		"$(openssl dgst -sha256 -verify "$3.pem" -signature signature.bin msg_base64.txt)"
 }
 
-step 'A cluster with the two keys, and an endpoint for AWS CLI'
+step 'Create a cluster with two key pairs, and start a local endpoint for the AWS CLI'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
 user_on "$cluster" alice
@@ -67,15 +71,15 @@ until [ -s endpoint ]; do sleep 0.1; done
 endpoint=$(<endpoint)
 echo -n 'Testing My Imported Key!' | openssl base64 -out msg_base64.txt
 
-step 'The EC key moves, and signs'
+step 'Import the EC key into KMS, and sign a message with it'
 ec=$(import ec ECC_NIST_P256 RSAES_OAEP_SHA_256 rsa-oaep)
 sign "$ec" ECDSA_SHA_256 ec
 
-step 'The RSA key moves, and signs'
+step 'Import the RSA key into KMS, and sign a message with it'
 rsa=$(import rsa RSA_2048 RSA_AES_KEY_WRAP_SHA_256 rsa-aes)
 sign "$rsa" RSASSA_PKCS1_V1_5_SHA_256 rsa
 
-step 'A key that was deleted there can no longer sign'
+step 'Schedule a KMS key for deletion, and confirm that it can no longer sign'
 kms schedule-key-deletion --key-id "$ec" --pending-window-in-days 7 --query KeyState --output text >&2
 refused 'is pending deletion.' kms sign --key-id "$ec" --message fileb://msg_base64.txt \
 	--signing-algorithm ECDSA_SHA_256

@@ -1,16 +1,18 @@
-# What the runbooks about quorum share: an open session, and signing. Sourced by bash, with localhsm on the PATH.
+# This file defines helper functions for the quorum examples. The functions keep a cloudhsm-cli session open, and sign
+# quorum tokens. Source this file from bash, with localhsm on the PATH.
 # shellcheck shell=bash
 scripts=$(cd -- "$(dirname -- "$0")/.." && pwd)
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
-# sign_token ARGUMENT...: what an approver does, who can do it by hand with openssl, too.
+# sign_token ARGUMENT...: signs a token file with the sign-token script. An approver can also use openssl directly.
 sign_token() {
 	show sign-token "$@"
 	sh "$scripts/sign-token" "$@"
 }
 
-# hsm_open OPTION...: starts a session. A token ends with the login that made it, so the session stays open.
+# hsm_open OPTION...: starts an interactive cloudhsm-cli session in the background. The session must stay open, because
+# a quorum token becomes invalid when the user who generated it logs out.
 hsm_open() {
 	show cloudhsm-cli interactive "$@"
 	coproc HSM { cloudhsm-cli interactive "$@"; }
@@ -19,11 +21,11 @@ hsm_open() {
 hsm_close() {
 	local pid=$HSM_PID
 	echo quit >&"${HSM[1]}"
-	# The status says whether any line was refused, and some are meant to be.
+	# Ignore the exit status. It is nonzero if any command failed, and the examples expect some commands to fail.
 	wait "$pid" || :
 }
 
-# hsm LINE: types a line into the open session, and prints the answer, which ends with a line "}".
+# hsm COMMAND...: sends a command to the open session, and prints the JSON response, whose last line is "}".
 hsm() {
 	local line
 	printf '   aws-cloudhsm > %s\n' "$*" >&2
@@ -32,22 +34,22 @@ hsm() {
 		printf '%s\n' "$line"
 		[ "$line" != '}' ] || return 0
 	done
-	fail "the session ended in: $*"
+	fail "The cloudhsm-cli session ended unexpectedly during this command: $*"
 }
 
-# hsm_does LINE: the same for a line that must succeed.
+# hsm_does COMMAND...: runs a command in the open session, and exits if it fails. Saves the response in answer.json.
 hsm_does() {
 	hsm "$@" >answer.json
-	[ "$(jq .error_code answer.json)" = 0 ] || fail "$*: $(cat answer.json)"
+	[ "$(jq .error_code answer.json)" = 0 ] || fail "The command '$*' returned an error: $(cat answer.json)"
 }
 
-# hsm_refuses TEXT LINE: the same for a line that must be refused with this text.
+# hsm_refuses MESSAGE COMMAND...: runs a command in the open session, and exits unless it fails with this message.
 hsm_refuses() {
 	hsm "${@:2}" >answer.json
-	same 'refused' "$1" "$(jq -r .data answer.json)"
+	same 'Error message' "$1" "$(jq -r .data answer.json)"
 }
 
-# register USER ROLE: a key pair of the user, made outside, and its public half in the HSMs.
+# register USER ROLE: generates a key pair with openssl, and registers the public key as the user's quorum signing key.
 register() {
 	run openssl genrsa -out "$1.key" 2048
 	run openssl pkey -in "$1.key" -pubout -out "$1.pub"

@@ -1,49 +1,52 @@
 #!/usr/bin/env bash
-# Two admins approve what one admin does: each registers a public key, the cluster asks for two approvals, and
-# a token that both have signed lets one user be created.
+# This example sets up quorum authentication for user management. Two admins each register a public key, and the
+# cluster is set to require two approvals. Both admins then sign a token that allows one user to be created.
 #
-# Based on "Quorum authentication (M of N access control)" in the user guide of AWS CloudHSM.
+# The example is based on "Quorum authentication (M of N access control)" in the AWS CloudHSM User Guide.
 #
-# usage: quorum.sh        (localhsm and cloudhsm-cli on the PATH; openssl and jq)
+# usage: quorum.sh
+#
+# localhsm, cloudhsm-cli, openssl, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/quorum-session.sh
 . "$(dirname -- "$0")/quorum-session.sh"
 
-step 'A cluster, and a session that stays open: a token ends with the login that made it'
+step 'Create a cluster, and open an interactive session. A quorum token is valid only in the session that generated it'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
 hsm_open --cluster-id "$cluster"
 
-step 'A second admin'
+step 'Create a second admin'
 hsm_does login --username admin --role admin --password 'Passw0rd!'
 hsm_does user create --username officer --role admin --password 'Passw0rd!'
 hsm_does logout
 
-step 'Each admin registers a public key'
+step 'Register a public key for each admin'
 register officer admin
 register admin admin
 
-step 'From now on, two admins approve every change of users'
+step 'Require two approvals for every user management operation'
 hsm_does login --username admin --role admin --password 'Passw0rd!'
 hsm_does quorum token-sign set-quorum-value --service user --value 2
 hsm_refuses 'Quorum approval is required for this operation' \
 	user create --username carol --role crypto-user --password 'Passw0rd!'
 
-step 'A token for one change, which each of them signs with a private key of their own'
+step 'Generate a token, and have each admin sign it with their own private key'
 hsm_does quorum token-sign generate --service user --token carol.token
 sign_token admin.key carol.token admin admin
 hsm_refuses 'Too few quorum approvals: currently 1 approvals, but 2 approvals required' \
 	user create --username carol --role crypto-user --password 'Passw0rd!' --approval carol.token
 sign_token officer.key carol.token officer admin
 
-step 'With both signatures the user is created, and the token is used up'
+step 'Create the user with both signatures. The token cannot be used a second time'
 hsm_does user create --username carol --role crypto-user --password 'Passw0rd!' --approval carol.token
 hsm_refuses 'Invalid username-signature pair for quorum authorization' \
 	user create --username dave --role crypto-user --password 'Passw0rd!' --approval carol.token
-same 'role of carol' crypto-user \
+same 'Role of user carol' crypto-user \
 	"$(cloudhsm-cli user list | jq -r '.data.users[] | select(.username == "carol").role')"
-# An HSM that had missed the quorum value would have made him, although the command failed.
-same 'users named dave' 0 "$(cloudhsm-cli user list | jq '[.data.users[] | select(.username == "dave")] | length')"
+# Check that no HSM created the user dave. An HSM that had missed the new quorum value would create the user even though
+# the command failed.
+same 'Number of users named dave' 0 "$(cloudhsm-cli user list | jq '[.data.users[] | select(.username == "dave")] | length')"
 
-step 'The audit log of each HSM records the approvals'
-same 'events about carol' 2 "$(run localhsm audit-log --cluster-id "$cluster" |
+step 'Check that the audit log of each HSM records the new user'
+same 'Number of audit log events about carol' 2 "$(run localhsm audit-log --cluster-id "$cluster" |
 	jq -r '.data.events[].message' | grep -c '^User Name : carol$')"

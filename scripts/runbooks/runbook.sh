@@ -1,12 +1,14 @@
-# Shared by all runbooks: a temporary estate, and functions that show commands and check results.
-# Sourced by bash, with localhsm on the PATH.
+# This file contains the setup that all examples share. It creates a temporary simulated AWS account, so the examples
+# don't change your own clusters. It also defines helper functions that print commands and check their results. Source
+# this file from bash, with localhsm on the PATH.
 # shellcheck shell=bash
 
 set -euo pipefail
 
-# Use the programs next to localhsm. The package keeps configure off the PATH, and a cloudhsm-cli there may be AWS's.
+# Put the directory that contains localhsm first on the PATH. The package doesn't install "configure" on the PATH, and
+# a cloudhsm-cli that is already on the PATH might be AWS's real client.
 localhsm=$(command -v localhsm) || {
-	echo 'localhsm is not on the PATH. Add the directory that has it.' >&2
+	echo 'localhsm is not on the PATH. Add the directory that contains localhsm to the PATH.' >&2
 	exit 1
 }
 PATH=$(dirname -- "$(realpath -- "$localhsm")"):$PATH
@@ -14,27 +16,29 @@ PATH=$(dirname -- "$(realpath -- "$localhsm")"):$PATH
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
-# localhsm drill brings a temporary estate, and sees no other.
+# "localhsm drill" sets LOCALHSM_TRIAL, and provides its own simulated account. Keep that account, because the drill
+# can't inject failures into any other.
 [ -n "${LOCALHSM_TRIAL-}" ] || export LOCALHSM_HOME="$work/estate"
 unset LOCALHSM_CLIENT LOCALHSM_ADMIN_PASSWORD LOCALHSM_ERROR_DETAIL
 unset CLOUDHSM_ROLE CLOUDHSM_PIN DESTINATION_CLOUDHSM_ROLE DESTINATION_CLOUDHSM_PIN
 unset AWS_PROFILE AWS_DEFAULT_PROFILE AWS_REGION AWS_DEFAULT_REGION AWS_DEFAULT_OUTPUT
 export AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
 
-# An example must not rely on anything that AWS refuses.
+# Turn on strict mode, so that an example can't depend on a request that AWS would reject.
 localhsm set strict on >/dev/null
 
-# step WORDS: a heading of the document.
+# step TEXT: prints a heading for the next part of the example.
 step() {
 	printf '\n== %s\n' "$*" >&2
 }
 
-# note WORDS
+# note TEXT: prints an indented explanation.
 note() {
 	printf '   %s\n' "$*" >&2
 }
 
-# show COMMAND...: as it is typed; the words below stand for the beginnings that they add.
+# show COMMAND...: prints a command as you would type it. If the command starts with one of this file's helper
+# functions, prints the full command that the function runs.
 show() {
 	case $1 in
 	as) printf "   \$ CLOUDHSM_ROLE=%s CLOUDHSM_PIN='%s:Passw0rd!' %s\n" "$2" "$3" "${*:4}" ;;
@@ -48,13 +52,13 @@ show() {
 	esac >&2
 }
 
-# run COMMAND...: shows the command, and runs it.
+# run COMMAND...: prints a command, and then runs it.
 run() {
 	show "$@"
 	"$@"
 }
 
-# session OPTION...: a here-document for an interactive session, shown as it is read.
+# session OPTION...: prints the commands on standard input, and then runs them in an interactive cloudhsm-cli session.
 session() {
 	local lines
 	lines=$(cat)
@@ -68,48 +72,50 @@ fail() {
 	exit 1
 }
 
-# same WHAT EXPECTED ACTUAL
+# same DESCRIPTION EXPECTED ACTUAL: prints the value if it is the expected one, and exits with an error otherwise.
 same() {
-	[ "$2" = "$3" ] || fail "$1: expected '$2', got '$3'"
+	[ "$2" = "$3" ] || fail "$1: The expected value is '$2', but the actual value is '$3'."
 	note "$1: $3"
 }
 
-# refused TEXT COMMAND...: the command fails, and says so on either stream.
+# refused TEXT COMMAND...: runs a command that should fail. Exits with an error unless the command fails and its output
+# contains TEXT.
 refused() {
 	local text=$1 status=0
 	shift
 	show "$@"
 	"$@" >answer.txt 2>&1 || status=$?
-	[ "$status" -ne 0 ] || fail "$* was not refused"
-	grep -qF -- "$text" answer.txt || fail "$*: no '$text' in $(cat answer.txt)"
-	note "refused: $(jq -r .data answer.txt 2>/dev/null || sed '/^$/d' answer.txt)"
+	[ "$status" -ne 0 ] || fail "This command should have failed, but it succeeded: $*"
+	grep -qF -- "$text" answer.txt ||
+		fail "The command '$*' failed without the expected message '$text'. Its output was: $(cat answer.txt)"
+	note "The command failed as expected: $(jq -r .data answer.txt 2>/dev/null || sed '/^$/d' answer.txt)"
 }
 
-# as ROLE USER COMMAND...: one command with the credentials that single commands take.
+# as ROLE USER COMMAND...: runs a command as this HSM user, with the credentials in environment variables.
 as() {
 	local role=$1 user=$2
 	shift 2
 	CLOUDHSM_ROLE=$role CLOUDHSM_PIN="$user:Passw0rd!" "$@"
 }
 
-# on_both ROLE USER COMMAND...: the same, for a command that is about two clusters.
+# on_both ROLE USER COMMAND...: runs a replication command, logged in as this HSM user on both clusters.
 on_both() {
 	local role=$1 user=$2
 	shift 2
 	DESTINATION_CLOUDHSM_ROLE=$role DESTINATION_CLOUDHSM_PIN="$user:Passw0rd!" as "$role" "$user" "$@"
 }
 
-# api OPERATION OPTION...: the control plane, with the answer as text.
+# api OPERATION OPTION...: calls the simulated AWS CloudHSM API, like "aws cloudhsmv2 ... --output text".
 api() {
 	localhsm cloudhsmv2 "$@" --output text
 }
 
-# cluster_up OPTION...: a cluster that is ready; prints its id.
+# cluster_up OPTION...: creates and activates a cluster, and prints its ID.
 cluster_up() {
 	run localhsm up --admin-password 'Passw0rd!' "$@" | jq -r '.data["cluster-id"]'
 }
 
-# user_on CLUSTER NAME...: crypto users, made by the admin.
+# user_on CLUSTER NAME...: logs in as the admin, and creates a crypto user for each name.
 user_on() {
 	local cluster=$1 name
 	shift
@@ -119,7 +125,7 @@ user_on() {
 	done
 }
 
-# aes_on CLUSTER USER LABEL OPTION...: a key.
+# aes_on CLUSTER USER LABEL OPTION...: generates an AES-256 key that this crypto user owns.
 aes_on() {
 	local cluster=$1 user=$2 label=$3
 	shift 3
@@ -127,13 +133,13 @@ aes_on() {
 		--label "$label" --key-length-bytes 32 "$@" >/dev/null
 }
 
-# labels_on CLUSTER USER: the labels of the keys that the user sees there, in order, on one line.
+# labels_on CLUSTER USER: prints the sorted labels of all keys that the user can see, on one line.
 labels_on() {
 	as crypto-user "$2" cloudhsm-cli key list --cluster-id "$1" --max-items 100 --verbose |
 		jq -r '[.data.matched_keys[].attributes.label] | sort | join(" ")'
 }
 
-# state_of CLUSTER
+# state_of CLUSTER: prints the cluster's state, such as ACTIVE.
 state_of() {
 	api describe-clusters --filters "clusterIds=$1" --query 'Clusters[0].State'
 }

@@ -1,13 +1,17 @@
 #!/usr/bin/env bash
-# Two of three crypto officers must approve each change of users, with cloudhsm_mgmt_util.
+# This example uses cloudhsm_mgmt_util to set up quorum authentication. Two of three crypto officers (COs) must then
+# approve each change to the cluster's users.
 #
-# Based on AWS's user guide for Client SDK 3: quorum authentication for crypto officers.
+# The example is based on the section about quorum authentication for crypto officers in AWS's user guide for Client
+# SDK 3.
 #
-# usage: sdk3-quorum.sh        (all programs of localhsm on the PATH)
+# usage: sdk3-quorum.sh
+#
+# localhsm's programs, openssl, and jq must be on the PATH.
 # shellcheck source=scripts/runbooks/sdk3.sh
 . "$(dirname -- "$0")/sdk3.sh"
 
-step 'Each officer registers a public key'
+step 'Create three crypto officers, and register a public key for each one'
 sdk3_up application
 for officer in officer1 officer2 officer3; do
 	cmu CO admin "createUser CO $officer Passw0rd!" y >/dev/null
@@ -19,11 +23,11 @@ for officer in officer1 officer2 officer3; do
 		grep 'registerQuorumPubKey success' >&2
 done
 
-step 'With an M value of 2, one officer cannot create a user'
+step 'Set the quorum value (M) for user management to 2. A single officer can then no longer create a user'
 cmu CO officer1 'setMValue 3 2' y 'getMValue 3' | grep -F ': [2]' >&2
 refused RET_MXN_AUTH_FAILED cmu CO officer1 'createUser CU user1 Passw0rd!' y A
 
-step 'The officer gets a token, and two officers sign it'
+step 'Request a token as officer1, and have two officers sign it'
 cmu CO officer1 'getToken 3 officer1 officer1.token' | grep 'getToken success' >&2
 run openssl dgst -sha256 -sign officer1.key -out officer1.token.sig1 officer1.token
 run openssl dgst -sha256 -sign officer2.key -out officer1.token.sig2 officer1.token
@@ -42,8 +46,8 @@ Approval File = officer1.token.sig2;
 END
 cmu CO officer1 'approveToken approval.txt' listTokens | grep 'Current num of approvals : 2' >&2
 
-step 'The token serves that officer, once'
+step 'Use the token to create a user. Only officer1 can use the token, and only once'
 refused RET_MXN_AUTH_FAILED cmu CO officer2 'createUser CU user1 Passw0rd!' y A
 cmu CO officer1 'createUser CU user1 Passw0rd!' y >/dev/null
-same 'HSMs that have user1' 2 "$(cmu CO officer1 listUsers | grep -c user1)"
+same 'Number of HSMs that have user1' 2 "$(cmu CO officer1 listUsers | grep -c user1)"
 refused RET_MXN_AUTH_FAILED cmu CO officer1 'deleteUser CU user1' I I

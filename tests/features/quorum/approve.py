@@ -199,12 +199,12 @@ class SignTokenTest(SigningTest):
     def test_a_service_token(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.shell("openssl ecparam -genkey -name prime256v1 -out ec.key")
-        self.fails("needs the approver", "bob.key token")
-        self.fails("not a username", "bob.key token '' admin")
-        self.fails("not the role", "bob.key token admin officer")
+        self.fails("must specify the approver", "bob.key token")
+        self.fails("not a valid username", "bob.key token '' admin")
+        self.fails("not a valid role", "bob.key token admin officer")
         self.fails("cannot sign with bob.pub", "bob.pub token admin admin")
-        self.fails("not an RSA key", "ec.key token admin admin")
-        self.fails("cannot read and write", "bob.key missing admin admin")
+        self.fails("not a 2048-bit RSA key", "ec.key token admin admin")
+        self.fails("must be readable and writable", "bob.key missing admin admin")
         self.sign("bob.key token Admin admin")
         for name in ("admin", "admin2"):
             self.sign(self.kept(name), "token", name, "admin")
@@ -213,14 +213,14 @@ class SignTokenTest(SigningTest):
 
     def test_other_files(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")
-        self.fails("takes no username", "bob.key token admin admin")
+        self.fails("omit the username", "bob.key token admin admin")
         self.sign("bob.key token")
         self.session.must("user change-quorum token-sign register --public-key bob.pub --signed-token token")
         for text in ("", "{}", "[]", "null", "text", '{"tokens": []}', '{"tokens": {"a": 1}}', '{"tokens": [{}]}',
                      '{"token": ""}', '{"token": "AAAA"}', '{"tokens": [1]} {"tokens": [1]}'):
             self.estate.write("token", text)
             for words in ("", "admin admin"):
-                self.fails("sign-token: token ", "bob.key token", words)
+                self.fails("sign-token: The file token ", "bob.key token", words)
 
 
 if __name__ == "__main__":
