@@ -18,45 +18,45 @@ coverage_of() {
 		jq -r --arg name "$1" '.data.users[] | select(.username == $name)["cluster-coverage"]'
 }
 
-pass() {
+advance_clock() {
 	run localhsm clock advance --by "$1" >/dev/null
 }
 
 step 'Create a cluster with two HSMs, and turn on realistic delays'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
-user_on "$cluster" before
+create_users "$cluster" before
 run localhsm set lag realistic >/dev/null
 
 step 'Add a third HSM, and create users while it starts'
 run api create-hsm --cluster-id "$cluster" --availability-zone us-east-1c --query Hsm.State
-user_on "$cluster" soon
+create_users "$cluster" soon
 note 'AWS takes the snapshot for the new HSM during the next 50 seconds.'
-pass 50s
-user_on "$cluster" late
-aes_on "$cluster" before key-of-before
-aes_on "$cluster" late key-of-late
-same 'Coverage of user "late" before the new HSM is active' full "$(coverage_of late)"
+advance_clock 50s
+create_users "$cluster" late
+create_aes_key "$cluster" before key-of-before
+create_aes_key "$cluster" late key-of-late
+expect_equal 'Coverage of user "late" before the new HSM is active' full "$(coverage_of late)"
 
 step 'Wait for the new HSM to become active'
-pass 5m
-same 'Number of active HSMs' 3 "$(api describe-clusters \
+advance_clock 5m
+expect_equal 'Number of active HSMs' 3 "$(api describe-clusters \
 	--query "length(Clusters[0].Hsms[?State=='ACTIVE'])")"
-same 'Coverage of user "before"' full "$(coverage_of before)"
-same 'Coverage of user "soon"' full "$(coverage_of soon)"
-same 'Coverage of user "late"' inconsistent "$(coverage_of late)"
+expect_equal 'Coverage of user "before"' full "$(coverage_of before)"
+expect_equal 'Coverage of user "soon"' full "$(coverage_of soon)"
+expect_equal 'Coverage of user "late"' inconsistent "$(coverage_of late)"
 note 'AWS has synchronized the token keys whose owners exist on the new HSM.'
-same 'Coverage of the key that user "before" owns' full "$(as crypto-user before cloudhsm-cli key list \
+expect_equal 'Coverage of the key that user "before" owns' full "$(as crypto-user before cloudhsm-cli key list \
 	--verbose | jq -r '.data.matched_keys[0]["key-info"]["cluster-coverage"]')"
 
 step 'Wait for a day. The user is still missing, because AWS never synchronizes users'
-pass 1d
-same 'Coverage of user "late"' inconsistent "$(coverage_of late)"
+advance_clock 1d
+expect_equal 'Coverage of user "late"' inconsistent "$(coverage_of late)"
 
 step 'To fix the problem, create the user again with the same password'
-user_on "$cluster" late
-same 'Coverage of user "late"' full "$(coverage_of late)"
+create_users "$cluster" late
+expect_equal 'Coverage of user "late"' full "$(coverage_of late)"
 note 'Now that every HSM has the user, AWS can synchronize the keys that the user owns.'
-pass 10m
-same 'Coverage of the key that user "late" owns' full "$(as crypto-user late cloudhsm-cli key list \
+advance_clock 10m
+expect_equal 'Coverage of the key that user "late" owns' full "$(as crypto-user late cloudhsm-cli key list \
 	--verbose | jq -r '.data.matched_keys[0]["key-info"]["cluster-coverage"]')"

@@ -12,7 +12,7 @@
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
-newest() {
+newest_backup() {
 	api describe-backups --filters "clusterIds=$cluster,states=READY" \
 		--query 'sort_by(Backups,&CreateTimestamp)[-1].BackupId'
 }
@@ -20,28 +20,28 @@ newest() {
 step 'Create a cluster with two keys'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
-user_on "$cluster" crypto_user
-aes_on "$cluster" crypto_user precious
-aes_on "$cluster" crypto_user common
+create_users "$cluster" crypto_user
+create_aes_key "$cluster" crypto_user precious
+create_aes_key "$cluster" crypto_user common
 
 step 'Wait for the automatic daily backup'
 run localhsm clock advance --by 1d >/dev/null
-backup=$(newest)
+backup=$(newest_backup)
 note "Today's backup is $backup."
 
 step 'After the backup, delete one key by mistake, and create another key'
 run as crypto-user crypto_user cloudhsm-cli key delete --filter attr.label=precious >/dev/null
-aes_on "$cluster" crypto_user later
-same 'Keys in the original cluster' 'common later' "$(labels_on "$cluster" crypto_user)"
+create_aes_key "$cluster" crypto_user later
+expect_equal 'Keys in the original cluster' 'common later' "$(key_labels "$cluster" crypto_user)"
 
 step 'Restore the backup. The restored cluster has the deleted key, but not the new key'
 restored=$(cluster_up --source-backup-id "$backup")
-same 'Keys in the restored cluster' 'common precious' "$(labels_on "$restored" crypto_user)"
+expect_equal 'Keys in the restored cluster' 'common precious' "$(key_labels "$restored" crypto_user)"
 
 step 'Replicate the deleted key to the original cluster. This works because the restored cluster is a clone'
-run on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=precious \
+run as_on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=precious \
 	--source-cluster-id "$restored" --destination-cluster-id "$cluster" | jq -r .data.message >&2
-same 'Keys in the original cluster' 'common later precious' "$(labels_on "$cluster" crypto_user)"
+expect_equal 'Keys in the original cluster' 'common later precious' "$(key_labels "$cluster" crypto_user)"
 
 step 'Delete all HSMs, and add new ones. AWS restores the users and keys from the latest backup'
 for hsm in $(api describe-clusters --filters "clusterIds=$cluster" \
@@ -51,26 +51,27 @@ done
 for zone in us-east-1a us-east-1b; do
 	run api create-hsm --cluster-id "$cluster" --availability-zone "$zone" >/dev/null
 done
-same 'Keys in the original cluster' 'common later precious' "$(labels_on "$cluster" crypto_user)"
+expect_equal 'Keys in the original cluster' 'common later precious' "$(key_labels "$cluster" crypto_user)"
 
 step 'Reduce the backup retention period from 90 days to 7 days, and exempt one backup from expiration'
 note 'The most recent backup of a cluster is kept even after the retention period ends.'
 run api modify-cluster --cluster-id "$cluster" --backup-retention-policy Type=DAYS,Value=7 \
 	--query Cluster.BackupRetentionPolicy.Value
-keep=$(newest)
+keep=$(newest_backup)
 run api modify-backup-attributes --backup-id "$keep" --never-expires --query Backup.NeverExpires
 run localhsm clock advance --by 30d >/dev/null
-same 'Backups older than a week have expired' true "$(localhsm cloudhsmv2 describe-backups \
+expect_equal 'Backups older than a week have expired' true "$(localhsm cloudhsmv2 describe-backups \
 	--filters "clusterIds=$cluster,neverExpires=false" | jq '.Backups | length <= 8')"
-same 'State of the backup that never expires' READY "$(api describe-backups --filters "backupIds=$keep" \
+expect_equal 'State of the backup that never expires' READY "$(api describe-backups --filters "backupIds=$keep" \
 	--query 'Backups[0].BackupState')"
 
 step 'Delete a backup. You have seven days to recover it'
 run api delete-backup --backup-id "$keep" --query Backup.BackupState
-refused PENDING_DELETION localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \
+expect_error PENDING_DELETION localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \
 	--subnet-ids subnet-0000000000000001a --source-backup-id "$keep"
 run localhsm clock advance --by 6d >/dev/null
-same 'State of the recovered backup' READY "$(run api restore-backup --backup-id "$keep" --query Backup.BackupState)"
+expect_equal 'State of the recovered backup' READY \
+	"$(run api restore-backup --backup-id "$keep" --query Backup.BackupState)"
 run api delete-backup --backup-id "$keep" --query Backup.BackupState
 run localhsm clock advance --by 7d >/dev/null
-refused 'does not exist' localhsm cloudhsmv2 restore-backup --backup-id "$keep"
+expect_error 'does not exist' localhsm cloudhsmv2 restore-backup --backup-id "$keep"

@@ -15,9 +15,9 @@
 step 'Create the blue cluster with two hsm1.medium HSMs, and add users and a key'
 run localhsm set password-cost fast >/dev/null
 blue=$(cluster_up --hsm-type hsm1.medium)
-user_on "$blue" crypto_user auditor
-aes_on "$blue" crypto_user example-aes-1 --share-crypto-users auditor
-same 'Keys in the blue cluster' 'example-aes-1' "$(labels_on "$blue" crypto_user)"
+create_users "$blue" crypto_user auditor
+create_aes_key "$blue" crypto_user example-aes-1 --share-crypto-users auditor
+expect_equal 'Keys in the blue cluster' 'example-aes-1' "$(key_labels "$blue" crypto_user)"
 
 step 'Add and delete an HSM to trigger a new backup, because the latest automatic backup can be a day old'
 zone=$(api describe-clusters --filters "clusterIds=$blue" --query 'Clusters[0].Hsms[0].AvailabilityZone')
@@ -29,7 +29,7 @@ note "The newest backup is $backup."
 
 step 'Create the green cluster from the backup. Use the same subnets and number of HSMs as the blue cluster'
 subnets=$(api describe-clusters --filters "clusterIds=$blue" --query 'values(Clusters[0].SubnetMapping)')
-refused 'cannot be in NON_FIPS mode' localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium \
+expect_error 'cannot be in NON_FIPS mode' localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium \
 	--mode NON_FIPS --source-backup-id "$backup" --subnet-ids "${subnets%%	*}"
 # $subnets is unquoted so that each subnet ID becomes a separate argument.
 # shellcheck disable=SC2086
@@ -39,23 +39,23 @@ zones=$(api describe-clusters --filters "clusterIds=$blue" --query 'Clusters[0].
 for zone in $zones; do
 	run api create-hsm --cluster-id "$green" --availability-zone "$zone" --query Hsm.State >/dev/null
 done
-same 'State of the green cluster' ACTIVE "$(state_of "$green")"
-same 'Number of HSMs in the green cluster' 2 "$(api describe-clusters --filters "clusterIds=$green" \
+expect_equal 'State of the green cluster' ACTIVE "$(state_of "$green")"
+expect_equal 'Number of HSMs in the green cluster' 2 "$(api describe-clusters --filters "clusterIds=$green" \
 	--query 'length(Clusters[0].Hsms)')"
 
 step 'Add the green cluster to the client configuration. Both clusters use the same CA certificate'
 run configure-cli add-cluster --cluster-id "$green" \
 	--hsm-ca-cert "$LOCALHSM_HOME/client/etc/customerCA.crt"
-refused 'Please specify' cloudhsm-cli user list
-same 'Keys in the green cluster' 'example-aes-1' "$(labels_on "$green" crypto_user)"
+expect_error 'Please specify' cloudhsm-cli user list
+expect_equal 'Keys in the green cluster' 'example-aes-1' "$(key_labels "$green" crypto_user)"
 
 step 'Check that both clusters have the same users and keys, so that either one can serve read-only traffic'
-same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
+expect_equal 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
 step 'Create a key in the blue cluster, and then replicate it to the green cluster'
-aes_on "$blue" crypto_user example-aes-2 --share-crypto-users auditor
-same 'Keys in the green cluster' 'example-aes-1' "$(labels_on "$green" crypto_user)"
+create_aes_key "$blue" crypto_user example-aes-2 --share-crypto-users auditor
+expect_equal 'Keys in the green cluster' 'example-aes-1' "$(key_labels "$green" crypto_user)"
 session --cluster-id "$blue" >session.json <<END
 login --username crypto_user --role crypto-user --password Passw0rd!
 login --username crypto_user --role crypto-user --password Passw0rd! --cluster-id $green
@@ -67,50 +67,50 @@ key replicate \\
 --destination-cluster-id $green
 quit
 END
-same 'Error codes of the five commands' '0 0 0 0 0' "$(jq -r .error_code session.json | paste -sd ' ')"
-same 'Keys in the green cluster' 'example-aes-1 example-aes-2' "$(labels_on "$green" crypto_user)"
+expect_equal 'Error codes of the five commands' '0 0 0 0 0' "$(jq -r .error_code session.json | paste -sd ' ')"
+expect_equal 'Keys in the green cluster' 'example-aes-1 example-aes-2' "$(key_labels "$green" crypto_user)"
 
 step 'Before you replicate a key, replicate its owner and any users that it is shared with'
-user_on "$blue" newcomer
-aes_on "$blue" newcomer of-newcomer
-refused newcomer on_both admin admin cloudhsm-cli key replicate --filter attr.label=of-newcomer \
+create_users "$blue" newcomer
+create_aes_key "$blue" newcomer of-newcomer
+expect_error newcomer as_on_both admin admin cloudhsm-cli key replicate --filter attr.label=of-newcomer \
 	--source-cluster-id "$blue" --destination-cluster-id "$green"
-run on_both admin admin cloudhsm-cli user replicate --username newcomer --role crypto-user \
+run as_on_both admin admin cloudhsm-cli user replicate --username newcomer --role crypto-user \
 	--source-cluster-id "$blue" --destination-cluster-id "$green" >/dev/null
-run on_both admin admin cloudhsm-cli key replicate --filter attr.label=of-newcomer \
+run as_on_both admin admin cloudhsm-cli key replicate --filter attr.label=of-newcomer \
 	--source-cluster-id "$blue" --destination-cluster-id "$green" | jq -r .data.message >&2
 
 step 'Create a key in the green cluster. Replicate it to the blue cluster, which some applications still use'
-aes_on "$green" crypto_user example-aes-3
-run on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=example-aes-3 \
+create_aes_key "$green" crypto_user example-aes-3
+run as_on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=example-aes-3 \
 	--source-cluster-id "$green" --destination-cluster-id "$blue" | jq -r .data.message >&2
-same 'Keys in the blue cluster' 'example-aes-1 example-aes-2 example-aes-3' "$(labels_on "$blue" crypto_user)"
-same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
+expect_equal 'Keys in the blue cluster' 'example-aes-1 example-aes-2 example-aes-3' "$(key_labels "$blue" crypto_user)"
+expect_equal 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
 step 'Roll back to the blue cluster. Keys that require hsm2m.medium cannot be replicated to it'
-aes_on "$green" crypto_user example-aes-4
+create_aes_key "$green" crypto_user example-aes-4
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$green" \
 	--filter attr.label=example-aes-4 --name extractable --value false >/dev/null
-refused 'hsm1.medium' on_both crypto-user crypto_user cloudhsm-cli key replicate \
+expect_error 'hsm1.medium' as_on_both crypto-user crypto_user cloudhsm-cli key replicate \
 	--filter attr.label=example-aes-4 --source-cluster-id "$green" --destination-cluster-id "$blue"
 localhsm compare --source-cluster-id "$blue" --destination-cluster-id "$green" |
 	jq -r '.data.differences[] | "   The clusters differ in \(.kind) \(.label). Suggested command: \(.command)"' >&2
 note 'Keep the green cluster available until that key is no longer needed. Create new keys only in the blue cluster.'
 run as crypto-user crypto_user cloudhsm-cli key delete --cluster-id "$green" \
 	--filter attr.label=example-aes-4 >/dev/null
-same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
+expect_equal 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
 step 'Change a key in only one cluster. Replication then fails instead of overwriting the other copy'
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$green" \
 	--filter attr.label=example-aes-3 --name decrypt --value true >/dev/null
-refused 'Key replicate failed on 2 of 2 connections' on_both crypto-user crypto_user cloudhsm-cli key \
+expect_error 'Key replicate failed on 2 of 2 connections' as_on_both crypto-user crypto_user cloudhsm-cli key \
 	replicate --filter attr.label=example-aes-3 --source-cluster-id "$green" \
 	--destination-cluster-id "$blue"
 as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$blue" \
 	--filter attr.label=example-aes-3 --name decrypt --value true >/dev/null
-same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
+expect_equal 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
 step 'Finish the migration by deleting the blue cluster. AWS keeps its backups'
@@ -119,6 +119,7 @@ for hsm in $(api describe-clusters --filters "clusterIds=$blue" --query 'Cluster
 done
 run api delete-cluster --cluster-id "$blue" --query Cluster.State
 run configure-cli remove-cluster --cluster-id "$blue" >/dev/null
-same 'The blue cluster still has a usable backup' true "$(localhsm cloudhsmv2 describe-backups \
+expect_equal 'The blue cluster still has a usable backup' true "$(localhsm cloudhsmv2 describe-backups \
 	--filters "clusterIds=$blue,states=READY" | jq '.Backups | length > 0')"
-same 'Keys in the green cluster' 'example-aes-1 example-aes-2 example-aes-3' "$(labels_on "$green" crypto_user)"
+expect_equal 'Keys in the green cluster' 'example-aes-1 example-aes-2 example-aes-3' \
+	"$(key_labels "$green" crypto_user)"

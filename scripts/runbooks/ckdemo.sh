@@ -8,9 +8,10 @@ unset -f cmu
 unset LOCALHSM_LUNA LOCALHSM_LUNA_CLIENT
 
 # Creates an hsm1.medium cluster with the crypto user alice, and a Luna appliance with two partitions.
-both_up() {
+create_cluster_and_luna() {
 	sdk3_up alice
-	run localhsm up --hsm-type luna --admin-password so-password --partition-password password --partitions 2 >/dev/null
+	run localhsm up --hsm-type luna --admin-password so-password --partition-password password \
+		--partitions 2 >/dev/null
 }
 
 # menu RESPONSE...: starts ckdemo, logs in to slot 1, and enters each RESPONSE at the next prompt. ckdemo exits with
@@ -39,7 +40,7 @@ aes_key() {
 # Generates an RSA key pair in the cluster, and imports its public key into the appliance. These are steps 1 to 4 of
 # AWS's guide. Sets $private to the private key's handle, and $wrapping to the imported public key's handle.
 # shellcheck disable=SC2034
-make_transport_pair() {
+create_wrapping_key_pair() {
 	step 'Step 1: Generate a wrapping key pair in the cluster'
 	kmu alice genRSAKeyPair -m 2048 -e 65537 -l classic_wrap | tee pair.txt >&2
 	private=$(handle private <pair.txt)

@@ -35,10 +35,10 @@ printf '%s\n' 1 1 1 3 1 password 42 4 release-1 "$(handle_of private)" 0 | run c
 
 step 'Export the intermediate CA certificate. The appliance does not allow exporting the private key'
 run cmu export "${token[@]}" -handle "$(handle_of certificate)" -outputFile old.crt
-refused 'never leave' cmu export "${token[@]}" -key -handle "$(handle_of private)" -outputFile old.key
+expect_error 'never leave' cmu export "${token[@]}" -key -handle "$(handle_of private)" -outputFile old.key
 
 step 'Generate a new CA key in a cluster, and create a certificate signing request (CSR) for it'
-user_on "$(cluster_up --hsms 2)" issuer
+create_users "$(cluster_up --hsms 2)" issuer
 run as crypto-user issuer cloudhsm-cli key generate-asymmetric-pair rsa --public-label ca-public --private-label ca \
 	--modulus-size-bits 2048 --public-exponent 65537 --private-attributes sign=true extractable=false >/dev/null
 run as crypto-user issuer cloudhsm-cli key generate-file --encoding reference-pem --path new.key \
@@ -49,10 +49,12 @@ step 'Sign the CSR with the root CA, and then issue a certificate from the new i
 run openssl x509 -req -in new.csr "${by_root[@]}" -out new.crt
 run openssl req -new "${new_key[@]}" -keyout web.key -subj /CN=web -out web.csr
 run as crypto-user issuer openssl x509 -engine cloudhsm -req -in web.csr -CA new.crt -CAkey new.key -out web.crt
-same 'Verification of the new certificate with the original root CA' 'web.crt: OK' "$(openssl verify -CAfile root.crt -untrusted new.crt web.crt)"
+expect_equal 'Verification of the new certificate with the original root CA' 'web.crt: OK' \
+	"$(openssl verify -CAfile root.crt -untrusted new.crt web.crt)"
 
 step 'Erase the Luna appliance, and check that old signatures can still be verified'
 run lunash hsm factoryReset -force >/dev/null
-same 'Verification of the old CA certificate' 'old.crt: OK' "$(openssl verify -CAfile root.crt old.crt)"
+expect_equal 'Verification of the old CA certificate' 'old.crt: OK' "$(openssl verify -CAfile root.crt old.crt)"
 openssl x509 -in old.crt -noout -pubkey >kept.pub
-same 'Verification of the old signature' 'Verified OK' "$(openssl dgst -sha256 -verify kept.pub -signature SIGN.BIN release)"
+expect_equal 'Verification of the old signature' 'Verified OK' \
+	"$(openssl dgst -sha256 -verify kept.pub -signature SIGN.BIN release)"

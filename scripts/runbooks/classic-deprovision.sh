@@ -13,8 +13,8 @@
 
 export LOCALHSM_LUNA
 
-# about HSM QUERY: prints a field from the describe-hsm output for the HSM that has this ARN.
-about() {
+# describe_hsm HSM QUERY: prints a field from the describe-hsm output for the HSM that has this ARN.
+describe_hsm() {
 	localhsm cloudhsm describe-hsm --hsm-arn "$1" --query "$2" --output text
 }
 
@@ -25,33 +25,33 @@ run localhsm set lag realistic >/dev/null
 read -r first second < <(run localhsm cloudhsm list-hsms --query HsmList --output text)
 
 step 'Try to delete an HSM. AWS rejects the request until the HSM is zeroized'
-refused 'is not zeroized' localhsm cloudhsm delete-hsm --hsm-arn "$first"
-same 'HSM status' RUNNING "$(about "$first" Status)"
+expect_error 'is not zeroized' localhsm cloudhsm delete-hsm --hsm-arn "$first"
+expect_equal 'HSM status' RUNNING "$(describe_hsm "$first" Status)"
 
 step 'Delete the logs of the first HSM, and zeroize it with a factory reset'
-LOCALHSM_LUNA=$(about "$first" EniIp)
+LOCALHSM_LUNA=$(describe_hsm "$first" EniIp)
 run lunash syslog cleanup -force >/dev/null
 run lunash hsm factoryReset -force >/dev/null
 
 step 'Zeroize the second HSM without its password. Three failed logins erase the HSM'
-LOCALHSM_LUNA=$(about "$second" EniIp)
+LOCALHSM_LUNA=$(describe_hsm "$second" EniIp)
 for _ in 1 2 3; do
-	same 'Number of partitions' 1 "$(about "$second" 'length(Partitions)')"
-	refused 'Command Result' lunash hsm login -password forgotten <<<proceed
+	expect_equal 'Number of partitions' 1 "$(describe_hsm "$second" 'length(Partitions)')"
+	expect_error 'Command Result' lunash hsm login -password forgotten <<<proceed
 done
-same 'Number of partitions' 0 "$(about "$second" 'length(Partitions)')"
+expect_equal 'Number of partitions' 0 "$(describe_hsm "$second" 'length(Partitions)')"
 
 step 'Keep the HSM reachable until it is deleted, because AWS cannot delete an unreachable HSM'
-serial=$(about "$second" SerialNumber)
+serial=$(describe_hsm "$second" SerialNumber)
 run localhsm fault set --hsm-id "$serial" --kind unreachable >/dev/null
-refused DEGRADED localhsm cloudhsm delete-hsm --hsm-arn "$second"
+expect_error DEGRADED localhsm cloudhsm delete-hsm --hsm-arn "$second"
 run localhsm fault clear --hsm-id "$serial" >/dev/null
 
 step 'Delete the HSMs, and check that their status is TERMINATED'
 for hsm in "$first" "$second"; do
 	run localhsm cloudhsm delete-hsm --hsm-arn "$hsm" >/dev/null
-	same 'HSM status' TERMINATING "$(about "$hsm" Status)"
+	expect_equal 'HSM status' TERMINATING "$(describe_hsm "$hsm" Status)"
 	run localhsm clock advance --by 2m >/dev/null
-	same 'HSM status' TERMINATED "$(about "$hsm" Status)"
+	expect_equal 'HSM status' TERMINATED "$(describe_hsm "$hsm" Status)"
 done
-same 'Number of remaining HSMs' 0 "$(localhsm cloudhsm list-hsms --query 'length(HsmList)')"
+expect_equal 'Number of remaining HSMs' 0 "$(localhsm cloudhsm list-hsms --query 'length(HsmList)')"

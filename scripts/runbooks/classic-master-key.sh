@@ -13,7 +13,7 @@
 tables=(customers orders payments)
 
 step 'Encrypt each table with its own data key, and encrypt the data keys with a master key on the Luna appliance'
-both_up
+create_cluster_and_luna
 old_master=$(aes_key 0)
 for table in "${tables[@]}"; do
 	openssl rand -out data.key 32
@@ -26,13 +26,13 @@ done
 step 'Generate the new master key in the cluster'
 new_master=$(kmu alice genSymKey -t 31 -s 32 -l master -nex | handle)
 
-make_transport_pair
+create_wrapping_key_pair
 # Set CKA_WRAP on the imported public key.
 menu 25 "$wrapping" 1 16 1 0 >/dev/null
 
 step 'Confirm that the old master key cannot be exported or made extractable'
-refused CKR_KEY_UNEXTRACTABLE menu 60 26 0 "$wrapping" "$old_master"
-refused CKR_ATTRIBUTE_READ_ONLY menu 25 "$old_master" 1 43 1 0
+expect_error CKR_KEY_UNEXTRACTABLE menu 60 26 0 "$wrapping" "$old_master"
+expect_error CKR_ATTRIBUTE_READ_ONLY menu 25 "$old_master" 1 43 1 0
 
 for table in "${tables[@]}"; do
 	step "Migrate the data key for the $table table. The key is always encrypted while it is outside an HSM"
@@ -46,10 +46,11 @@ done
 step 'Decrypt the data keys with the new master key, and read the tables'
 for table in "${tables[@]}"; do
 	kmu alice aesWrapUnwrap -m 0 -f "$table.new-key" -w "$new_master" -out data.key >/dev/null
-	same "Contents of the $table table" "all $table" "$(openssl enc -d -aes-256-cbc -K "$(hex <data.key)" -iv "$(iv)" -in "$table.enc")"
+	expect_equal "Contents of the $table table" "all $table" \
+		"$(openssl enc -d -aes-256-cbc -K "$(hex <data.key)" -iv "$(iv)" -in "$table.enc")"
 	rm data.key
 done
 
 step 'Destroy the old master key'
 menu 22 "$old_master" >/dev/null
-refused CKR_KEY_HANDLE_INVALID menu 41 21 orders.key "$old_master"
+expect_error CKR_KEY_HANDLE_INVALID menu 41 21 orders.key "$old_master"

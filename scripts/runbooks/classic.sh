@@ -25,20 +25,21 @@ in_cluster() {
 }
 
 step 'Create a cluster and a Luna appliance, and encrypt an invoice with an AES key on the appliance'
-both_up
+create_cluster_and_luna
 key=$(aes_key 1)
 printf 'an invoice from the Luna' >invoice
 menu 40 21 invoice "$key" >/dev/null
 
-make_transport_pair
+create_wrapping_key_pair
 
 step 'Step 5: Set CKA_WRAP on the public key, and use that key to wrap the AES key'
-refused CKR_KEY_FUNCTION_NOT_PERMITTED menu 60 26 0 "$wrapping" "$key"
+expect_error CKR_KEY_FUNCTION_NOT_PERMITTED menu 60 26 0 "$wrapping" "$key"
 appendix=${appendix//WRAPPING_KEY/$wrapping}
 appendix=${appendix//DATA_KEY/$key}
 sed -nE 's/.*<(.*)>$/\1/p' <<<"$appendix" | run ckdemo | sed -n '$d; /^Enter your choice/,$p' | tee dialogue.txt >&2
 sed -E '/^$/d; s/^(CKA_(OUID|FINGERPRINT_SHA[0-9]+)=)[0-9a-f]+$/\1COMPUTED/' dialogue.txt |
-	diff <(cut -d '<' -f 1 <<<"$appendix") - || fail 'The output of ckdemo differs from the expected output in classic-appendix.txt.'
+	diff <(cut -d '<' -f 1 <<<"$appendix") - ||
+	fail 'The output of ckdemo differs from the expected output in classic-appendix.txt.'
 
 step 'Steps 6 and 7: Unwrap the AES key in the cluster'
 kmu alice unWrapKey -f wrapped.key -w "$private" -m 8 -noheader -l unwrapped_aes -id invoices -kc 4 -kt 31 >&2
@@ -47,12 +48,12 @@ kmu alice deleteKey -k "$private" >/dev/null
 step 'Check that the cluster and the appliance can decrypt data from each other'
 run configure-pkcs11 -a "$(api describe-clusters --query 'Clusters[0].Hsms[0].EniIp')" >&2
 in_cluster --decrypt --input-file ENCRYPT.BIN --output-file decrypted
-same 'Decrypted by the cluster' "$(cat invoice)" "$(cat decrypted)"
+expect_equal 'Decrypted by the cluster' "$(cat invoice)" "$(cat decrypted)"
 printf 'a receipt from the cluster' >receipt
 in_cluster --encrypt --input-file receipt --output-file receipt.enc
 menu 41 21 receipt.enc "$key" >/dev/null
-same 'Decrypted by the appliance' "$(cat receipt)" "$(cat DECRYPT.TXT)"
+expect_equal 'Decrypted by the appliance' "$(cat receipt)" "$(cat DECRYPT.TXT)"
 
 step 'Confirm that the appliance does not export private keys, even if they are extractable'
 signing=$(new_key 45 15 2 1 1 1 0 1 0 0 1 1)
-refused CKR_KEY_NOT_WRAPPABLE menu 60 26 0 "$wrapping" "$signing"
+expect_error CKR_KEY_NOT_WRAPPABLE menu 60 26 0 "$wrapping" "$signing"

@@ -18,8 +18,8 @@ there=eu-west-1
 step "Create a cluster in $here"
 run localhsm set password-cost fast >/dev/null
 home=$(cluster_up --hsms 2)
-user_on "$home" crypto_user
-aes_on "$home" crypto_user wallet
+create_users "$home" crypto_user
+create_aes_key "$home" crypto_user wallet
 
 step 'Replace an HSM. AWS creates a backup whenever you delete an HSM'
 hsm=$(api describe-clusters --filters "clusterIds=$home" --query 'Clusters[0].Hsms[1].HsmId')
@@ -29,20 +29,21 @@ backup=$(api describe-backups --filters "clusterIds=$home,states=READY" \
 	--query 'sort_by(Backups,&CreateTimestamp)[-1].BackupId')
 
 step "Copy the backup to $there"
-refused 'already' localhsm cloudhsmv2 copy-backup-to-region --destination-region "$here" \
+expect_error 'already' localhsm cloudhsmv2 copy-backup-to-region --destination-region "$here" \
 	--backup-id "$backup"
-refused 'partition of AWS' localhsm cloudhsmv2 copy-backup-to-region --destination-region us-gov-west-1 \
+expect_error 'partition of AWS' localhsm cloudhsmv2 copy-backup-to-region --destination-region us-gov-west-1 \
 	--backup-id "$backup"
 run api copy-backup-to-region --destination-region "$there" --backup-id "$backup" \
 	--tag-list Key=purpose,Value=recovery --query DestinationBackup.SourceBackup
 copy=$(api describe-backups --region "$there" --filters "sourceBackupIds=$backup" \
 	--query 'Backups[0].BackupId')
-same 'Region of the original backup' "$here" "$(api describe-backups --region "$there" \
+expect_equal 'Region of the original backup' "$here" "$(api describe-backups --region "$there" \
 	--filters "backupIds=$copy" --query 'Backups[0].SourceRegion')"
-same 'Tag on the copied backup' recovery "$(api list-tags --region "$there" --resource-id "$copy" --query 'TagList[0].Value')"
+expect_equal 'Tag on the copied backup' recovery \
+	"$(api list-tags --region "$there" --resource-id "$copy" --query 'TagList[0].Value')"
 
 step "Create a clone in $there from the copied backup"
-refused 'does not exist' localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \
+expect_error 'does not exist' localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS \
 	--subnet-ids subnet-0000000000000001a --source-backup-id "$copy"
 clone=$(run api create-cluster --region "$there" --hsm-type hsm2m.medium --mode FIPS \
 	--subnet-ids subnet-0000000000000091a subnet-0000000000000091b --source-backup-id "$copy" \
@@ -50,16 +51,16 @@ clone=$(run api create-cluster --region "$there" --hsm-type hsm2m.medium --mode 
 for zone in "${there}a" "${there}b"; do
 	run api create-hsm --region "$there" --cluster-id "$clone" --availability-zone "$zone" >/dev/null
 done
-same "Number of clusters in $here" 1 "$(api describe-clusters --query 'length(Clusters)')"
+expect_equal "Number of clusters in $here" 1 "$(api describe-clusters --query 'length(Clusters)')"
 run configure-cli add-cluster --cluster-id "$clone" --region "$there" \
 	--hsm-ca-cert "$LOCALHSM_HOME/client/etc/customerCA.crt"
-same 'Keys in the clone' wallet "$(labels_on "$clone" crypto_user)"
+expect_equal 'Keys in the clone' wallet "$(key_labels "$clone" crypto_user)"
 
 step 'Create a new key in the original cluster, and replicate it to the clone manually'
-aes_on "$home" crypto_user wallet-2
-same 'Keys in the clone' wallet "$(labels_on "$clone" crypto_user)"
-run on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=wallet-2 \
+create_aes_key "$home" crypto_user wallet-2
+expect_equal 'Keys in the clone' wallet "$(key_labels "$clone" crypto_user)"
+run as_on_both crypto-user crypto_user cloudhsm-cli key replicate --filter attr.label=wallet-2 \
 	--source-cluster-id "$home" --destination-cluster-id "$clone" | jq -r .data.message >&2
-same 'Keys in the clone' 'wallet wallet-2' "$(labels_on "$clone" crypto_user)"
-same 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$home" \
+expect_equal 'Keys in the clone' 'wallet wallet-2' "$(key_labels "$clone" crypto_user)"
+expect_equal 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$home" \
 	--destination-cluster-id "$clone" | jq .data.equal)"

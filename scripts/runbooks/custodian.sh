@@ -23,8 +23,8 @@ application() {
 step 'Create two crypto users as the admin. The admin cannot create keys'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
-user_on "$cluster" custodian application
-refused 'A CryptoUser must be logged in' as admin admin cloudhsm-cli key generate-symmetric aes --label master \
+create_users "$cluster" custodian application
+expect_error 'A CryptoUser must be logged in' as admin admin cloudhsm-cli key generate-symmetric aes --label master \
 	--key-length-bytes 32
 
 step 'As the custodian, generate a master key, a wrapping key, and a signing key pair'
@@ -33,7 +33,7 @@ custodian key generate-symmetric aes --label escrow --key-length-bytes 32 \
 	--attributes wrap=true unwrap=true >/dev/null
 custodian key generate-asymmetric-pair rsa --public-label signing --private-label signing \
 	--modulus-size-bits 2048 --public-exponent 65537 --private-attributes sign=true >/dev/null
-same 'Keys that the application can see' 'signing' "$(labels_on "$cluster" application)"
+expect_equal 'Keys that the application can see' 'signing' "$(key_labels "$cluster" application)"
 note 'That key is the public key of the signing key pair. All crypto users can see public keys.'
 
 step 'As the custodian, share the keys that the application needs'
@@ -43,7 +43,7 @@ for filter in 'attr.label=master' 'attr.label=signing attr.class=private-key'; d
 	custodian key share --filter $filter --username application --role crypto-user |
 		jq -r .data.message >&2
 done
-same 'Keys that the application can see' 'master signing signing' "$(labels_on "$cluster" application)"
+expect_equal 'Keys that the application can see' 'master signing signing' "$(key_labels "$cluster" application)"
 
 step 'As the application, sign an invoice with the shared private key'
 printf 'an invoice' >invoice
@@ -55,11 +55,13 @@ run openssl dgst -sha256 -verify signing.pem -signature signature invoice >&2
 
 step 'Confirm that the application cannot export, change, share, or delete a shared key'
 application key generate-symmetric aes --label mine --key-length-bytes 32 --attributes wrap=true >/dev/null
-refused 'owner' as crypto-user application cloudhsm-cli key wrap aes-gcm --payload-filter attr.label=master \
+expect_error 'owner' as crypto-user application cloudhsm-cli key wrap aes-gcm --payload-filter attr.label=master \
 	--wrapping-filter attr.label=mine --tag-length-bits 128 --path master.wrapped
-refused 'owner' as crypto-user application cloudhsm-cli key set-attribute --filter attr.label=master --name encrypt --value false
-refused 'owner' as crypto-user application cloudhsm-cli key share --filter attr.label=master --username custodian --role crypto-user
-refused 'owner' as crypto-user application cloudhsm-cli key delete --filter attr.label=master
+expect_error 'owner' as crypto-user application cloudhsm-cli key set-attribute --filter attr.label=master \
+	--name encrypt --value false
+expect_error 'owner' as crypto-user application cloudhsm-cli key share --filter attr.label=master \
+	--username custodian --role crypto-user
+expect_error 'owner' as crypto-user application cloudhsm-cli key delete --filter attr.label=master
 
 step 'As the custodian, export the master key'
 custodian key wrap aes-gcm --payload-filter attr.label=master --wrapping-filter attr.label=escrow \
@@ -68,4 +70,4 @@ custodian key wrap aes-gcm --payload-filter attr.label=master --wrapping-filter 
 step 'As the custodian, stop sharing the master key'
 custodian key unshare --filter attr.label=master --username application --role crypto-user |
 	jq -r .data.message >&2
-same 'Keys that the application can see' 'mine signing signing' "$(labels_on "$cluster" application)"
+expect_equal 'Keys that the application can see' 'mine signing signing' "$(key_labels "$cluster" application)"

@@ -12,84 +12,84 @@
 # shellcheck source=scripts/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
-refused_change='Operation not permitted in limited write mode'
+limited_write_error='Operation not permitted in limited write mode'
 
 migrate() {
 	run api modify-cluster --cluster-id "$cluster" --hsm-type "$1" --query Cluster.State
 }
 
-types() {
+hsm_types() {
 	api describe-clusters --filters "clusterIds=$cluster" --query 'Clusters[0].Hsms[].HsmType'
 }
 
-pass() {
+advance_clock() {
 	run localhsm clock advance --by "$1" >/dev/null
 }
 
 step 'Create a cluster with two hsm1.medium HSMs, and turn on realistic delays'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsm-type hsm1.medium)
-user_on "$cluster" crypto_user
-aes_on "$cluster" crypto_user before
+create_users "$cluster" crypto_user
+create_aes_key "$cluster" crypto_user before
 addresses=$(api describe-clusters --query 'Clusters[0].Hsms[].EniIp')
 run localhsm set lag realistic >/dev/null
 run localhsm clock set --time 2026-12-01T09:00:00Z >/dev/null
 
 step 'Start the migration'
-same 'Cluster state' MODIFY_IN_PROGRESS "$(migrate hsm2m.medium)"
-same 'Rollback deadline' 2026-12-02T09:00 "$(localhsm cloudhsmv2 describe-clusters \
+expect_equal 'Cluster state' MODIFY_IN_PROGRESS "$(migrate hsm2m.medium)"
+expect_equal 'Rollback deadline' 2026-12-02T09:00 "$(localhsm cloudhsmv2 describe-clusters \
 	--query 'Clusters[0].HsmTypeRollbackExpiration' | jq -r '.[:16]')"
-refused 'MODIFY_IN_PROGRESS' localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" \
+expect_error 'MODIFY_IN_PROGRESS' localhsm cloudhsmv2 create-hsm --cluster-id "$cluster" \
 	--availability-zone us-east-1c
 
 step 'Confirm that the cluster is in limited-write mode, which blocks changes to users, token keys, and policies'
-refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
+expect_error "$limited_write_error" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
 	--label meanwhile --key-length-bytes 32
-refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key delete --filter attr.label=before
-refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key set-attribute \
+expect_error "$limited_write_error" as crypto-user crypto_user cloudhsm-cli key delete --filter attr.label=before
+expect_error "$limited_write_error" as crypto-user crypto_user cloudhsm-cli key set-attribute \
 	--filter attr.label=before --name decrypt --value true
-refused "$refused_change" as admin admin cloudhsm-cli user create --username late --role crypto-user \
+expect_error "$limited_write_error" as admin admin cloudhsm-cli user create --username late --role crypto-user \
 	--password 'Passw0rd!'
-refused "$refused_change" as admin admin cloudhsm-cli user delete --username crypto_user --role crypto-user
-refused "$refused_change" as admin admin cloudhsm-cli user change-password --username crypto_user \
+expect_error "$limited_write_error" as admin admin cloudhsm-cli user delete --username crypto_user --role crypto-user
+expect_error "$limited_write_error" as admin admin cloudhsm-cli user change-password --username crypto_user \
 	--role crypto-user --password 'An0ther-pass!'
-refused "$refused_change" as admin admin cloudhsm-cli quorum token-sign set-quorum-value --service user \
+expect_error "$limited_write_error" as admin admin cloudhsm-cli quorum token-sign set-quorum-value --service user \
 	--value 2
 
 step 'Confirm that you can still list keys and create session keys'
-same 'Keys in the cluster' before "$(labels_on "$cluster" crypto_user)"
+expect_equal 'Keys in the cluster' before "$(key_labels "$cluster" crypto_user)"
 run as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes --label passing \
 	--key-length-bytes 32 --session | jq -r .error_code >&2
 
 step 'Wait while AWS replaces the HSMs. Each HSM takes half an hour, and keeps its IP address'
-pass 30m
-same 'HSM types' 'hsm2m.medium	hsm1.medium' "$(types | tr '\t' '\n' | sort -r | paste -s)"
-refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
+advance_clock 30m
+expect_equal 'HSM types' 'hsm2m.medium	hsm1.medium' "$(hsm_types | tr '\t' '\n' | sort -r | paste -s)"
+expect_error "$limited_write_error" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
 	--label meanwhile --key-length-bytes 32
-pass 30m
-same 'HSM types' 'hsm2m.medium	hsm2m.medium' "$(types)"
-same 'Cluster state' ACTIVE "$(state_of "$cluster")"
-same 'HSM IP addresses' "$(tr '\t' '\n' <<<"$addresses" | sort | paste -s)" \
+advance_clock 30m
+expect_equal 'HSM types' 'hsm2m.medium	hsm2m.medium' "$(hsm_types)"
+expect_equal 'Cluster state' ACTIVE "$(state_of "$cluster")"
+expect_equal 'HSM IP addresses' "$(tr '\t' '\n' <<<"$addresses" | sort | paste -s)" \
 	"$(api describe-clusters --query 'Clusters[0].Hsms[].EniIp' | tr '\t' '\n' | sort | paste -s)"
 
 step 'Create a key, now that the migration has finished'
-aes_on "$cluster" crypto_user later
-same 'Keys in the cluster' 'before later' "$(labels_on "$cluster" crypto_user)"
+create_aes_key "$cluster" crypto_user later
+expect_equal 'Keys in the cluster' 'before later' "$(key_labels "$cluster" crypto_user)"
 
 step 'Roll back one minute before the 24-hour deadline. The rollback discards the new key'
-pass 22h59m
-same 'Cluster state' ROLLBACK_IN_PROGRESS "$(migrate hsm1.medium)"
-refused "$refused_change" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
+advance_clock 22h59m
+expect_equal 'Cluster state' ROLLBACK_IN_PROGRESS "$(migrate hsm1.medium)"
+expect_error "$limited_write_error" as crypto-user crypto_user cloudhsm-cli key generate-symmetric aes \
 	--label meanwhile --key-length-bytes 32
-pass 1h
-same 'Cluster state' ACTIVE "$(state_of "$cluster")"
-same 'HSM types' 'hsm1.medium	hsm1.medium' "$(types)"
-same 'Keys in the cluster' before "$(labels_on "$cluster" crypto_user)"
+advance_clock 1h
+expect_equal 'Cluster state' ACTIVE "$(state_of "$cluster")"
+expect_equal 'HSM types' 'hsm1.medium	hsm1.medium' "$(hsm_types)"
+expect_equal 'Keys in the cluster' before "$(key_labels "$cluster" crypto_user)"
 
 step 'Migrate again, and try to roll back one minute after the deadline. AWS rejects the request'
-same 'Cluster state' MODIFY_IN_PROGRESS "$(migrate hsm2m.medium)"
-pass 24h1m
-same 'Cluster state' ACTIVE "$(state_of "$cluster")"
-refused 'more than 24 hours ago' localhsm cloudhsmv2 modify-cluster --cluster-id "$cluster" \
+expect_equal 'Cluster state' MODIFY_IN_PROGRESS "$(migrate hsm2m.medium)"
+advance_clock 24h1m
+expect_equal 'Cluster state' ACTIVE "$(state_of "$cluster")"
+expect_error 'more than 24 hours ago' localhsm cloudhsmv2 modify-cluster --cluster-id "$cluster" \
 	--hsm-type hsm1.medium
-same 'HSM types' 'hsm2m.medium	hsm2m.medium' "$(types)"
+expect_equal 'HSM types' 'hsm2m.medium	hsm2m.medium' "$(hsm_types)"

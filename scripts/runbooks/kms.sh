@@ -22,8 +22,8 @@ kms() {
 	aws --endpoint-url "$endpoint" kms "$@"
 }
 
-# import LABEL SPEC ALGORITHM MECHANISM: imports the private key that has this label into KMS, and prints the KMS key ID.
-# ALGORITHM is the wrapping algorithm's name in KMS, and MECHANISM is its name in cloudhsm-cli.
+# import LABEL SPEC ALGORITHM MECHANISM: imports the private key that has this label into KMS, and prints the KMS key
+# ID. ALGORITHM is the wrapping algorithm's name in KMS, and MECHANISM is its name in cloudhsm-cli.
 import() {
 	local label=$1 id
 	id=$(kms create-key --origin EXTERNAL --key-spec "$2" --key-usage SIGN_VERIFY \
@@ -41,7 +41,7 @@ key wrap $4 --payload-filter attr.label=$label attr.class=private-key --wrapping
 key generate-file --encoding pem --path $label.pem --filter attr.label=$label attr.class=private-key
 quit
 END
-	same 'Error codes of the four commands' '0 0 0 0' "$(jq -r .error_code answers.json | paste -sd ' ')"
+	expect_equal 'Error codes of the four commands' '0 0 0 0' "$(jq -r .error_code answers.json | paste -sd ' ')"
 	openssl enc -d -base64 -A -in ImportToken.b64 -out ImportToken.bin
 	kms import-key-material --key-id "$id" --encrypted-key-material "fileb://$label.bin" \
 		--import-token fileb://ImportToken.bin --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE >&2
@@ -53,14 +53,14 @@ sign() {
 	kms sign --key-id "$1" --message fileb://msg_base64.txt --message-type RAW --signing-algorithm "$2" \
 		--query Signature --output text >signature.sig
 	openssl enc -d -base64 -A -in signature.sig -out signature.bin
-	same "Verification of the signature from key $3" 'Verified OK' \
+	expect_equal "Verification of the signature from key $3" 'Verified OK' \
 		"$(openssl dgst -sha256 -verify "$3.pem" -signature signature.bin msg_base64.txt)"
 }
 
 step 'Create a cluster with two key pairs, and start a local endpoint for the AWS CLI'
 run localhsm set password-cost fast >/dev/null
 cluster=$(cluster_up --hsms 2)
-user_on "$cluster" alice
+create_users "$cluster" alice
 as crypto-user alice cloudhsm-cli key generate-asymmetric-pair ec --curve prime256v1 \
 	--public-label ec --private-label ec --private-attributes sign=true >/dev/null
 as crypto-user alice cloudhsm-cli key generate-asymmetric-pair rsa --modulus-size-bits 2048 \
@@ -81,5 +81,5 @@ sign "$rsa" RSASSA_PKCS1_V1_5_SHA_256 rsa
 
 step 'Schedule a KMS key for deletion, and confirm that it can no longer sign'
 kms schedule-key-deletion --key-id "$ec" --pending-window-in-days 7 --query KeyState --output text >&2
-refused 'is pending deletion.' kms sign --key-id "$ec" --message fileb://msg_base64.txt \
+expect_error 'is pending deletion.' kms sign --key-id "$ec" --message fileb://msg_base64.txt \
 	--signing-algorithm ECDSA_SHA_256

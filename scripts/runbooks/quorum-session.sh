@@ -37,25 +37,25 @@ hsm() {
 	fail "The cloudhsm-cli session ended unexpectedly during this command: $*"
 }
 
-# hsm_does COMMAND...: runs a command in the open session, and exits if it fails. Saves the response in answer.json.
-hsm_does() {
+# hsm_run COMMAND...: runs a command in the open session, and exits if it fails. Saves the response in answer.json.
+hsm_run() {
 	hsm "$@" >answer.json
 	[ "$(jq .error_code answer.json)" = 0 ] || fail "The command '$*' returned an error: $(cat answer.json)"
 }
 
-# hsm_refuses MESSAGE COMMAND...: runs a command in the open session, and exits unless it fails with this message.
-hsm_refuses() {
+# hsm_expect_error MESSAGE COMMAND...: runs a command in the open session, and exits unless it fails with this message.
+hsm_expect_error() {
 	hsm "${@:2}" >answer.json
-	same 'Error message' "$1" "$(jq -r .data answer.json)"
+	expect_equal 'Error message' "$1" "$(jq -r .data answer.json)"
 }
 
 # register USER ROLE: generates a key pair with openssl, and registers the public key as the user's quorum signing key.
 register() {
 	run openssl genrsa -out "$1.key" 2048
 	run openssl pkey -in "$1.key" -pubout -out "$1.pub"
-	hsm_does login --username "$1" --role "$2" --password 'Passw0rd!'
-	hsm_does quorum token-sign generate --service registration --token "$1.token"
+	hsm_run login --username "$1" --role "$2" --password 'Passw0rd!'
+	hsm_run quorum token-sign generate --service registration --token "$1.token"
 	sign_token "$1.key" "$1.token"
-	hsm_does user change-quorum token-sign register --public-key "$1.pub" --signed-token "$1.token"
-	hsm_does logout
+	hsm_run user change-quorum token-sign register --public-key "$1.pub" --signed-token "$1.token"
+	hsm_run logout
 }

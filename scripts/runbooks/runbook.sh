@@ -42,7 +42,7 @@ note() {
 show() {
 	case $1 in
 	as) printf "   \$ CLOUDHSM_ROLE=%s CLOUDHSM_PIN='%s:Passw0rd!' %s\n" "$2" "$3" "${*:4}" ;;
-	on_both)
+	as_on_both)
 		printf "   \$ CLOUDHSM_ROLE=%s CLOUDHSM_PIN='%s:Passw0rd!' \\\n" "$2" "$3"
 		printf "     DESTINATION_CLOUDHSM_ROLE=%s DESTINATION_CLOUDHSM_PIN='%s:Passw0rd!' %s\n" \
 			"$2" "$3" "${*:4}"
@@ -72,15 +72,16 @@ fail() {
 	exit 1
 }
 
-# same DESCRIPTION EXPECTED ACTUAL: prints the value if it is the expected one, and exits with an error otherwise.
-same() {
+# expect_equal DESCRIPTION EXPECTED ACTUAL: prints the value if it is the expected one, and exits with an error
+# otherwise.
+expect_equal() {
 	[ "$2" = "$3" ] || fail "$1: The expected value is '$2', but the actual value is '$3'."
 	note "$1: $3"
 }
 
-# refused TEXT COMMAND...: runs a command that should fail. Exits with an error unless the command fails and its output
-# contains TEXT.
-refused() {
+# expect_error TEXT COMMAND...: runs a command that should fail. Exits with an error unless the command fails and its
+# output contains TEXT.
+expect_error() {
 	local text=$1 status=0
 	shift
 	show "$@"
@@ -98,8 +99,8 @@ as() {
 	CLOUDHSM_ROLE=$role CLOUDHSM_PIN="$user:Passw0rd!" "$@"
 }
 
-# on_both ROLE USER COMMAND...: runs a replication command, logged in as this HSM user on both clusters.
-on_both() {
+# as_on_both ROLE USER COMMAND...: runs a replication command, logged in as this HSM user on both clusters.
+as_on_both() {
 	local role=$1 user=$2
 	shift 2
 	DESTINATION_CLOUDHSM_ROLE=$role DESTINATION_CLOUDHSM_PIN="$user:Passw0rd!" as "$role" "$user" "$@"
@@ -115,8 +116,8 @@ cluster_up() {
 	run localhsm up --admin-password 'Passw0rd!' "$@" | jq -r '.data["cluster-id"]'
 }
 
-# user_on CLUSTER NAME...: logs in as the admin, and creates a crypto user for each name.
-user_on() {
+# create_users CLUSTER NAME...: logs in as the admin, and creates a crypto user for each name.
+create_users() {
 	local cluster=$1 name
 	shift
 	for name; do
@@ -125,16 +126,16 @@ user_on() {
 	done
 }
 
-# aes_on CLUSTER USER LABEL OPTION...: generates an AES-256 key that this crypto user owns.
-aes_on() {
+# create_aes_key CLUSTER USER LABEL OPTION...: generates an AES-256 key that this crypto user owns.
+create_aes_key() {
 	local cluster=$1 user=$2 label=$3
 	shift 3
 	run as crypto-user "$user" cloudhsm-cli key generate-symmetric aes --cluster-id "$cluster" \
 		--label "$label" --key-length-bytes 32 "$@" >/dev/null
 }
 
-# labels_on CLUSTER USER: prints the sorted labels of all keys that the user can see, on one line.
-labels_on() {
+# key_labels CLUSTER USER: prints the sorted labels of all keys that the user can see, on one line.
+key_labels() {
 	as crypto-user "$2" cloudhsm-cli key list --cluster-id "$1" --max-items 100 --verbose |
 		jq -r '[.data.matched_keys[].attributes.label] | sort | join(" ")'
 }

@@ -13,7 +13,7 @@
 step 'As the custodian, generate a master key'
 sdk3_up custodian application
 master=$(kmu custodian genSymKey -t 31 -s 32 -l master | handle)
-refused 0xa8 kmu application findSingleKey -k "$master"
+expect_error 0xa8 kmu application findSingleKey -k "$master"
 
 step 'As the custodian, share the key with the application, whose user ID is 4'
 cmu CU custodian "shareKey $master 4 1" y | grep 'shareKey success' >&2
@@ -23,18 +23,18 @@ step 'As the application, encrypt and decrypt a record with the shared key'
 printf 'a customer record' >record
 kmu application aesWrapUnwrap -m 1 -f record -w "$master" -out record.wrapped >/dev/null
 kmu application aesWrapUnwrap -m 0 -f record.wrapped -w "$master" -out record.plain >/dev/null
-same 'Decrypted record' 'a customer record' "$(cat record.plain)"
+expect_equal 'Decrypted record' 'a customer record' "$(cat record.plain)"
 
 step 'Confirm that the application cannot export, delete, or change the shared key'
 own=$(kmu application genSymKey -t 31 -s 32 -l own | handle)
 denied='0xc6 : HSM Error: Key Access is denied'
-refused "$denied" kmu application wrapKey -k "$master" -w "$own" -m 4 -out master.wrapped
-refused "$denied" kmu application exSymKey -k "$master" -w "$own" -out master.key
-refused "$denied" kmu application deleteKey -k "$master"
-refused 'Key Access is denied' cmu CU application "setAttribute $master 3 renamed" y
+expect_error "$denied" kmu application wrapKey -k "$master" -w "$own" -m 4 -out master.wrapped
+expect_error "$denied" kmu application exSymKey -k "$master" -w "$own" -out master.key
+expect_error "$denied" kmu application deleteKey -k "$master"
+expect_error 'Key Access is denied' cmu CU application "setAttribute $master 3 renamed" y
 
 step 'As the custodian, export the key, and then stop sharing it'
 escrow=$(kmu custodian genSymKey -t 31 -s 32 -l escrow -nex | handle)
 kmu custodian wrapKey -k "$master" -w "$escrow" -m 4 -out master.wrapped >&2
 cmu CU custodian "shareKey $master 4 0" y | grep 'shareKey success' >&2
-refused 0xa8 kmu application findSingleKey -k "$master"
+expect_error 0xa8 kmu application findSingleKey -k "$master"

@@ -25,7 +25,7 @@ done
 
 step 'Set the quorum value (M) for user management to 2. A single officer can then no longer create a user'
 cmu CO officer1 'setMValue 3 2' y 'getMValue 3' | grep -F ': [2]' >&2
-refused RET_MXN_AUTH_FAILED cmu CO officer1 'createUser CU user1 Passw0rd!' y A
+expect_error RET_MXN_AUTH_FAILED cmu CO officer1 'createUser CU user1 Passw0rd!' y A
 
 step 'Request a token as officer1, and have two officers sign it'
 cmu CO officer1 'getToken 3 officer1 officer1.token' | grep 'getToken success' >&2
@@ -47,7 +47,7 @@ END
 cmu CO officer1 'approveToken approval.txt' listTokens | grep 'Current num of approvals : 2' >&2
 
 step 'Use the token to create a user. Only officer1 can use the token, and only once'
-refused RET_MXN_AUTH_FAILED cmu CO officer2 'createUser CU user1 Passw0rd!' y A
+expect_error RET_MXN_AUTH_FAILED cmu CO officer2 'createUser CU user1 Passw0rd!' y A
 cmu CO officer1 'createUser CU user1 Passw0rd!' y >/dev/null
-same 'Number of HSMs that have user1' 2 "$(cmu CO officer1 listUsers | grep -c user1)"
-refused RET_MXN_AUTH_FAILED cmu CO officer1 'deleteUser CU user1' I I
+expect_equal 'Number of HSMs that have user1' 2 "$(cmu CO officer1 listUsers | grep -c user1)"
+expect_error RET_MXN_AUTH_FAILED cmu CO officer1 'deleteUser CU user1' I I

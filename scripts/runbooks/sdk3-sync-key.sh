@@ -20,7 +20,8 @@ run api create-hsm --cluster-id "$home" --availability-zone us-east-1a >/dev/nul
 run configure -m >&2
 backup=$(api describe-backups --query 'sort_by(Backups,&CreateTimestamp)[-1].BackupId')
 run api copy-backup-to-region --destination-region "$there" --backup-id "$backup" >/dev/null
-note 'This example uses "localhsm up" instead of create-cluster, because AWS stopped creating hsm1.medium clusters in April 2025.'
+note 'AWS has not allowed new hsm1.medium clusters since April 2025.' \
+	'This example therefore uses "localhsm up" instead of create-cluster.'
 cluster_up --region "$there" --hsm-type hsm1.medium --hsms 1 \
 	--source-backup-id "$(api describe-backups --region "$there" --query 'Backups[0].BackupId')" >/dev/null
 address=$(api describe-clusters --region "$there" --query 'Clusters[0].Hsms[0].EniIp')
@@ -37,10 +38,10 @@ jq --arg address "$address" '.servers |= [.[0], .[0] + {name: $address, hostname
 export CMU_CONFIG=sync.cfg
 
 step 'Copy the key owner to the clone, and then copy the key'
-refused "This user doesn't exist" cmu CO admin 'server 0' "syncKey $key 1"
+expect_error "This user doesn't exist" cmu CO admin 'server 0' "syncKey $key 1"
 cmu CO admin 'server 0' 'syncUser 4 1' "syncKey $key 1" exit | grep '^sync' >&2
 
 step 'Decrypt the record in the clone'
 run configure -a "$address" >&2
 kmu billing aesWrapUnwrap -m 0 -f record.wrapped -w "$key" -out record.plain >/dev/null
-same 'Decrypted record' 'a customer record' "$(cat record.plain)"
+expect_equal 'Decrypted record' 'a customer record' "$(cat record.plain)"

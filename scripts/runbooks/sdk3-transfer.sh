@@ -33,6 +33,6 @@ step 'Compare the key check value (KCV) of the unwrapped key with the KCV of the
 expected=0x$(head -c 16 /dev/zero |
 	openssl enc -aes-256-ecb -nopad -K "$(od -An -v -tx1 classic.key | tr -d ' \n')" | od -An -N3 -tx1 | tr -d ' ')
 kmu alice getAttribute -o "$(handle <key.txt)" -a 371 -out kcv.txt >/dev/null
-same 'KCV reported by key_mgmt_util' "$expected" "$(tail -n 1 kcv.txt)"
-same 'KCV reported by cloudhsm-cli' "$expected" "$(as crypto-user alice cloudhsm-cli key list --verbose \
+expect_equal 'KCV reported by key_mgmt_util' "$expected" "$(tail -n 1 kcv.txt)"
+expect_equal 'KCV reported by cloudhsm-cli' "$expected" "$(as crypto-user alice cloudhsm-cli key list --verbose \
 	--filter attr.label=unwrapped_aes | jq -r '.data.matched_keys[0].attributes["check-value"]')"

@@ -8,7 +8,7 @@ sdk3_up() {
 	local cluster
 	run localhsm set password-cost fast >/dev/null
 	cluster=$(cluster_up --hsm-type hsm1.medium)
-	user_on "$cluster" "$@"
+	create_users "$cluster" "$@"
 	run configure -a "$(api describe-clusters --query 'Clusters[0].Hsms[0].EniIp')" >&2
 }
 
