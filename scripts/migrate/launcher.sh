@@ -33,8 +33,8 @@ find_python() {
 			return
 		fi
 	done
-	fail "This script needs Python 3.7 or later, and there is none on the PATH. Install it, for example with" \
-		"'apt install python3' or 'dnf install python3.12', and run the same command again."
+	fail "This script needs Python 3.7 or later, but found no such version on the PATH. Install Python, for example" \
+		"with 'apt install python3' or 'dnf install python3.12'. Then run the same command again."
 }
 
 # Python would prefer other files, such as stale bytecode in __pycache__, to the modules that you reviewed.
@@ -44,8 +44,9 @@ check_package() {
 		for name in $modules; do
 			[ "$path" != "$1/$name" ] || continue 2
 		done
-		fail "$path is not part of this runbook, and Python might run it in place of the runbook's own code." \
-			"Move or delete it, and run the same command again."
+		fail "The script's code directory contains an unexpected file or directory: $path." \
+			"Python might load it instead of the code that you reviewed." \
+			"Move or delete $path, and run the same command again."
 	done
 	for name in $modules; do
 		[ -f "$1/$name" ] ||

@@ -163,14 +163,15 @@ class Account:
         if not self.password:
             raise Failure(f"The credentials file has no line '{user.role} {self.name}:PASSWORD'.")
         if not user.is_on_every_hsm:
-            raise Failure("The user is not on every HSM, so the password was not tried.")
+            raise Failure("The user is missing from some HSMs. The script didn't try to log in, because a failed login "
+                          "counts toward a lockout.")
         if user.is_locked:
             raise Failure("The user is locked out. An admin can unlock the user with 'user change-password'.")
         if tools.rejected.contains(self.cluster.id, self.name, self._fingerprint()):
             self.was_rejected = True
             raise Failure("The login failed in an earlier run. To avoid a lockout, the password won't be tried again "
-                          "until you change it in the credentials file. If the password is now correct, delete "
-                          f"{tools.rejected.path(self.cluster.id, self.name)}.")
+                          "until you change it in the credentials file. To try the same password again, delete the "
+                          f"file that records the failed login: {tools.rejected.path(self.cluster.id, self.name)}.")
         mfa_key = self._mfa_key()
         if user.has_mfa and not mfa_key:
             raise Failure(f"The user has MFA enabled. Put the user's private key {self.name}.pem in the --signing-keys "
@@ -210,7 +211,8 @@ class Account:
         except Failure:
             if self.can_log_in and self._outage_ends():
                 return
-            advice = "The cluster isn't responding, so the password may be correct."
+            advice = ("The cluster isn't responding, so the login may have failed because of an outage rather than a "
+                      "wrong password.")
         else:
             advice = self._advice_after(cause)
             if not (self.can_log_in or self.user.has_conflicts or isinstance(cause, (Throttled, Silence))):
@@ -221,20 +223,23 @@ class Account:
 
     def _outage_ends(self) -> bool:
         try:
-            self._tools.waiter.for_hsms(f"the {self.cluster.side} responds", self.cluster.list_users)
+            self._tools.waiter.for_hsms(f"the {self.cluster.side} to respond", self.cluster.list_users)
         except Failure:
             return False
         return True
 
     def _advice_after(self, cause: Failure) -> str:
         if isinstance(cause, (Throttled, Silence)):
-            return "The HSM was busy or didn't respond, so the password may be correct. Run the same command again."
+            return ("The login failed because the HSM was busy or didn't respond. The password itself might be "
+                    "correct. Run the same command again.")
         if self.can_log_in:
             return "The same password worked earlier in this run, so check whether someone has changed it."
         if self.user.has_conflicts:
-            return "The HSMs disagree about this user, so the password may be correct."
+            return ("This user's settings differ between the HSMs, which can make a login fail even with the correct "
+                    "password.")
         if self.user.has_mfa:
-            return f"Check the password, and the key {self.name}.pem in the --signing-keys directory."
+            return (f"Check the password. Also check that {self.name}.pem in the --signing-keys directory is the "
+                    "user's MFA key.")
         if self.cluster.side == "source":
             return "Correct the password in the credentials file."
         return "Specify the correct password with --destination-credentials."
@@ -248,8 +253,9 @@ class Account:
             self._tools.rejected.add(self.cluster.id, self.name, self._fingerprint())
         except OSError as error:
             self._tools.report.warn(
-                f"Can't write {self._tools.rejected.path(self.cluster.id, self.name)}: {error.strerror}. The next run "
-                f"will try the rejected password of {self.name} again, which counts toward a lockout.")
+                f"Can't write {self._tools.rejected.path(self.cluster.id, self.name)}: {error.strerror}. Without that "
+                f"file, the next run won't know that the password for {self.name} was rejected, and will try it again. "
+                "Each failed login counts toward a lockout.")
 
 
 def run_as(accounts: Sequence[Account], action: Callable[[Sequence[Login]], T]) -> T:

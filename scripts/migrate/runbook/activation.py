@@ -53,7 +53,8 @@ class CertificateAuthority:
         if not self._options.ca_cert:
             return
         if not self._options.ca_key:
-            raise UsageError("To sign the new cluster's certificate, --ca-cert requires --ca-key.")
+            raise UsageError("--ca-cert requires --ca-key, because the script needs the CA's private key to sign the "
+                             "new cluster's certificate.")
         option = "--ca-key"
         try:
             from_key = self._signer.public_key(self.key)
@@ -64,7 +65,7 @@ class CertificateAuthority:
             return
         if from_key != from_certificate:
             self._report.finding(Level.STOP, "The key in --ca-key doesn't match the certificate in --ca-cert. Specify "
-                                 "the two PEM files of the same CA.")
+                                 "a certificate and a private key that belong to the same CA.")
 
     def provide(self, cluster: Cluster) -> Path | None:
         """Creates or repairs the CA. Returns its certificate, or None if an earlier run used another CA."""
@@ -98,8 +99,8 @@ class CertificateAuthority:
         if is_complete_pem(self.key):
             return
         if not self.key.exists() and is_complete_pem(self.certificate):
-            raise Failure("That directory has a certificate without its private key. Put customerCA.key back, or move "
-                          "the directory away to create a new CA.")
+            raise Failure("That directory has a certificate without its private key. Restore customerCA.key to that "
+                          "directory. Alternatively, rename the directory, and the next run will create a new CA.")
         for path in self.key, self.certificate:  # A crash left these files, and this cluster doesn't use them yet.
             if path.exists():
                 path.rename(path.with_name(f"{path.name}.damaged-{secrets.token_hex(4)}"))
@@ -114,12 +115,14 @@ class CertificateAuthority:
         flush(self._directory)
 
     def _report_lost_ca(self, cluster: Cluster) -> None:
-        problem = f"{cluster.id} was initialized with the CA in {self._directory}, whose files are damaged."
+        problem = f"The CA files in {self._directory} are damaged. Cluster {cluster.id} was initialized with that CA."
         configuration = cluster.configuration()
         if not configuration:
-            raise Fatal(f"{problem} No client can connect without the CA certificate. Restore that directory from a "
-                        f"copy. If you have none, delete {cluster.id}, and the next run will create another cluster.")
-        self._report.note(f"{problem} Keep the client's copy of the CA certificate, {configuration.ca_file}.")
+            raise Fatal(f"{problem} No client can connect without the CA certificate. Restore the CA files from a "
+                        f"backup. If you have no backup, delete cluster {cluster.id}, and the next run will create a "
+                        "new cluster.")
+        self._report.note(f"{problem} Don't delete {configuration.ca_file}, because it may be the only intact copy of "
+                          "the CA certificate.")
 
     def sign(self, request: str) -> Path:
         """Signs a cluster's certificate signing request, and returns the certificate file."""
@@ -146,7 +149,7 @@ def initialize(cluster: Cluster, authority: CertificateAuthority, aws: Aws, wait
                    "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{authority.certificate}")
     except Failure as failure:
         raise Fatal(f"Can't initialize {cluster.id}. {failure}") from None
-    waiter.for_aws(f"{cluster.id} is initialized", 60,
+    waiter.for_aws(f"{cluster.id} to be initialized", 60,
                    lambda: cluster.is_idle() and cluster.description.state == "INITIALIZED")
 
 
@@ -174,4 +177,5 @@ def activate(cluster: Cluster, users: Users, waiter: Waiter) -> None:
             if cluster.user(FIRST_ADMIN).role != ADMIN:
                 raise Fatal(f"Can't activate {cluster.id}. {failure}") from None
         users.client.close_sessions()
-    waiter.for_aws(f"{cluster.id} is active", 60, lambda: cluster.is_idle() and cluster.description.state == "ACTIVE")
+    waiter.for_aws(f"{cluster.id} to become active", 60,
+                   lambda: cluster.is_idle() and cluster.description.state == "ACTIVE")

@@ -28,9 +28,9 @@ def registered_approvers(candidates: Sequence[Account], required: int) -> list[A
     approvers = [account for account in candidates if account.user.is_registered]
     if len(approvers) < required:
         raise Failure(f"This step requires {required} approvals on the {candidates[0].cluster.side}, but only "
-                      f"{len(approvers)} of the possible approvers ({listing(each.name for each in candidates)}) "
-                      "registered a signing key there. Have them run 'user change-quorum token-sign register', and "
-                      "then run the same command again.")
+                      f"{len(approvers)} of the possible approvers registered a signing key. The possible approvers "
+                      f"are: {listing(each.name for each in candidates)}. Ask those who have no signing key to "
+                      "register one with 'user change-quorum token-sign register'. Then run the same command again.")
     return approvers
 
 
@@ -68,7 +68,8 @@ class Approvals:
             request = "\n  ".join([
                 f"Approval is required on the {requester.cluster.side} to {purpose}.", *details,
                 f"Token: {token.hex()}",
-                "The token can be used once. It isn't bound to this command, so the HSM would accept it for another."])
+                "The token can be used once. The HSM would also accept the token for a different command, so sign it "
+                "only if you trust the requester."])
             directory = self._publish(token_file, token, request)
             self._sign_with_own_keys(directory, approvers, required, token)
             signatures = self._await_signatures(directory, approvers, required, request, deadline)
@@ -79,7 +80,8 @@ class Approvals:
                 self._seconds = 0  # Nobody is responding, so don't wait for later approvals.
                 raise Failure(f"The required {required} approvals (from {names}) didn't arrive in time. Run the same "
                               "command again when the approvers are available, or pass --signing-keys.")
-            self._report.say("The token has expired. All approvers must sign the new token that follows.")
+            self._report.say("The token has expired. The script will generate a new token, and the approvers must sign "
+                             "again.")
         self._report.log(f"{request}\n  Signed by: {' '.join(signature['username'] for signature in signatures)}")
         signed_file.write_text(document.dump(signatures=signatures))
         return str(signed_file)
@@ -124,10 +126,12 @@ class Approvals:
         deadline = min(deadline, time.monotonic() + TOKEN_LIFETIME)
         if len(signatures) < required and time.monotonic() < deadline:
             self._report.say(
-                f"{request}\nWithin {plural(round(deadline - time.monotonic()), 'second')}, {required} of these users "
-                f"must each sign the token: {listing(approver.name for approver in approvers)}. To sign it, run:\n"
-                "  openssl pkeyutl -sign -inkey PRIVATE_KEY -pkeyopt digest:sha256 "
-                f"-in {shell_word(str(directory / 'token.bin'))} -out {shell_word(str(directory))}/USERNAME.sig")
+                f"{request}\n"
+                f"The token needs signatures from {required} of these users: "
+                f"{listing(approver.name for approver in approvers)}. The script will wait for "
+                f"{plural(round(deadline - time.monotonic()), 'second')}. To sign the token, run:\n"
+                "  openssl pkeyutl -sign -inkey PRIVATE_KEY -pkeyopt digest:sha256 -in "
+                f"{shell_word(str(directory / 'token.bin'))} -out {shell_word(str(directory))}/USERNAME.sig")
         while len(signatures) < required and time.monotonic() < deadline:
             sleep(1)
             signatures = self._read_signatures(directory, approvers)

@@ -80,7 +80,9 @@ class Backups:
                 # A subnet has at least 16 addresses, so it contains the block of 16 around an HSM's address.
                 addresses = [f"{match[1]}.{int(match[2]) // 16 * 16 + offset}" for offset in range(14, 7, -1)]
                 return hsm.zone, [address for address in addresses if all(address != each.address for each in hsms)]
-        raise Fatal(f"The plan adds a temporary HSM in {self._zone}, but the source has no HSM there. {REPLAN}")
+        raise Fatal(f"Can't add a temporary HSM in Availability Zone {self._zone}, as the plan specifies. The script "
+                    "chooses the new HSM's IP address based on an existing HSM, but the source has no HSM in that "
+                    f"zone. {REPLAN}")
 
     def _add_extra_hsm(self) -> str:
         zone, addresses = self._free_addresses()
@@ -99,7 +101,7 @@ class Backups:
                     continue  # The address may be in use.
                 break
             self._progress.save(EXTRA_HSM, hsm_id)
-            self._waiter.for_aws(f"{hsm_id} is active", 60, lambda: self._source.is_idle_with_hsm(hsm_id))
+            self._waiter.for_aws(f"{hsm_id} to become active", 60, lambda: self._source.is_idle_with_hsm(hsm_id))
             return hsm_id
         raise Fatal(f"Can't add a temporary HSM to the source to trigger a backup. {problem} To use an existing backup "
                     "instead, pass --backup-id.")
@@ -111,7 +113,7 @@ class Backups:
                                  "--hsm-id", hsm_id)
             except Failure as failure:
                 raise Fatal(f"Can't delete the temporary HSM {hsm_id} from the source. {failure}") from None
-            self._waiter.for_aws(f"{hsm_id} is deleted", 60, self._source.is_idle)
+            self._waiter.for_aws(f"{hsm_id} to be deleted", 60, self._source.is_idle)
         self._progress.forget(EXTRA_HSM)
 
     def delete_extra_hsm_of_earlier_run(self) -> None:
@@ -122,9 +124,10 @@ class Backups:
         hsms = self._source.description.hsms
         if self._progress.exists(EXTRA_HSM) and not self.may_have_extra_hsm and len(hsms) > self._source.planned.hsms:
             for hsm in hsms:
-                self._report.fail("An earlier run may have added a temporary HSM to the source, but its record is "
-                                  "damaged, so the script won't delete it. AWS charges for it until you do. Delete the "
-                                  "one of these HSMs that you didn't create.", f"{hsm.id} at {hsm.address}")
+                self._report.fail("An earlier run may have added a temporary HSM to the source. The script can't "
+                                  "delete that HSM, because the file that identifies it is damaged. AWS charges for "
+                                  "the HSM until it is deleted. Review the following HSMs, and delete the one that you "
+                                  "didn't create.", f"{hsm.id} at {hsm.address}")
 
     def report_extra_hsm(self) -> None:
         if self.may_have_extra_hsm:
@@ -160,13 +163,14 @@ class Backups:
     def _create_backup(self) -> str:
         hsm_id = self.find_extra_hsm()
         if not hsm_id and not self._find_new_backup():
-            self._report.say("Adding a temporary HSM to the source and deleting it, which makes AWS create a backup.")
+            self._report.say("To trigger a backup, the script will add a temporary HSM to the source and then delete "
+                             "it.")
             self._record_old_backups()
             hsm_id = self._add_extra_hsm()
         elif not self.has_started:  # A crash damaged the record.
             self._record_old_backups()
         self._delete_extra_hsm(hsm_id)
-        return self._await_backup("the backup is ready", 60, "NEW-BACKUP", self._find_new_backup)
+        return self._await_backup("the backup to become ready", 60, "NEW-BACKUP", self._find_new_backup)
 
     def _await_backup(self, goal: str, minutes: int, placeholder: str, find: Callable[[], Backup | None]) -> str:
         backup_id = placeholder
@@ -209,7 +213,7 @@ class Backups:
                                  "--tag-list", f"Key={TAG},Value={self._progress.marker}")
             except Failure as failure:
                 raise Fatal(f"Can't copy {original} to {self._region}. {failure}") from None
-        return self._await_backup(f"the backup is ready in {self._region}", 120, "NEW-COPY",
+        return self._await_backup(f"the backup to become ready in {self._region}", 120, "NEW-COPY",
                                   lambda: self._find_copy(original))
 
     def finish(self) -> None:

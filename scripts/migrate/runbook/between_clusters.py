@@ -102,8 +102,9 @@ class ClusterRoute(CopyingRoute):
             self.report.finding(Level.STOP, f"cloudhsm-cli can't reach the destination. {problem} "
                                 f"{self.client_setup.network_advice()}")
         else:
-            self.report.finding(Level.NOT_CHECKED, "The destination is not in the client configuration. The migration "
-                                "adds it, and then checks its users and keys before changing anything.")
+            self.report.finding(Level.NOT_CHECKED, "The destination is not in the client configuration. The script "
+                                "will add the destination when the migration starts. It will then check the "
+                                "destination's users and keys before it changes any cluster.")
             self.client_setup.check_can_configure()
             self.client_setup.check_ca_has_signed(self.destination)
 
@@ -139,7 +140,8 @@ class ClusterRoute(CopyingRoute):
 
     def provide_users(self) -> None:
         if self.report.print_findings(STDERR, [Level.STOP]):
-            raise Fatal("The destination has the problems that are listed above, so no users or keys were migrated.")
+            raise Fatal("No users or keys were migrated, because the script found problems on the destination. See the "
+                        "list above.")
         self.destination.find_admin()
         self.users.provide()
 
@@ -157,8 +159,8 @@ class ClusterRoute(CopyingRoute):
 
         self.for_each_owner(TRANSFER_METHODS, transfer_keys_of)
         if has_trusted_keys:
-            self.report.note("The copies of trusted keys don't have the originals' wrap and unwrap templates, because "
-                             "cloudhsm-cli doesn't show templates.")
+            self.report.note("If any trusted keys have wrap or unwrap templates, those templates were not migrated. "
+                             "The script can't copy templates, because cloudhsm-cli can't read them.")
 
     def clean_up(self, has_finished: bool) -> None:
         if self.new_cluster.may_exist and not self.destination.id:

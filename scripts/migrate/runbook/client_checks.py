@@ -61,7 +61,7 @@ def find_history_file(source: Cluster, client: Client) -> Path | None:
 
 
 def test_session(source: Cluster, client: Client, seconds: float) -> tuple[bool, bool]:
-    """Returns whether the client responds immediately on a pipe, and whether it accepts quotation marks there."""
+    """Returns whether the client responds immediately to piped commands, and whether they can contain quotes."""
     with contextlib.closing(client.start_session(source.selector)) as session:
         try:
             session.ask(["user", "list"], seconds)
@@ -79,7 +79,8 @@ def test_session(source: Cluster, client: Client, seconds: float) -> tuple[bool,
 
 def test_interactive_mode(source: Cluster, client: Client) -> None:
     """Sets client.capabilities, using only commands that require no login."""
-    capabilities, problem = client.capabilities, "cloudhsm-cli doesn't respond on a pipe"
+    capabilities = client.capabilities
+    problem = "cloudhsm-cli doesn't respond to commands that are piped to its interactive mode"
     started = time.monotonic()
     try:
         source.read("user", "list")
@@ -94,7 +95,8 @@ def test_interactive_mode(source: Cluster, client: Client) -> None:
     history = find_history_file(source, client) if capabilities.accepts_piped_input else None
     if history:
         capabilities.accepts_piped_input = False
-        capabilities.session_problem = f"cloudhsm-cli would save the passwords of a session in {history}"
+        capabilities.session_problem = ("cloudhsm-cli saves interactive commands, including passwords, in the history "
+                                        f"file {history}")
 
 
 def check_sessions(source: Cluster, client: Client, report: Report, single_commands: bool) -> None:

@@ -13,8 +13,8 @@ from .keys import INCONSISTENT, Key
 from .plan import REPLAN, Plan
 from .report import Level, Report
 
-FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration, and may be trusted wrapping keys. Delete "
-                          "them unless that migration is still running.")
+FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration. If they are marked as trusted, they can "
+                          "be used to export protected keys. Delete them unless that migration is still running.")
 
 
 def describe_cluster(cluster: Cluster, report: Report) -> bool:
@@ -48,12 +48,12 @@ def check_agreement(cluster: Cluster, client: Client, report: Report,
     try:
         cluster.require_every_hsm()
     except Failure as failure:
-        report.finding(Level.STOP, f"Not every HSM responds. {failure} Check the state of the HSMs and the network "
-                       "route to them.")
+        report.finding(Level.STOP, f"Some HSMs aren't responding. {failure} Check the state of the HSMs and the "
+                       "network route to them.")
     configuration = cluster.configuration()
     if len(cluster.description.hsms) == 1 and not (configuration and configuration.skips_availability_check):
-        report.finding(Level.STOP, f"The {cluster.side} has only one HSM, but the client uses only keys that are on at "
-                       "least two. Add an HSM.")
+        report.finding(Level.STOP, f"The {cluster.side} has only one HSM. By default, the client can use a key only if "
+                       "at least two HSMs have it. Add an HSM.")
     for name, user in cluster.users.items():
         if user.has_conflicts and not will_repair(name):
             report.disagreement(cluster.side, f"the user {name}")

@@ -69,12 +69,13 @@ class ClientSetup:
 
     def check_can_configure(self) -> None:
         if not self._configure_cli:
-            self._report.finding(Level.STOP, "The run must add the destination to the client configuration, but "
-                                 "configure-cli is not on the PATH. Install it.")
+            self._report.finding(Level.STOP, "configure-cli is not on the PATH. Install it, because the script needs "
+                                 "it to add the destination to the client configuration.")
         elif self._config.exists() and not all(os.access(path, os.W_OK) for path in (self._config,
                                                                                      self._config.parent)):
-            self._report.finding(Level.STOP, f"The run must add the destination to {self._config}. Run the script as a "
-                                 "user who can write to that file and its directory.")
+            self._report.finding(Level.STOP, "The script needs to add the destination cluster to the configuration "
+                                 f"file {self._config}. Run the script as a user who can write to that file and its "
+                                 "directory.")
 
     def check_ca_has_signed(self, cluster: Cluster) -> None:
         if not cluster.description.certificate or not (self.ca_cert or os.access(self._config, os.R_OK)):
@@ -89,8 +90,9 @@ class ClientSetup:
         certificate.write_text(cluster.description.certificate)
         outcome = self._host.run(["openssl", "verify", "-CAfile", str(ca), str(certificate)])
         if "depth lookup" in outcome.stdout + outcome.stderr:
-            self._report.finding(level, f"The CA in {ca} has expired or didn't sign the {cluster.side}'s cluster "
-                                 f"certificate. {advice}")
+            self._report.finding(level, f"The {cluster.side}'s cluster certificate can't be verified with the CA "
+                                 f"certificate {ca}. Either a certificate has expired, or a different CA signed the "
+                                 f"cluster certificate. {advice}")
         elif outcome.status != 0:
             self._report.finding(Level.NOT_CHECKED, f"Can't tell whether the CA in {ca} signed the {cluster.side}'s "
                                  f"cluster certificate. {outcome.error_message()}")

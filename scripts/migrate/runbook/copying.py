@@ -44,7 +44,8 @@ class CopyingSourceCheck(SourceCheck):
 
     def report_replaced_key(self, planned: PlannedKey) -> None:
         if not self.allow_new_keys:
-            self.report.fail(f"These references now belong to other keys than in the plan. {REPLAN}",
+            self.report.fail("These key references have been reused for different keys since the plan was created. "
+                             f"{REPLAN}",
                              planned.key.reference)
 
 
@@ -79,8 +80,8 @@ class CopyingRoute(BaseRoute):
     def check_planned_work(self) -> None:
         self._check_approvals()
         self._check_client_version()
-        text = ("The plan leaves these keys and users undecided, so the migration will be incomplete. The plan gives "
-                "the reason for each one.")
+        text = ("The migration will be incomplete, because the plan has no migration method for these keys and users. "
+                "The plan marks each one as 'undecided' and explains why.")
         for planned in self._undecided_keys():
             self.report.finding(Level.WARNING, text, f"key {planned.key}")
         for name in self._undecided_users():
@@ -93,14 +94,15 @@ class CopyingRoute(BaseRoute):
                 if key_file and account.user.is_registered:
                     self.signer.unlock(key_file)
             except Failure as failure:
-                self.report.finding(Level.WARNING, "The script can't sign approvals with these keys.", str(failure))
+                self.report.finding(Level.WARNING, "The script can't load these private key files, so it can't use "
+                                    "them to sign quorum approvals.", str(failure))
         if self.client.capabilities.has_sessions:
             return
         for planned in self.pending_keys(*WRAPPING_METHODS):
             key = self.source.find_key(planned.reference)
             if key and key.needs_approval:
-                self.report.finding(Level.WARNING, "These keys will fail. Their quorum approvals require an "
-                                    "interactive cloudhsm-cli session, but "
+                self.report.finding(Level.WARNING, "These keys can't be migrated, because they require quorum "
+                                    "approvals. Approvals require an interactive cloudhsm-cli session, but "
                                     f"{self.client.capabilities.session_problem}.", str(key))
 
     def _check_client_version(self) -> None:
@@ -145,10 +147,12 @@ class CopyingRoute(BaseRoute):
         for planned in self._undecided_keys():
             drift = self.source_check.drift.get(planned.key.reference)
             if not (drift and drift.is_deleted):
-                self.report.fail(f"The plan leaves these keys undecided. {advice} --leave-key'.",
+                self.report.fail("These keys were not migrated, because the plan has no migration method for them. The "
+                                 f"plan marks them as 'undecided'. {advice} --leave-key'.",
                                  f"{planned.key}: {printable(planned.reason)}")
         for name in self._undecided_users():
-            self.report.fail(f"The plan leaves these users undecided. {advice} --leave-user'.", name)
+            self.report.fail("These users were not migrated, because the plan has no migration method for them. The "
+                             f"plan marks them as 'undecided'. {advice} --leave-user'.", name)
         for reference, planned in self.plan.keys.items():
             if planned.is_unseen:
                 key = self.source.find_key(reference)
@@ -160,5 +164,6 @@ class CopyingRoute(BaseRoute):
     def check_unseen_key(self, key: Key, owner: str) -> None:
         """Checks a key that still exists, and whose attributes the plan's inventory didn't show."""
         if not self.source_check.is_accounted_for(key.reference, key.label, owner):
-            self.report.fail("These keys were not migrated, because the plan's inventory didn't show their attributes. "
-                             f"{REPLAN} Include the passwords of the keys' owners.", str(key))
+            self.report.fail("These keys were not migrated, because their attributes were unknown when the plan was "
+                             f"created. {REPLAN} Add each key owner's password to the credentials file that you pass "
+                             "to 'collect'.", str(key))

@@ -36,8 +36,9 @@ def read_file(path: Path, report: Report) -> Passwords:
             raise Fatal(f"{place} is not in the format ROLE USERNAME:PASSWORD. Correct that line.")
         role, username, password = match.groups()
         if passwords.setdefault((username.lower(), role), password) != password:
-            raise Fatal(f"{place} gives the same user two passwords. If the user's password differs on the "
-                        "destination, put that line in a file for --destination-credentials.")
+            raise Fatal(f"{place} specifies a second password for the same user. If a user has a different password on "
+                        "the destination, put that password in a separate file, and pass the file with "
+                        "--destination-credentials.")
         if LIKELY_MISTAKE.fullmatch(password):
             report.warn(f"{place} has spaces, quotation marks, or a comment that will be treated as part of the "
                         "password.")

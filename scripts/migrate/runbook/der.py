@@ -39,7 +39,8 @@ def public_key_der(key: Key) -> bytes:
                          [identifier(EC_PUBLIC_KEY), identifier(CURVE_IDENTIFIERS[key.curve])])
             bits = bytes.fromhex(str(key.material["ec-point"]))
     except (KeyError, ValueError):
-        raise Failure(f"cloudhsm-cli doesn't show a usable public key for key {key}.") from None
+        raise Failure(f"Can't read the public key from the attributes of key {key}. A value is missing or invalid, or "
+                      "the curve is not supported.") from None
     return element(SEQUENCE, element(SEQUENCE, *algorithm), element(BIT_STRING, b"\0", bits))
 
 

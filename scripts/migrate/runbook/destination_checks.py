@@ -21,7 +21,7 @@ from .users import CREATE, Users
 
 TEMPORARY_KEYS = 3  # The transport key pair and the witness key.
 HSM1_CAPACITY, HSM2_CAPACITY = 3300, 16666
-USERS_DIFFER = "These users are not on the destination as planned."
+USERS_DIFFER = "These users are missing from the destination, or have the wrong settings there."
 
 
 def identity(key: Key, default_label: str = "") -> tuple[object, ...]:
@@ -108,8 +108,9 @@ class DestinationCheck:
         except Failure:
             return
         if incoming > 0 and present + incoming + TEMPORARY_KEYS > capacity:
-            self.report.finding(Level.WARNING, f"The destination has {present} keys and a capacity of {capacity}, but "
-                                f"the migration needs space for {incoming + TEMPORARY_KEYS} more. Delete unused keys.")
+            self.report.finding(Level.WARNING, "The destination doesn't have enough space for the "
+                                f"{incoming + TEMPORARY_KEYS} keys that the migration will create. The cluster can "
+                                f"store {capacity} keys, and already has {present}. Delete unused keys.")
 
     def check_users_can_be_added(self, except_user: str = "") -> None:
         for name, user in self.plan.users.items():
@@ -117,8 +118,9 @@ class DestinationCheck:
                 if name != except_user and self.users.is_missing(name):
                     self.users.check_can_add(user)
             except Failure as failure:
-                self.report.finding(Level.WARNING, "These users can't be added to the destination, so the keys that "
-                                    "they own or share will fail.", f"{name}: {failure}")
+                self.report.finding(Level.WARNING, "These users can't be added to the destination. As a result, the "
+                                    "script can't migrate keys that they own or that are shared with them.",
+                                    f"{name}: {failure}")
 
     # After the migration
 
@@ -189,11 +191,11 @@ class DestinationCheck:
     def _check_copy(self, row: Row, planned: Key, copy: Key | None) -> None:
         """Someone may have changed the copy while the other keys were being migrated."""
         if not copy:
-            self.results.fail(row, f"The copy {row.new_reference} is no longer on the destination. Run the same "
-                              "command again.")
+            self.results.fail(row, f"The migrated key {row.new_reference} no longer exists on the destination. Run the "
+                              "same command again.")
         elif differences_from_plan(planned, copy):
-            self.results.fail(row, f"The copy {row.new_reference} has changed on the destination "
-                              f"({listing(differences_from_plan(planned, copy))}). Correct the copy's attributes, and "
+            self.results.fail(row, f"The migrated key {row.new_reference} has changed on the destination "
+                              f"({listing(differences_from_plan(planned, copy))}). Correct that key's attributes, and "
                               "run the same command again.")
 
     def _check_copies_of_unmigrated_keys(self) -> None:
@@ -202,7 +204,8 @@ class DestinationCheck:
             copy = self.destination.find_key(planned.earlier_copy) if planned.earlier_copy else None
             # A key that the destination generated is a replacement with the same label, and not a copy.
             if copy and copy.origin["local"] is not True and differences_from_plan(planned.key, copy):
-                self.report.fail("These keys can't be migrated, and their existing copies on the destination have "
-                                 "different attributes. Keep the copies, because they can't be created again. Correct "
-                                 "their attributes, or exclude the keys with 'localhsm plan --leave-key'.",
+                self.report.fail("These keys were copied to the destination earlier, but their attributes differ from "
+                                 "the originals. Don't delete the copies, because the originals can no longer be "
+                                 "migrated. Correct the attributes of the copies, or exclude the original keys with "
+                                 "'localhsm plan --leave-key'.",
                                  f"{copy} ({listing(differences_from_plan(planned.key, copy))})")

@@ -80,7 +80,7 @@ class FinalInventory:
             outcome = self._host.run(command, stdin=credentials, variables=variables,
                                      seconds=COLLECT_SECONDS_PER_USER * (len(accounts) + 1))
         except Failure as failure:
-            self._report_gap(cluster, f"collect didn't finish. {failure}")
+            self._report_gap(cluster, f"The 'collect' script didn't finish. {failure}")
             return
         if outcome.status != 0:
             self._report_gaps(cluster, outcome.stderr.strip().rpartition("\n")[2], needs_key_store_keys)
@@ -113,7 +113,7 @@ class FinalInventory:
         with contextlib.suppress(Failure):
             entries = Json.load(self.directory / cluster.side / "gaps.json")["collect-gaps"].array()
             gaps = [(entry["keys-of"].text_or("").lower(), entry["reason"].text()) for entry in entries]
-        for username, reason in gaps or [("", last_message or "collect failed without a message.")]:
+        for username, reason in gaps or [("", last_message or "The 'collect' script failed without an error message.")]:
             if username == KMS_USER:
                 # While a key store is connected, only an admin can list its keys.
                 if needs_key_store_keys and not cluster.find_admin():
@@ -132,7 +132,7 @@ class FinalInventory:
                     self._report.fail("These users can't log in with the passwords in the credentials file.",
                                       f"{account.name} on the {cluster.side}: {account.obstacle}")
                     gaps.append({"cluster-id": cluster.id,
-                                 "reason": f"the login of {account.name} failed during the migration"})
+                                 "reason": f"user {account.name} couldn't log in during the migration"})
         if gaps:
             self._is_complete = False
             (self.directory / "logins.json").write_text(json.dumps({"collect-gaps": gaps}) + "\n")

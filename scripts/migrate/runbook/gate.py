@@ -64,7 +64,8 @@ class Gate:
         """Calls send, which runs the command, and returns its response. A dry run returns None."""
         shown = shell_command(command)
         if not self._is_open:
-            raise Fatal(f"Internal error: the preflight is not over, so this command was not run: {shown}")
+            raise Fatal("Internal error: this command was blocked, because the preflight checks haven't finished: "
+                        f"{shown}")
         if self.dry_run:
             write_line(STDOUT, f"{shown}  # as {user}" if user else shown)
             return None
@@ -90,7 +91,7 @@ class Gate:
         if self.dry_run:
             write_line(STDOUT, shell_command(command))
             return
-        self._report.log(f"Change of this host: {shell_command(command)}")
+        self._report.log(f"Changing the client configuration: {shell_command(command)}")
         try:
             run()
         except Failure as failure:

@@ -65,14 +65,15 @@ def guard_rehearsal(host: Host, programs: Programs, launcher: Path) -> str:
     """Stops a rehearsal that could reach AWS. Returns the simulator's endpoint, which every aws command is sent to."""
     endpoint = os.environ.get("AWS_ENDPOINT_URL", "")
     if os.environ.get("LOCALHSM_RUN") != "1" or not re.fullmatch(r"http://127\.0\.0\.1:\d+/?", endpoint):
-        raise Fatal("--rehearsal works only under 'localhsm run', which keeps it from reaching AWS. Run:\n"
+        raise Fatal("You must start a rehearsal with 'localhsm run', which prevents the script from reaching AWS. "
+                    "Run:\n"
                     f"    localhsm run -- bash {shell_word(str(launcher))} --rehearsal --credentials FILE")
     if not programs.is_simulated_cli:
-        raise Fatal(f"--rehearsal can't use {programs.cli}, which is not part of localhsm and could reach real HSMs. "
-                    "Put localhsm's programs first on the PATH.")
+        raise Fatal(f"A rehearsal can't use the program {programs.cli}, which is not part of localhsm and could reach "
+                    "real HSMs. Put localhsm's programs first on the PATH.")
     if programs.configure and "localhsm" not in host.version(programs.configure, "--version"):
-        raise Fatal(f"--rehearsal can't use {programs.configure}, which is not part of localhsm and could change the "
-                    "real client's configuration. Put localhsm's programs first on the PATH.")
+        raise Fatal(f"A rehearsal can't use the program {programs.configure}, which is not part of localhsm and could "
+                    "change the real client's configuration. Put localhsm's programs first on the PATH.")
     return endpoint
 
 
@@ -99,21 +100,23 @@ def has_local_endpoint(path: str) -> bool:
 def guard_real(host: Host, programs: Programs) -> None:
     """Stops a real run that could reach the simulator."""
     if os.environ.get("LOCALHSM_RUN"):
-        raise Fatal("--real doesn't work under 'localhsm run'. Use --rehearsal, or start the script directly.")
+        raise Fatal("You can't pass --real when you start the script with 'localhsm run'. Use --rehearsal, or start "
+                    "the script directly.")
     if programs.is_simulated_cli:
-        raise Fatal(f"--real can't use {programs.cli}, which is localhsm's simulated client. "
-                    "Put AWS's client first on the PATH.")
+        raise Fatal(f"A real migration can't use the program {programs.cli}, which is localhsm's simulated client. Put "
+                    "AWS's client first on the PATH.")
     for name, value in os.environ.items():
         if name.startswith("AWS_ENDPOINT_URL") and LOCAL_URL.match(value):
-            raise Fatal(f"--real can't run while {name} points to this host instead of AWS. Unset that variable.")
+            raise Fatal(f"You passed --real, but the environment variable {name} points to this host instead of AWS. "
+                        "Unset that variable.")
     for variable, default in ("AWS_CONFIG_FILE", "config"), ("AWS_SHARED_CREDENTIALS_FILE", "credentials"):
         path = os.environ.get(variable) or os.path.expanduser(f"~/.aws/{default}")
         if has_local_endpoint(path):
-            raise Fatal(f"--real can't use the current profile in {path}, because its endpoint_url points to this host "
+            raise Fatal(f"You passed --real, but the endpoint_url of the current profile in {path} points to this host "
                         "instead of AWS. Set AWS_PROFILE to another profile.")
     if "localhsm" in host.version("aws", "--version"):
-        raise Fatal(f"--real can't use {shutil.which('aws')}, which is localhsm's substitute for the AWS CLI. "
-                    "Put the AWS CLI first on the PATH.")
+        raise Fatal(f"A real migration can't use the program {shutil.which('aws')}, which is localhsm's substitute for "
+                    "the AWS CLI. Put the AWS CLI first on the PATH.")
 
 
 def guard_account(aws: Aws, region: str, report: Report) -> str:
@@ -127,7 +130,7 @@ def guard_account(aws: Aws, region: str, report: Report) -> str:
     account, user, arn = identity
     # The simulator's account ID is configurable, but its user ID is not.
     if account == SIMULATED_ACCOUNT or user == SIMULATED_USER:
-        raise Fatal(f"--real can't use the account {account}, because the localhsm simulator responded instead of AWS. "
-                    "Check the endpoint and proxy settings of the AWS CLI.")
+        raise Fatal(f"You passed --real, but the AWS CLI is connected to the localhsm simulator (account {account}) "
+                    "instead of AWS. Check the endpoint and proxy settings of the AWS CLI.")
     report.say(f"AWS account: {printable(account)}")
     return arn

@@ -66,7 +66,7 @@ class Route(BaseRoute):
         self._keys_before: dict[str, dict[str, Key]] = {}  # By owner and reference, for the owners who could log in.
 
     def destination_name(self) -> str:
-        return f"the same cluster with {NEW_TYPE} HSMs"
+        return f"the HSM type {NEW_TYPE}"
 
     def accepted_options(self) -> Collection[str]:
         return IN_PLACE_OVERRIDES
@@ -85,14 +85,15 @@ class Route(BaseRoute):
 
     def check_source_cluster(self) -> None:
         if self.source_check.is_changing_type:
-            self.report.say(f"AWS is already changing the HSM type of {self.source.id}, which is "
+            self.report.say(f"AWS is already changing the HSM type of {self.source.id}. The cluster's state is "
                             f"{self.source.description.state}.")
             self._print_rollback()
             if not self.options.preflight:
                 self._await_change()
         self._was_already_migrated = self.source_check.is_migrated
         if self._was_already_migrated:
-            self.report.say(f"{self.source.id} already has {NEW_TYPE} HSMs, so this run only verifies it.")
+            self.report.say(f"The HSM type of {self.source.id} is already {NEW_TYPE}, so this run only verifies the "
+                            "cluster's users and keys.")
             self._print_rollback()
             check_is_ready(self.source, self.report)
             self.check_hsm_count()
@@ -103,7 +104,7 @@ class Route(BaseRoute):
     def await_source(self) -> None:
         if self._was_already_migrated and not self.options.preflight:
             with contextlib.suppress(Failure):  # _log_in_again reports the failure.
-                self.waiter.for_hsms("the client can reach the new HSMs", self.source.list_users)
+                self.waiter.for_hsms("the new HSMs to become reachable", self.source.list_users)
 
     def check_planned_work(self) -> None:
         if not self._was_already_migrated:
@@ -133,8 +134,9 @@ class Route(BaseRoute):
         """Gives an operator who is watching a real run the chance to act on the preflight's messages."""
         if self.options.mode != "real" or self.options.dry_run or self._was_already_migrated or not is_in_foreground():
             return
-        reply = prompt(f"AWS will replace all HSMs of {self.source.id}. Make sure that every HSM has the current "
-                       "passwords of the users named above, especially the admins. Type 'yes' to start: ",
+        reply = prompt(f"AWS will replace all HSMs of {self.source.id}. If an HSM might have missed a password change "
+                       "for a user named above, stop now and set that password again. This matters most for admins. "
+                       "Type 'yes' to start: ",
                        self.options.approval_timeout, is_secret=False)
         if reply != "yes":
             raise Fatal("The migration wasn't confirmed, so it was not started.")
@@ -178,9 +180,10 @@ class Route(BaseRoute):
                         f"{self._describe_state()} Find out who else is working on the cluster.")
 
     def _request_change(self) -> None:
-        self.report.say(f"You can roll back for {ROLLBACK_HOURS} hours after the migration starts, which by this "
-                        f"host's clock is until about {utc_time(time.time() + ROLLBACK_HOURS * 3600)}. "
-                        f"To roll back, run:\n    {self._rollback_command()}")
+        self.report.say(f"You can start a rollback within {ROLLBACK_HOURS} hours after the migration starts. Based on "
+                        f"this host's clock, the deadline is about {utc_time(time.time() + ROLLBACK_HOURS * 3600)}. To "
+                        "roll back, run:\n"
+                        f"    {self._rollback_command()}")
         self.progress.save(HSMS_RECORD, self._hsm_ids())
         self.progress.save(CHANGE_RECORD, REQUESTED)
         self._is_request_unconfirmed = not self.options.dry_run
@@ -232,14 +235,16 @@ class Route(BaseRoute):
     def _await_change(self) -> None:
         self._notice_start()
         self.report.say("AWS needs about half an hour to replace each HSM.")
-        self.waiter.for_aws("AWS has replaced the HSMs", MAX_WAIT_MINUTES, self._has_aws_finished,
+        self.waiter.for_aws("AWS to replace the HSMs", MAX_WAIT_MINUTES, self._has_aws_finished,
                             lambda: f"{listing(self.source.description.operations_in_progress)}.")
         if self.options.dry_run:
             return
         if not self.source_check.is_migrated:
-            outcome = ("AWS accepted the migration, but has either reverted it or not started it yet."
+            outcome = ("AWS accepted the request, but the HSM type hasn't changed. Either the migration hasn't started "
+                       "yet, or AWS has rolled it back."
                        if self._is_request_unconfirmed else
-                       "The migration was rolled back, either on request or because AWS reverted it.")
+                       "The migration was rolled back. Either someone requested the rollback, or AWS started it "
+                       "automatically.")
             raise Fatal(f"{outcome} {self._describe_state()} Before you migrate again, check that every HSM is "
                         "healthy, and that all clients that connected in the last 7 days use Client SDK 5.9 or later. "
                         "The script won't request the migration again unless you pass --allow-rolled-back.")
@@ -265,8 +270,8 @@ class Route(BaseRoute):
         with contextlib.suppress(ValueError):
             deadline = utc_time(float(deadline))  # AWS CLI 1 prints seconds since the epoch.
         limit = (f"The rollback deadline is {deadline}." if deadline else
-                 f"A rollback is possible only for {ROLLBACK_HOURS} hours after the migration started. AWS shows no "
-                 "deadline, so that time may have passed.")
+                 f"A rollback is possible only for {ROLLBACK_HOURS} hours after the migration started. AWS doesn't "
+                 "report a rollback deadline for this cluster, so it might already be too late to roll back.")
         return (f"{limit} A rollback restores the users and keys from the start of the migration, and discards later "
                 f"changes. To roll back, run:\n    {self._rollback_command()}")
 
@@ -296,13 +301,14 @@ class Route(BaseRoute):
     def _check_for_rollback(self) -> None:
         if self.source_check.is_changing_type or not self._was_rolled_back():
             return
-        text = "The cluster was rolled back after an earlier attempt to migrate it."
+        text = "An earlier attempt to migrate this cluster appears to have been rolled back."
         if "--allow-rolled-back" in self.options.overrides:
             self.report.override("--allow-rolled-back", text)
         else:
-            self.report.finding(Level.STOP, f"{text} {self._describe_state()} If that attempt was only minutes ago, "
-                                "AWS may not show it yet, so wait and run the same command again. Otherwise, find out "
-                                "why it was rolled back. To migrate the cluster again, pass --allow-rolled-back.")
+            self.report.finding(Level.STOP, f"{text} {self._describe_state()} A new migration can take several minutes "
+                                "to appear in the cluster's state. If you just requested one, wait, and then run the "
+                                "same command again. Otherwise, find out why the migration was rolled back. To migrate "
+                                "the cluster again, pass --allow-rolled-back.")
 
     def clean_up(self, has_finished: bool) -> None:
         """Puts the rollback command into the summary, however the run ended."""
@@ -311,23 +317,24 @@ class Route(BaseRoute):
                 self.source.describe()
             self._notice_start()
         if self._is_request_unconfirmed:
-            self.report.note(f"If the migration has started, you can roll it back for {ROLLBACK_HOURS} hours. To roll "
-                             f"back, run:\n    {self._rollback_command()}")
+            self.report.note(f"If the migration has started, you have {ROLLBACK_HOURS} hours to request a rollback. To "
+                             "roll back, run:\n"
+                             f"    {self._rollback_command()}")
         elif self._can_roll_back():
             self.report.note(self._describe_rollback())
 
     def aws_activity(self) -> list[str]:
         if not self._is_request_unconfirmed:
             return super().aws_activity()
-        return [f"The request to migrate {self.source.id} was sent, but AWS doesn't show the migration yet. It can "
-                "take several minutes to appear, so assume that AWS is working on the cluster."]
+        return [f"The request to migrate {self.source.id} was sent, but AWS doesn't show the migration yet. A "
+                "migration can take several minutes to appear, so AWS might already be replacing the HSMs."]
 
     # Step 3: the verification
 
     def _log_in_again(self) -> None:
         """Tests each working password once more, because the new HSMs may have an older one."""
         try:
-            self.waiter.for_hsms("the client can reach the new HSMs", self.source.list_users)
+            self.waiter.for_hsms("the new HSMs to become reachable", self.source.list_users)
         except Failure as failure:
             raise Fatal("AWS has migrated the cluster, but cloudhsm-cli can't reach it, so no keys have been verified "
                         f"yet. {failure} Check the client configuration and the network.") from None
@@ -370,8 +377,8 @@ class Route(BaseRoute):
     def _verify_label(self, row: Row, labels: dict[str, str], owner: Account) -> None:
         """Checks the reference and the label, which are all that an admin can see of another user's key."""
         if labels.get(row.reference) != row.label:
-            raise Failure("An admin's key list has no key with this reference and label. "
-                          f"{self.source_check.replan_advice()}")
+            raise Failure("The script listed the cluster's keys as an admin, but found no key with this reference and "
+                          f"label. {self.source_check.replan_advice()}")
         row.new_reference, row.proof = row.reference, LABEL_ONLY
         self.results.succeed(row, f"{owner.name} can't log in. {owner.obstacle}")
 

@@ -18,7 +18,8 @@ from .results import Results, Row
 from .source_checks import SourceCheck
 from .text import listing
 
-KEEP_INVENTORY = "Don't overwrite the old inventory, which records the cluster before the migration."
+KEEP_INVENTORY = ("Don't overwrite the files that 'collect' saved before the migration, because they record the "
+                  "cluster's original contents.")
 
 
 def override_for(username: str) -> str:
@@ -48,8 +49,8 @@ class InPlaceSourceCheck(SourceCheck):
         if not self.is_migrated and not self.is_changing_type:
             return REPLAN
         return ("To restore the earlier state, roll back with the command that this script prints. To accept the "
-                "difference instead, repeat your 'localhsm plan' command with the old inventory, and add --leave-key "
-                f"or --leave-user. {KEEP_INVENTORY}")
+                "changed key or user instead, repeat your original 'localhsm plan' command, and exclude that key or "
+                f"user with --leave-key or --leave-user. {KEEP_INVENTORY}")
 
     def can_skip_user(self, username: str) -> bool:
         return super().can_skip_user(username) or username not in self.plan.users
@@ -85,13 +86,14 @@ class InPlaceSourceCheck(SourceCheck):
         """AWS also migrates the keys that nobody has listed, but their loss would go unnoticed."""
         option = override_for(username)
         if option in self._overrides:
-            self.report.override(option, f"The keys of {username} are not fully checked.")
+            self.report.override(option, f"The script can't verify the attributes of the keys that {username} owns.")
             return
         # This risk has its own option, so --allow-warnings must not override it.
         is_stop = "--allow-warnings" in self._overrides and not self.is_migrated
         self.report.finding(Level.STOP if is_stop else Level.NOT_CHECKED,
-                            "The keys of these users weren't listed, so losing one in the migration could go "
-                            f"unnoticed. Fix the cause, or pass {option} to accept that risk.", reason)
+                            "The key lists for these users are missing, so the script might not notice if the "
+                            f"migration loses one of their keys. Fix the cause, or pass {option} to accept that risk.",
+                            reason)
 
     # Before the change
 
@@ -100,17 +102,18 @@ class InPlaceSourceCheck(SourceCheck):
             return
         for gap in self.plan.gaps or ["-"]:
             if gap == "-":
-                self.report.finding(Level.WARNING, "The plan is incomplete, or requires a repair first. Follow the "
-                                    f"steps that the plan lists under 'Before you start'. {REPLAN}")
+                self.report.finding(Level.WARNING, "The plan is incomplete, or it reports problems in the cluster that "
+                                    "you must fix first. Follow the steps that the plan lists under 'Before you "
+                                    f"start'. {REPLAN}")
             elif not self.can_skip_user(gap):
-                self._report_unlisted_keys(gap, f"The plan's inventory is missing the key list of {gap}.")
+                self._report_unlisted_keys(gap, f"The keys that {gap} owns were not listed when the plan was created.")
 
     def check_admin_can_log_in(self) -> None:
         try:
             self.source.admin()
         except Failure as failure:
             if "--allow-missing-passwords" in self._overrides:
-                self.report.override("--allow-missing-passwords", "No admin's login is tested.")
+                self.report.override("--allow-missing-passwords", "The script can't confirm that an admin can log in.")
             else:
                 self.report.finding(Level.STOP, f"{failure} Without an admin's password, the script can't confirm that "
                                     "you can manage the cluster before and after the migration. Add one to the "
@@ -124,9 +127,9 @@ class InPlaceSourceCheck(SourceCheck):
         """
         names = [account.name for account in self.source.accounts() if account.user.role == ADMIN or not account.keys]
         if names:
-            self.report.say(f"The passwords of these users can't be compared between the HSMs: {listing(names)}. If an "
-                            "HSM missed a password change, the migration may restore the old password. Unless you can "
-                            "rule that out, set these passwords again before you migrate.")
+            self.report.say("The script can't confirm that these users have the same password on every HSM: "
+                            f"{listing(names)}. If an HSM missed a password change, the migration may restore the old "
+                            "password. Unless you can rule that out, set these passwords again before you migrate.")
 
     # After the change
 
@@ -137,8 +140,8 @@ class InPlaceSourceCheck(SourceCheck):
                 continue
             if planned.is_unlisted and not (name == KMS_USER and admin_listed_unseen_keys):
                 self.report.fail("The plan doesn't list the keys of these users, so the script can't tell whether any "
-                                 "were lost. To accept that, repeat your 'localhsm plan' command with the old "
-                                 f"inventory, and add --leave-user. {KEEP_INVENTORY}", name)
+                                 "were lost. To skip these users, repeat your original 'localhsm plan' command, and "
+                                 f"add --leave-user. {KEEP_INVENTORY}", name)
             if planned.was_unlocked and self.source.user(name).is_locked:
                 self.report.fail("These users are locked out. An admin can unlock them with 'user change-password'.",
                                  name)
@@ -152,4 +155,5 @@ class InPlaceSourceCheck(SourceCheck):
                 return
             if actual < planned:
                 self.report.fail("These services have lower quorum values than in the plan. Restore them with 'quorum "
-                                 "token-sign set-quorum-value'.", f"{service}: {actual}, but {planned} in the plan")
+                                 "token-sign set-quorum-value'.", f"The value for the '{service}' service is {actual}, "
+                                 f"but the plan expects {planned}.")

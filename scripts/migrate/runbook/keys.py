@@ -96,7 +96,7 @@ class Key:
     def manage_quorum(self) -> int:
         value = self.settings["manage-quorum"]
         if not isinstance(value, int):
-            raise Failure(f"The HSMs disagree about the quorum value of key {self}.")
+            raise Failure(f"The quorum value of key {self} differs between the HSMs.")
         return value
 
     def has_same_type(self, other: Key) -> bool:

@@ -110,8 +110,8 @@ class KmsKeys:
         except Failure as failure:
             if has_code(failure, "AccessDeniedException", "AccessDenied") and not saved_reference:
                 # A key policy can hide other people's keys.
-                self._report.note("Access to the description or tags of these KMS keys was denied, so the script "
-                                  "assumed that no earlier run created them.", printable(arn))
+                self._report.note("The script isn't allowed to read the description or tags of these KMS keys. It "
+                                  "assumed that they don't belong to this migration.", printable(arn))
             elif not has_code(failure, "NotFoundException"):
                 raise Fatal(f"Can't read the KMS key {printable(arn)}, which an earlier run may have created. "
                             f"{failure} To avoid duplicates, no KMS keys were created.") from None
@@ -143,6 +143,7 @@ class KmsKeys:
         if (kms_key.spec, kms_key.usage) == (planned.kms_spec, planned.kms_usage):
             self.by_reference.setdefault(reference, kms_key)
         else:
-            self._report.note("Another plan imported these keys with a different key spec or usage. Those KMS keys "
-                              "were left unchanged.",
-                              f"{planned.key} is in {kms_key.arn} as {kms_key.spec} for {kms_key.usage}")
+            self._report.note("An earlier migration imported these keys into AWS KMS with a different key spec or key "
+                              "usage. The script didn't reuse or change those KMS keys.",
+                              f"Key {planned.key} was imported as {kms_key.arn}, with key spec {kms_key.spec} and key "
+                              f"usage {kms_key.usage}.")

@@ -48,5 +48,6 @@ def check_labels(plan: Plan, source_file: Path, destination_file: Path, migrated
         if label and (planned.is_migrated or planned.earlier_copy) and any(
                 after[search] > max(before[search], 1)
                 for search in searches(label, key.key_class, [key.owner, *key.shared_users])):
-            report.fail("The labels of these keys match more keys on the destination than on the source, so "
-                        "applications may use the wrong key. Change the labels of the other keys.", str(key))
+            report.fail("The destination has additional keys with the same labels as these migrated keys. An "
+                        "application that searches by label might use the wrong key. Change the labels of the "
+                        "additional keys.", str(key))

@@ -121,8 +121,8 @@ def load_route(plan: Plan) -> type[BaseRoute]:
     try:
         route_class: type[BaseRoute] = importlib.import_module(f"{__package__}.{ROUTE_MODULES[plan.kind]}").Route
     except (KeyError, ModuleNotFoundError):
-        raise Fatal(f"This runbook doesn't include the code for a destination of the type '{plan.kind}', which "
-                    f"{plan.path} specifies. Run 'localhsm plan --runbook' again.") from None
+        raise Fatal(f"The plan {plan.path} specifies the destination type '{plan.kind}', but this script was generated "
+                    "for a different type. Run 'localhsm plan --runbook' again.") from None
     return route_class
 
 
@@ -177,7 +177,8 @@ def run_preflight(route: BaseRoute) -> None:
         raise
     route.judge_preflight()
     if route.options.preflight:
-        route.report.say("The preflight found no problems in what it could check. Nothing was changed.")
+        route.report.say("The preflight checks found no problems. Any checks that couldn't run are listed above. "
+                         "Nothing was changed.")
     else:
         route.finish_preflight()
         route.client.close_sessions()

@@ -49,7 +49,8 @@ class Quotas:
         """The resource is a key of DEFAULT_QUOTAS. The needed number includes the resources that already exist."""
         quota = self._read(region, resource)
         advice = ("Request an increase in Service Quotas." if self._mode == "real" else
-                  f"On AWS, request an increase in Service Quotas. Here, use 'localhsm set quota-{resource.lower()}'.")
+                  "On AWS, request an increase in Service Quotas. In a rehearsal, raise the simulated quota with "
+                  f"'localhsm set quota-{resource.lower()}'.")
         problem = f"The migration needs a quota of {needed} {resource} in {region}"
         if quota is not None and needed > quota:
             self._report.finding(Level.STOP, f"{problem}, but the quota is {quota}. {advice}")
@@ -113,8 +114,8 @@ class NewCluster:
                 raise UsageError(text)
             self._report.finding(Level.STOP, text)
         if self.hsm_count < 2:
-            self._report.finding(Level.STOP, "The plan has fewer than two HSMs for the new cluster, but the client "
-                                 "uses only keys that are on at least two. Pass --hsms 2.")
+            self._report.finding(Level.STOP, "The plan specifies fewer than two HSMs for the new cluster. By default, "
+                                 "the client can use a key only if at least two HSMs have it. Pass --hsms 2.")
         if not self._cluster.id:
             quotas.check(region, "clusters", self._other_clusters + 1)
         if len(self._cluster.description.hsms) < self.hsm_count:
@@ -148,13 +149,14 @@ class NewCluster:
 
     def await_creation(self) -> None:
         record_cluster_id(self._cluster, self._plan, self._options)
-        name = "would be" if self._cluster.is_assumed else f"is {self._cluster.id}"
-        self._report.note(f"The new cluster {name} in {self._cluster.region}. AWS charges for each of its HSMs by the "
-                          "hour.")
+        region = self._cluster.region
+        location = (f"The migration would create a cluster in {region}." if self._cluster.is_assumed else
+                    f"The new cluster is {self._cluster.id} in {region}.")
+        self._report.note(f"{location} AWS charges by the hour for each HSM in the new cluster.")
         if self.hsm_count != self._plan.destination.hsms:
-            self._report.note(f"Because of --hsms, the new cluster gets {plural(self.hsm_count, 'HSM')} instead of the "
-                              f"planned {self._plan.destination.hsms}.")
-        self._waiter.for_aws(f"{self._cluster.id} is ready", 30, self._cluster.is_idle)
+            self._report.note(f"The plan specifies {plural(self._plan.destination.hsms, 'HSM')} for the new cluster, "
+                              f"but you requested {self.hsm_count} with --hsms.")
+        self._waiter.for_aws(f"{self._cluster.id} to become ready", 30, self._cluster.is_idle)
 
     def add_hsms(self, count: int) -> None:
         """Adds HSMs until the cluster has this many, and spreads them across its Availability Zones."""
@@ -170,4 +172,4 @@ class NewCluster:
                 raise Fatal(f"Can't add an HSM to {cluster.id}. {failure}") from None
             if not response:
                 self._assumed_hsms += 1
-            self._waiter.for_aws(f"{hsm_id} is active", 60, lambda: cluster.is_idle_with_hsm(hsm_id))
+            self._waiter.for_aws(f"{hsm_id} to become active", 60, lambda: cluster.is_idle_with_hsm(hsm_id))

@@ -17,39 +17,45 @@ from .text import printable
 HELP = """\
 usage: bash migrate.sh --rehearsal|--real --credentials FILE [option...]
 
-Migrates the users and keys of an AWS CloudHSM cluster as plan.json in the same directory describes.
+Migrates the users and keys of an AWS CloudHSM cluster. The script follows the plan.json file in its own directory.
 
   --rehearsal                     Run against the simulator: localhsm run -- bash migrate.sh --rehearsal ...
   --real                          Run against AWS
   --credentials FILE              Passwords, one user per line: ROLE USERNAME:PASSWORD. FILE can be /dev/stdin
   --destination-credentials FILE  Passwords that differ on the destination, including those of new users
-  --preflight                     Only compare the clusters with the plan, as every run does first
-  --dry-run                       Log in and read, but print the commands that change something instead of running them
-  --allow-new-keys                Continue if the source has keys or users that aren't in the plan, and list them
+  --preflight                     Check that the clusters match the plan, and exit without migrating
+  --dry-run                       Log in and check the clusters, and then print the migration commands without
+                                  running them
+  --allow-new-keys                Continue even if the source has keys or users that aren't in the plan
   --skip-iam-check                Don't check the required permissions with the IAM policy simulator
-  --single-commands               Start cloudhsm-cli for each command, and never send a password through a pipe
+  --single-commands               Run each cloudhsm-cli command in a separate process instead of an interactive
+                                  session. Passwords are then never sent through a pipe
   --signing-keys DIR              Sign quorum and MFA tokens with DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem
-  --approval-timeout SECONDS      How long to wait for people. Default: 1800, or 30 in a rehearsal without a terminal
+  --approval-timeout SECONDS      How long to wait for quorum approvals, typed input, or network access to the
+                                  destination. The default is 1800, or 30 in a rehearsal without a terminal
   --rsa-bits 2048|3072|4096       The size of temporary RSA wrapping keys. Default: 4096, or 2048 in a rehearsal
 
-For an in-place migration, these options override checks that AWS doesn't require. Each use is logged:
-  --allow-connected-key-store     Continue if kmsuser can't log in. Its keys are checked only by reference and label
-  --allow-missing-passwords       Continue if other crypto users can't log in, or if no admin can
-  --allow-rolled-back             Migrate again although an earlier migration of this cluster was rolled back
-  --allow-warnings                Continue after other warnings, such as a key that has changed since the plan
+The following options override this script's safety checks for an in-place migration. Each use is logged:
+  --allow-connected-key-store     Continue even if a connected KMS custom key store prevents logging in as kmsuser.
+                                  The key store's keys are then checked only by reference and label
+  --allow-missing-passwords       Continue even if the script can't log in as an admin or as some crypto users
+  --allow-rolled-back             Migrate again even if an earlier migration of this cluster was rolled back
+  --allow-warnings                Continue despite warnings, such as a key that changed after the plan was created
 
 If the plan creates a cluster:
   --destination-cluster-id ID     Use this active cluster instead of creating one
-  --subnet-ids ID,ID...           The cluster's subnets. Default: the source's. Required with --real in another Region
+  --subnet-ids ID,ID...           The new cluster's subnets. By default, the script uses the source's subnets. You
+                                  must specify this option for a real migration to another Region
   --hsms NUMBER                   The number of HSMs. Default: as planned
   --backup-id ID                  Restore this backup of the source instead of a new backup
   --ca-cert FILE                  The CA certificate. For a clone, this is the source's CA certificate
   --ca-key FILE                   The CA's private key, to sign the new cluster's certificate. Default: create a CA
 
-Passphrases of private keys are read from SIGNING_KEY_PASS_PHRASE, one per line, or prompted for on the terminal.
+If a private key is encrypted, the script prompts for its passphrase. To avoid the prompts, set the environment
+variable SIGNING_KEY_PASS_PHRASE to the passphrases, one per line.
 
 The exit status is 0 if the migration is complete, 2 for a usage error, 130 after a signal, and 1 otherwise. After a
-failure or an interruption, run the same command again. It finds its earlier work and creates nothing twice."""
+failure or an interruption, run the same command again. The script resumes without creating duplicates."""
 
 IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords", "--allow-rolled-back",
                       "--allow-warnings")
@@ -60,7 +66,8 @@ PATH_OPTIONS = ("--credentials", "--destination-credentials", "--signing-keys", 
 VALUE_FORMATS = {
     "--approval-timeout": ("0|[1-9][0-9]{0,5}", "a number of seconds"),
     "--rsa-bits": ("2048|3072|4096", "2048, 3072, or 4096"),
-    "--hsms": ("[2-9]|1[0-9]|2[0-8]", "a number from 2 to 28, because the client uses only keys that are on two HSMs"),
+    "--hsms": ("[2-9]|1[0-9]|2[0-8]", "a number from 2 to 28. By default, the client can use a key only if at least "
+               "two HSMs have it"),
     "--destination-cluster-id": ("cluster-[a-zA-Z0-9]+", "a cluster ID, such as cluster-abcdefghijk"),
     "--backup-id": ("backup-[a-zA-Z0-9]+", "a backup ID, such as backup-abcdefghijk"),
     "--subnet-ids": ("(subnet-[a-f0-9]+[, ]?)+", "subnet IDs that are separated by commas"),
@@ -109,7 +116,8 @@ def split_arguments(arguments: Sequence[str]) -> tuple[set[str], dict[str, str]]
         if argument in FLAGS:
             flags.add(argument)
         elif not argument.startswith("--"):
-            raise UsageError(f"Argument {position} is not an option.")
+            raise UsageError(f"Unexpected argument at position {position}. The script accepts only options that begin "
+                             "with '--'.")
         elif name in FLAGS:
             raise UsageError(f"{name} doesn't accept a value.")
         elif name not in PATH_OPTIONS and name not in VALUE_FORMATS:

@@ -11,7 +11,7 @@ from .keys import TAG, Key, key_from_plan
 from .text import quoted
 from .values import Json
 
-REPLAN = "Run 'collect' and 'localhsm plan --lists' again."
+REPLAN = "Run the 'collect' script again, and then create a new plan with 'localhsm plan --lists'."
 NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
 QUORUM_SERVICES = ("user", "quorum", "cluster")
 OWNERLESS_KEYS = "only an admin saw "  # How collect reports keys whose owners didn't list them.
@@ -170,7 +170,7 @@ def read_gaps(root: Json, users: list[PlannedUser]) -> tuple[str, ...]:
 
 def parse_plan(path: Path, root: Json) -> Plan:
     if root["format"].scalar() != 1:
-        raise Failure("It is not in plan format 1.")
+        raise Failure("The file's 'format' field is missing or has an unsupported value.")
     destination, is_complete = root["destination"], root["complete"].is_set
     keys: dict[str, PlannedKey] = {}
     keys_by_owner: dict[str, list[PlannedKey]] = {}

@@ -20,11 +20,12 @@ def check_source_identity(source: Cluster, mode: str, report: Report) -> bool:
     if actual == source.planned.certificate_sha256:
         return True
     if mode == "rehearsal" and (source.planned.certificate_sha256 or source.planned.is_twin):
-        report.say("The source is a twin with dummy keys, so its key material is not compared with the plan.")
+        report.say("The source is a simulated replica of your cluster, and contains dummy keys. The script therefore "
+                   "won't compare public keys or key check values with the plan.")
         return False
     if source.planned.certificate_sha256:
-        report.finding(Level.STOP, "The source's cluster certificate doesn't match the plan, so the plan was created "
-                       f"for another cluster or for a twin. {REPLAN}")
+        report.finding(Level.STOP, "The source's cluster certificate doesn't match the plan. The plan was created for "
+                       f"a different cluster, or for a simulated replica of this cluster. {REPLAN}")
     return True
 
 
@@ -61,5 +62,6 @@ def check_iam_actions(aws: Aws, region: str, caller_arn: str, actions: Sequence[
                             "--query", "EvaluationResults[?EvalDecision != 'allowed'].EvalActionName")
     for action in output:
         if ":" in action:
-            report.finding(Level.STOP, "IAM denies these actions. Grant them, or pass --skip-iam-check if a policy "
-                           "condition allows them.", printable(action))
+            report.finding(Level.STOP, "The IAM policy simulator reports that you aren't allowed to perform these "
+                           "actions. Add them to your IAM policy. The simulator can be wrong if your policy uses "
+                           "conditions. In that case, pass --skip-iam-check.", printable(action))

@@ -50,8 +50,9 @@ def compare_mtls(source: Cluster, destination: Cluster, report: Report, is_clone
                         "authenticate the source's clients. Register each missing certificate on the destination "
                         "with 'cluster mtls register-trust-anchor'.")
         elif wanted - actual:
-            report.note("The source has trust anchors for mutual TLS, which aren't migrated. Register them on the "
-                        "destination, and set the enforcement level.")
+            report.note("The source has trust anchors for mutual TLS, which aren't migrated. Register the trust "
+                        "anchors on the destination. If the source enforces mutual TLS, also run 'cluster mtls "
+                        "set-enforcement --level cluster' on the destination.")
         if actual - wanted:
             report.note("The destination has trust anchors for mutual TLS that the source doesn't have. Check that the "
                         "destination should trust those clients.")

@@ -104,8 +104,8 @@ class Recognizer:
             is_same = self._is_same_key(original, candidate)
             if is_same is None:
                 raise Failure(f"Key {candidate.reference} on the destination has the same label, but its material "
-                              "can't be compared because it is not extractable. If it is another key, change its "
-                              "label, and run the same command again.")
+                              f"can't be compared because it is not extractable. If key {candidate.reference} is not a "
+                              "copy of the source key, change its label, and run the same command again.")
             if is_same:
                 raise Failure(f"The destination already has this key as {candidate.reference}, but with different "
                               f"attributes ({listing(differences(original.settings, candidate.settings))}). Correct or "

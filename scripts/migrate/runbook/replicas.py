@@ -28,7 +28,7 @@ def await_synchronization(account: Account, waiter: Waiter, ignore: Callable[[Ke
                 raise Failure(f"Key {key} is not on every HSM of the {account.cluster.side}.")
 
     try:
-        waiter.for_hsms("AWS has synchronized the keys", check)
+        waiter.for_hsms("AWS to synchronize the keys", check)
     except Failure:
         refresh_from_every_hsm(account)
 

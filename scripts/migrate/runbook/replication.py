@@ -51,11 +51,13 @@ def verify_replica(reference: str, source_check: SourceCheck, owner_on_clone: Ac
     original, replica = source_check.require_as_planned(reference), key_on_every_hsm(owner_on_clone, reference)
     different = replica_differences(original, replica)
     if not original.has_same_type(replica) or original.has_other_material(replica):
-        raise Failure(f"The clone has a different key with this reference ({different}), which may be the only copy "
-                      "of that key. Migrate to a new clone, or exclude this key with 'localhsm plan --leave-key'.")
+        raise Failure(f"On the clone, this reference belongs to a different key ({different}). Don't delete the "
+                      "clone's key, because it might not exist anywhere else. Migrate to a new clone, or exclude this "
+                      "key with 'localhsm plan --leave-key'.")
     if different:
-        raise Failure(f"The key is different on the clone ({different}), and replication doesn't update an existing "
-                      "key. Correct the key's attributes on the clone, and run the same command again.")
+        raise Failure(f"The clone has this key, but with different attributes ({different}). Replication doesn't "
+                      "update an existing key. Correct the key's attributes on the clone, and run the same command "
+                      "again.")
 
 
 @dataclass
@@ -80,7 +82,8 @@ class Replication:
             try:
                 self._migrate_as_admin(rows, failure, was_rejected=on_source.was_rejected or on_clone.was_rejected)
             except Failure as admin_failure:
-                raise Failure(f"{failure} An admin can't replicate the keys either. {admin_failure}") from None
+                raise Failure(f"{failure} The script then tried to replicate the keys as an admin, but that also "
+                              f"failed. {admin_failure}") from None
         else:
             self._migrate_as_owner(rows, on_source, on_clone)
 

@@ -36,7 +36,7 @@ EARLIER_RUN = "an earlier run"
 LABEL_ONLY = "reference and label only"
 PROOF_DESCRIPTIONS = {
     CHECK_VALUE: "verified by key check value",
-    WITNESS: "verified by wrapping both keys with the same key",
+    WITNESS: "verified by wrapping the original and the copy, and comparing the results",
     EARLIER_WITNESS: "verified in an earlier run",
     PUBLIC_KEY: "verified by public key",
     SIGNATURE: "verified by public key and a test signature",
@@ -48,7 +48,8 @@ PROOF_DESCRIPTIONS = {
 }
 
 # The "detail" of a key in a resumed rehearsal of an in-place migration.
-MATERIAL_NOT_COMPARED = "The key material wasn't compared, because the plan doesn't describe the twin's dummy keys."
+MATERIAL_NOT_COMPARED = ("The key material wasn't compared with the plan, because this rehearsal uses dummy keys "
+                         "instead of your real keys.")
 
 CSV_HEADER = '"old-reference","new-reference","label","owner","route","result","proof","detail"\n'
 PROGRESS_INTERVAL = 5  # Seconds between progress lines.
@@ -74,7 +75,7 @@ class Row:
 def first_row(plan: Plan, planned: PlannedKey) -> Row:
     row = Row(planned.key.reference, planned.key.label, planned.owner_spelling, planned.method, PENDING)
     if plan.looks_temporary(planned.key):  # The plan was created after a run was killed.
-        row.result, row.detail = LEFT, "a temporary key of a runbook"
+        row.result, row.detail = LEFT, "a temporary key that an earlier migration left behind"
     elif not planned.is_migrated:
         row.result, row.detail = LEFT, planned.reason
     return row
@@ -125,7 +126,8 @@ class Results:
             return
         if row.new_reference and not row.proof:
             row.result, row.detail = UNVERIFIED, reason
-            self._report.warn(f"Key {row} is on the destination as {row.new_reference}, but is not verified. {reason}")
+            self._report.warn(f"Key {row} was copied to the destination, but the copy ({row.new_reference}) couldn't "
+                              f"be verified. {reason}")
         else:
             self.fail(row, reason)
 

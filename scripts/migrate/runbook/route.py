@@ -130,15 +130,16 @@ class BaseRoute(abc.ABC):
         restricted = [("--destination-cluster-id", options.destination_cluster_id, "a plan that creates a cluster"),
                       ("--subnet-ids", options.subnet_ids, "a plan that creates a cluster"),
                       ("--backup-id", options.backup_id, "a plan that creates a clone"),
-                      ("--ca-key", options.ca_key, "a plan that creates an unrelated cluster"),
+                      ("--ca-key", options.ca_key, "a plan that creates a new, empty cluster instead of a clone"),
                       *((name, name, "an in-place migration") for name in options.overrides)]
         for name, value, purpose in restricted:
             if value and name not in self.accepted_options():
                 raise UsageError(f"{name} applies only to {purpose}.")
         for row in self.results.having(PENDING):
             if row.method not in self.key_methods:
-                raise Fatal(f"The plan has the method '{row.method}' for key {row}, which doesn't work with a "
-                            f"destination of the type '{self.plan.kind}'. Run 'localhsm plan --runbook' again.")
+                raise Fatal(f"The plan specifies the migration method '{row.method}' for key {row}. That method "
+                            f"doesn't work with the destination type '{self.plan.kind}'. Run 'localhsm plan --runbook' "
+                            "again.")
 
     def preflight(self) -> None:
         """Compares the clusters and this host with the plan, and records findings."""
@@ -174,7 +175,7 @@ class BaseRoute(abc.ABC):
             check_read_permission(self.aws, region, ["cloudhsmv2", "describe-backups", "--query", "length(Backups)"],
                                   "cloudhsm:DescribeBackups", self.backup_permission_level, self.report)
         if self.options.skip_iam_check:
-            self.report.override("--skip-iam-check", "The permissions for changes were not checked with the IAM policy "
+            self.report.override("--skip-iam-check", "Your write permissions were not checked with the IAM policy "
                                  "simulator.")
         elif self.options.mode == "real" and self.plan.iam_actions:
             try:
@@ -183,16 +184,17 @@ class BaseRoute(abc.ABC):
                 self.report_unchecked_permissions(failure)
 
     def report_unchecked_permissions(self, failure: Failure) -> None:
-        self.report.finding(Level.NOT_CHECKED, f"Can't check the permissions for changes. {failure} Make sure that you "
-                            "have the permissions that plan.json lists under 'iam-actions'.")
+        self.report.finding(Level.NOT_CHECKED, "Can't check whether you have the IAM permissions that the migration "
+                            f"requires. {failure} Make sure that you have the permissions that plan.json lists under "
+                            "'iam-actions'.")
 
     def _check_files(self) -> None:
         if not self.options.is_read_only and self.results.would_overwrite_other_file():
-            self.report.finding(Level.STOP, f"The run would overwrite {self.results.path}, which this script didn't "
-                                "create. Move or rename that file.")
+            self.report.finding(Level.STOP, f"The migration would overwrite the file {self.results.path}, which this "
+                                "script didn't create. Move or rename that file.")
         if not (self.directory / "collect").is_file():
-            self.report.finding(Level.WARNING, f"The script {self.directory}/collect is missing, so the run can't save "
-                                "the final inventory. Run 'localhsm plan --runbook' again.")
+            self.report.finding(Level.WARNING, f"The script {self.directory}/collect is missing, so the migration "
+                                "can't save the final inventory. Run 'localhsm plan --runbook' again.")
 
     def judge_preflight(self) -> None:
         """Prints the findings, and raises Fatal if the migration must not start."""

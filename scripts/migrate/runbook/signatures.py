@@ -19,7 +19,7 @@ class SignatureTest:
         self._host = host
         self._report = report
         self._message = host.scratch / "message"
-        self._message.write_text(f"Proof of a key migration, {marker}\n")
+        self._message.write_text(f"This message is signed to test a migrated key. Migration ID: {marker}\n")
         self._unsupported_curves: set[str] = set()
 
     def check_curves(self, keys: Iterable[Key]) -> None:
@@ -47,7 +47,7 @@ class SignatureTest:
             response = owner.change("crypto", "sign", "ecdsa" if original.curve else "rsa-pkcs", "--key-filter",
                                     copy.filter, "--hash-function", "sha512", "--data-path", str(self._message))
         except Failure as failure:
-            return self._skip(row, f"The destination didn't sign with the key. {failure}")
+            return self._skip(row, f"The destination failed to sign a test message with the migrated key. {failure}")
         if response is None:
             return False
         signature = decode_base64(response["signature"])
@@ -56,11 +56,12 @@ class SignatureTest:
         except Failure as failure:
             return self._skip(row, f"openssl couldn't check the signature. {failure}")
         if not is_valid:
-            raise Failure("The copy's test signature doesn't match the public key on the source.")
+            raise Failure("The migrated key signed a test message, but the signature failed verification with the "
+                          "original key's public key.")
         return True
 
     def _skip(self, row: Row, reason: str) -> bool:
-        row.detail = f"No test signature was checked. {reason}"
+        row.detail = f"The script couldn't test the migrated key by signing a message. {reason}"
         self._report.note(f"These keys were verified by public key only, without a test signature. {reason}", str(row))
         return False
 

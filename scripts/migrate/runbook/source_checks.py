@@ -84,7 +84,8 @@ class SourceCheck:
         user = self.plan.users.get(row.owner)
         level, advice = Level.STOP, "To continue without these keys, pass --allow-new-keys."
         if user and user.is_unlisted and user.name != KMS_USER and not self.can_skip_user(user.name):
-            advice = f"Include the password of {user.name}, whose keys were missing from the plan's inventory."
+            advice = (f"Add the password for {user.name} to the credentials file that you pass to 'collect', so that "
+                      "the new plan includes that user's keys.")
         elif self.allow_new_keys:
             level, advice = Level.WARNING, "A later run can then migrate these keys."
             self.report.override("--allow-new-keys", "The source has keys that are not in the plan.")
@@ -145,7 +146,7 @@ class SourceCheck:
             elif (planned.has_mfa and not user.has_mfa or planned.is_registered and not user.is_registered
                   or not self.accepts_stricter()
                   and (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered)):
-                self.report_changed_user(f"{name} has enabled or disabled MFA, or a quorum signing key")
+                self.report_changed_user(f"the MFA or quorum settings of user {name} have changed")
 
     def _check_mtls_enforcement(self) -> None:
         account = next((account for account in self.source.accounts() if account.can_log_in), None)
@@ -190,7 +191,8 @@ class SourceCheck:
     def _check_key(self, account: Account, key: Key) -> None:
         if not key.is_consistent or key.label == INCONSISTENT and self._has_conflicting_labels(account, key):
             self.report.disagreement("source", f"key {key} of {account.name}")
-            self.drift[key.reference] = Drift("The HSMs of the source disagree about this key.")
+            self.drift[key.reference] = Drift("This key is missing from some of the source's HSMs, or its attributes "
+                                              "differ between them.")
         planned = self.plan.keys.get(key.reference)
         if not planned:
             self._found_new_key(key.reference, key.label, account.name)
@@ -222,8 +224,10 @@ class SourceCheck:
         if planned.is_excluded or self.plan.looks_temporary(planned.key):
             return
         what = f"has changed ({listing(changed)})" if changed else "no longer exists"
-        self.drift[planned.key.reference] = Drift(f"The key {what} on the source. {self.replan_advice()}",
-                                                  is_deleted=not changed, changed=changed)
+        message = (f"The key has changed on the source ({listing(changed)})." if changed else
+                   "The key no longer exists on the source.")
+        self.drift[planned.key.reference] = Drift(f"{message} {self.replan_advice()}", is_deleted=not changed,
+                                                  changed=changed)
         self.report.finding(Level.WARNING, f"These keys don't match the plan. {self.replan_advice()}",
                             f"{planned.key} {what}")
 

@@ -39,10 +39,10 @@ def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> 
             sentences.append(f"AWS is still working on {cluster.id} ({listing(operations)}), and will continue without "
                              "this script.")
         else:
-            sentences.append(f"AWS shows no operation in progress on {cluster.id}, which is "
+            sentences.append(f"AWS shows no operation in progress on {cluster.id}. The cluster's state is "
                              f"{cluster.description.state}.")
     if unfinished_wait:
-        sentences.append(f"The script was waiting until {unfinished_wait}. Ending the script doesn't cancel anything "
+        sentences.append(f"The script was waiting for {unfinished_wait}. Ending the script doesn't cancel anything "
                          "that AWS has started.")
     return sentences
 
@@ -68,8 +68,8 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
 
 def describe_dry_run(results: Results) -> str:
     failing = len(results.having(FAILED) + results.having(UNVERIFIED))
-    return (f"Nothing was changed. {plural(failing, 'key')} would fail, and the plan doesn't migrate "
-            f"{plural(len(results.having(LEFT)), 'key')}.")
+    return (f"Nothing was changed. The migration would fail for {plural(failing, 'key')}. It would skip "
+            f"{plural(len(results.having(LEFT)), 'key')}, as planned.")
 
 
 def describe_counts(counts: KeyCounts) -> str:
@@ -86,10 +86,11 @@ def describe_counts(counts: KeyCounts) -> str:
 def note_simulated_signatures(used_keys: Iterable[Path], options: Options, report: Report) -> None:
     for key in sorted(used_keys):
         if options.mode == "rehearsal" and simulated_signing_keys().resolve() in key.resolve().parents:
-            report.note("This rehearsal signed for these users with private keys that localhsm generated. The real "
-                        "migration won't have those keys. Unless you pass the users' own keys with --signing-keys, "
-                        "they must approve each request and register their signing keys on the destination "
-                        "themselves, and the script can't log in as a user who has MFA.", key.stem)
+            report.note("This rehearsal signed tokens on behalf of these users, with private keys that localhsm "
+                        "generated. For the real migration, you can pass the users' own private keys with "
+                        "--signing-keys. Otherwise, the users must approve each request and register their signing "
+                        "keys on the destination themselves. The script also needs a user's private key to log in with "
+                        "MFA.", key.stem)
 
 
 def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results, counts: KeyCounts, report: Report,

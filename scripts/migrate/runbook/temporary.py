@@ -73,7 +73,7 @@ class TemporaryKeys:
     def _await(self, cluster: Cluster, owner: str, reference: str) -> TemporaryKey:
         key = TemporaryKey(cluster, owner, reference)
         if not self._is_dry_run:
-            self._waiter.for_hsms("AWS has synchronized a temporary key", lambda: self._read_back(key))
+            self._waiter.for_hsms("AWS to synchronize a temporary key", lambda: self._read_back(key))
         return key
 
     def _read_back(self, key: TemporaryKey) -> Key:
@@ -99,7 +99,8 @@ class TemporaryKeys:
     def import_wrapping_key(self, cluster: Cluster, owner: str, pem: Path) -> TemporaryKey:
         """Imports the destination's public RSA key, and logs its fingerprint for auditors."""
         fingerprint = "FINGERPRINT" if self._is_dry_run else pem_fingerprint(pem)
-        self._report.log(f"The next transport key of {owner} has the fingerprint SHA-256 {fingerprint}")
+        self._report.log(f"Importing a temporary wrapping key for user {owner}, with the fingerprint SHA-256 "
+                         f"{fingerprint}")
         key = self.create(cluster, owner, ["key", "import", "pem", "--path", str(pem), "--key-type-class", "rsa-public",
                                            "--attributes", "wrap=true"])
         key.fingerprint = fingerprint
@@ -119,11 +120,11 @@ class TemporaryKeys:
                 account.change("key", "set-attribute", "--filter", key.filter, "--name", flag, "--value", "true")
             except Failure as failure:
                 key.errors[flag] = failure
-            raise Failure(f"The temporary key {key.reference} doesn't have {flag}=true on every HSM of the "
-                          f"{key.cluster.side}.")
+            raise Failure(f"On some HSMs of the {key.cluster.side}, the '{flag}' attribute of the temporary key "
+                          f"{key.reference} is not true yet.")
 
         if flag not in key.flags:
-            self._waiter.for_hsms(f"every HSM has set '{flag}' on a temporary key", check_and_set)
+            self._waiter.for_hsms(f"a temporary key to have {flag}=true on every HSM", check_and_set)
             key.flags.add(flag)
 
     # Deleting keys
@@ -157,7 +158,8 @@ class TemporaryKeys:
         for key in filter(self.is_own, self._list(cluster, owner).values()):
             try:
                 self._delete(cluster, key)
-                problem = problem or f"Key {key.reference} may still exist after its deletion."
+                problem = problem or (f"The script sent the command to delete key {key.reference}, but hasn't "
+                                      "confirmed the deletion yet.")
             except Failure as failure:
                 problem = f"Can't delete key {key.reference}. {failure}"
         return problem
@@ -182,7 +184,7 @@ class TemporaryKeys:
         self.notice_leftovers(clusters)
         for cluster, owner in list(self._leftovers):
             try:
-                self._waiter.for_hsms("the temporary keys are deleted", lambda: self._sweep(cluster, owner))
+                self._waiter.for_hsms("the temporary keys to be deleted", lambda: self._sweep(cluster, owner))
                 del self._leftovers[cluster, owner]
             except Failure as failure:
                 self._leftovers[cluster, owner] = str(failure)
@@ -190,7 +192,8 @@ class TemporaryKeys:
     def report_leftovers(self, client_config: Path) -> None:
         for (cluster, owner), reason in self._leftovers.items():
             self._report.fail(
-                f"Temporary keys with the label {TAG}-{owner} may remain on the {cluster.side}, and they may be "
-                f"trusted wrapping keys. {reason} To delete them, run the same command again. If such a key is on only "
-                """one HSM, first add '"options": {"disable_key_availability_check": true}' after the cluster_id in """
-                f"{client_config}, and remove that setting after the run.")
+                f"Temporary keys with the label {TAG}-{owner} may remain on the {cluster.side}. {reason} If these "
+                "keys are marked as trusted, they can be used to export protected keys. To delete them, run the same "
+                "command again. If a key exists on only one HSM, you must turn off the key availability check before "
+                """that run. To turn off the check, add '"options": {"disable_key_availability_check": true}' after """
+                f"the cluster_id in {client_config}. Remove that setting after the run.")

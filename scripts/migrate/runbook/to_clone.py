@@ -93,7 +93,7 @@ class Route(ClusterRoute):
     def check_source_cluster(self) -> None:
         self.backups.check_damaged_record()
         if self.backups.may_have_extra_hsm:
-            self.waiter.for_aws("the HSMs of the source are ready", 60, self.source.is_idle)
+            self.waiter.for_aws("the source's HSMs to become ready", 60, self.source.is_idle)
         super().check_source_cluster()
 
     def check_hsm_count(self) -> None:
@@ -120,8 +120,8 @@ class Route(ClusterRoute):
         if self.options.backup_id:
             self.backups.check_given_backup()
         elif not self.plan.extra_hsm_zone:
-            self.report.finding(Level.STOP, "The plan can't add a temporary HSM to the source to trigger a backup. "
-                                "Specify an existing backup with --backup-id.")
+            self.report.finding(Level.STOP, "The script can't trigger a backup, because the plan specifies no "
+                                "Availability Zone for the temporary HSM. Specify an existing backup with --backup-id.")
         elif not self.backups.has_started and not self.backups.find_extra_hsm():
             with contextlib.suppress(Failure):
                 hsms = sum(len(cluster.hsms) for cluster in self.aws.list_clusters(self.source.region))
@@ -184,5 +184,6 @@ class Route(ClusterRoute):
             if self._final_clone_labels.get(key.reference) != key.label:
                 raise Failure("The clone has no key with this reference and label.")
         except Failure as failure:
-            self.report.fail("The plan's inventory didn't show the attributes of these keys, and the clone doesn't "
-                             "have them. Have an admin run 'key replicate' for each one.", f"{key}: {failure}")
+            self.report.fail("These keys are missing from the clone, or differ there. The script didn't replicate "
+                             "them, because their attributes were unknown when the plan was created. Have an admin run "
+                             "'key replicate' for each key.", f"{key}: {failure}")

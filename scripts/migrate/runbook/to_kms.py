@@ -123,8 +123,8 @@ class Route(CopyingRoute):
         kms_key = self._kms_keys.by_reference.get(key.reference) or self._create_kms_key(key)
         row.new_reference = kms_key.arn
         if kms_key.state not in ("Enabled", "PendingImport"):
-            raise Failure(f"Its KMS key {kms_key.arn} is {kms_key.state}. Enable that key, and run the same command "
-                          "again.")
+            raise Failure(f"The destination KMS key {kms_key.arn} is in the {kms_key.state} state. Enable that key, "
+                          "and run the same command again.")
         if kms_key.state == "PendingImport":
             try:
                 self._import_material(key, kms_key)
@@ -185,8 +185,9 @@ class Route(CopyingRoute):
         """Checks that the KMS key has the source key's material, and returns how that was verified."""
         if key.key_class != "secret-key":
             if not self.options.dry_run and self._read_public_key(kms_key) != public_key_der(key):
-                raise Failure(f"Its KMS key {kms_key.arn} has a different public key. Find out what uses that KMS key. "
-                              "This script creates a new one only after the old one is scheduled for deletion.")
+                raise Failure(f"The public key of KMS key {kms_key.arn} doesn't match the source key. Find out whether "
+                              "any application uses that KMS key. If none does, schedule the KMS key for deletion, and "
+                              "the next run will create a new one.")
             return PUBLIC_KEY
         if (kms_key.state == "Enabled" and key.needs_approval
                 and self._kms_keys.saved.was_verified(key.reference, kms_key.arn)):
@@ -204,7 +205,7 @@ class Route(CopyingRoute):
         """Records a public key as migrated if the KMS key of its private key contains it."""
         private_row = self.results.rows.get(self.plan.keys[row.reference].private_key)
         if not private_row or private_row.result != MIGRATED:
-            raise Failure("KMS stores a public key only as part of its private key, which was not migrated.")
+            raise Failure("The matching private key was not migrated, and AWS KMS can't import a public key by itself.")
         if private_row.proof != EARLIER_RUN:
             public, private = map(self.source_check.require_as_planned, (row.reference, private_row.reference))
             if public.material != private.material:
@@ -245,7 +246,8 @@ class Route(CopyingRoute):
             if any(copy.state == "Enabled" for copy in copies):
                 self.results.imported_earlier.add(reference)
             else:
-                self.report.fail("These keys can't be migrated, and the KMS keys that an earlier run created for them "
-                                 "aren't usable. Enable each disabled KMS key, because it can't be created again. A "
-                                 "key in the PendingImport state has no material, so you can schedule its deletion.",
+                self.report.fail("An earlier run created KMS keys for these source keys, but the KMS keys aren't "
+                                 "usable. The source keys can no longer be migrated, so the script can't import them "
+                                 "again. If a KMS key is disabled, enable it instead of deleting it. A KMS key in the "
+                                 "PendingImport state has no material, so you can schedule its deletion.",
                                  f"{planned.key}: {copies[-1].arn} is {copies[-1].state}")

@@ -109,8 +109,9 @@ class Transfer:
         for name in self._original(row).shared_users:
             user = self.destination.user(name)
             if user.role != CRYPTO_USER or not user.is_on_every_hsm:
-                raise Failure(f"The key is shared with {name}, who is not on every HSM of the destination. Add a "
-                              "working password for that user to the credentials file, and run the same command again.")
+                raise Failure(f"The key is shared with user {name}, who is missing from one or more HSMs of the "
+                              "destination. The script needs that user's password to create the user. Add the password "
+                              "to the credentials file, and run the same command again.")
 
     # Copying
 
@@ -167,7 +168,8 @@ class Transfer:
     def _verify(self, row: Row) -> None:
         original, copy = self._original(row), key_on_every_hsm(self._account, row.new_reference)
         if not copy.has_same_type(original) or copy.label != original.label or copy.has_other_material(original):
-            raise Failure("The copy has a different type, label, or key material. Don't use it.")
+            raise Failure("The migrated key differs from the original in its type, label, or key material. Don't use "
+                          "the migrated key.")
         if original.key_class == "secret-key":
             row.proof = CHECK_VALUE if list_identifies(original, copy) else self._verify_by_witness(original, copy)
         elif not list_identifies(original, copy):
@@ -184,7 +186,7 @@ class Transfer:
                 and self.saved.was_verified(original.reference, copy.reference)):
             return EARLIER_WITNESS
         if not self.transport.have_same_material(original, copy):
-            raise Failure("The copy has different key material. Don't use it.")
+            raise Failure("The migrated key has different key material than the original. Don't use the migrated key.")
         return WITNESS
 
     # The final attributes
@@ -204,14 +206,15 @@ class Transfer:
             if unfinished:
                 has_changed = True
                 self.results.each(unfinished, lambda row: self._set_flag(row, flag, value))
-                raise Failure(f"Key {unfinished[0].new_reference} doesn't have {setting} on every HSM.")
+                raise Failure(f"On some HSMs, key {unfinished[0].new_reference} doesn't have the attribute {setting} "
+                              "yet.")
 
         try:
-            self.waiter.for_hsms(f"every HSM has set {setting}", check_and_set)
+            self.waiter.for_hsms(f"the migrated keys to have {setting} on every HSM", check_and_set)
         except Failure as failure:
             for row in unfinished:
-                self.results.give_up(row, f"The copy {row.new_reference} is verified, but not every HSM has confirmed "
-                                     f"{setting}. {failure} Run the same command again.")
+                self.results.give_up(row, f"The migrated key {row.new_reference} was verified, but the script couldn't "
+                                     f"set the attribute {setting} on every HSM. {failure} Run the same command again.")
 
     def _lacking(self, rows: Sequence[Row], flag: str, value: bool) -> list[Row]:
         """Returns the pending keys whose copies should have the value and don't."""
@@ -222,7 +225,7 @@ class Transfer:
     def _set_flag(self, row: Row, flag: str, value: bool) -> None:
         copy, error = key_on_every_hsm(self._account, row.new_reference), self._errors.pop(row.reference, None)
         if error and copy.settings[flag] != INCONSISTENT:  # Every HSM rejected the last attempt.
-            raise Failure(f"Can't set '{flag}' on the copy {copy.reference}. {error}")
+            raise Failure(f"Can't set '{flag}' on the migrated key {copy.reference}. {error}")
         words = ["key", "set-attribute", "--filter", copy.filter, "--name", flag, "--value", str(value).lower()]
         try:
             if flag == "trusted":
@@ -235,6 +238,7 @@ class Transfer:
     def _compare_settings(self, row: Row) -> None:
         different = setting_differences(self._original(row), key_on_every_hsm(self._account, row.new_reference))
         if different:
-            raise Failure(f"The copy {row.new_reference} has different attributes ({listing(different)}). Correct or "
-                          "delete that copy, and run the same command again.")
+            raise Failure(f"The migrated key {row.new_reference} has different attributes than the original "
+                          f"({listing(different)}). Correct or delete the migrated key, and run the same command "
+                          "again.")
         self.results.succeed(row)

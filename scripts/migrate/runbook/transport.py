@@ -91,7 +91,7 @@ class Transport:
         if (cluster, key.reference) not in self._witnessed:
             witness_key = self._witness_keys.get()[cluster]
             details = [f"Wrapping key: {witness_key.reference}, a temporary AES key on both clusters",
-                       *self._describe_transport_key("That key was exported only with")]
+                       *self._describe_transport_key("RSA key that protected the temporary AES key in transit")]
             self._witnessed[cluster, key.reference] = self._wrapper.wrap(key, witness_key, AES_ZERO_PAD, details)
         return self._witnessed[cluster, key.reference]
 

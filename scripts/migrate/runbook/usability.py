@@ -26,8 +26,8 @@ def describe_shortage(cluster: Cluster, candidates: Iterable[str], role: str, re
         return ""
     advice = ("These users can register a signing key on the destination with 'user change-quorum token-sign "
               f"register': {listing(unregistered)}." if unregistered else "No other user is allowed to approve.")
-    return (f"It requires {required} approvals, but the number of approvers with a registered signing key is "
-            f"{registered}. {advice}")
+    return (f"Each operation requires {required} approvals, but only {registered} of the possible approvers registered "
+            f"a signing key. {advice}")
 
 
 def check_services(destination: Cluster, report: Report) -> None:
@@ -44,8 +44,8 @@ def check_services(destination: Cluster, report: Report) -> None:
 
 def check_hsm_count(destination: Cluster, hsms_before: int, report: Report) -> None:
     if len(destination.description.hsms) == 1 and hsms_before > 1:
-        report.fail("The destination has only one HSM, so its keys are not verified yet. By default, clients use only "
-                    "keys that are on at least two HSMs. Add an HSM, and run the same command again.")
+        report.fail("The destination has only one HSM. By default, clients can use a key only if at least two HSMs "
+                    "have it. Add an HSM, and run the same command again.")
 
 
 def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterable[str], plan: Plan, results: Results,
@@ -60,8 +60,9 @@ def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterabl
             continue
         stricter = stricter_settings(plan.keys[row.reference].key, copy)
         if stricter:
-            report.note("These keys have stricter attributes on the destination than on the source. If an operation "
-                        "is turned off, make sure that your applications don't need it.", f"{copy} ({listing(stricter)})")
+            report.note("These keys allow fewer operations on the destination than on the source. Make sure that your "
+                        "applications don't need the operations that are no longer allowed.",
+                        f"{copy} ({listing(stricter)})")
         if shortage_of(copy):
             results.fail(row, f"The key is unusable on the destination. {shortage_of(copy)}")
             report.fail("These keys are unusable on the destination until enough of their users have registered a "

@@ -72,7 +72,7 @@ class Users:
         if not self.source.user(user.name).role:
             raise Failure("The user no longer exists on the source.")
         if self.destination.user(user.name).role not in ("", user.role):
-            raise Failure("The destination has a user with the same name and another role.")
+            raise Failure("The destination has a user with the same name but a different role.")
         self.check_credentials_for(user)
 
     def check_credentials_for(self, user: PlannedUser) -> None:
@@ -86,7 +86,8 @@ class Users:
             raise Failure("A new password must have 8 to 32 characters, without colons or tabs. Specify another one "
                           "with --destination-credentials.")
         if self.source.account(name).was_rejected and password == self.source.passwords.get((name, role)):
-            raise Failure("The source rejected this user's password, so it may contain a typo.")
+            raise Failure("The source rejected this user's password. The password might contain a typo, so the script "
+                          "won't set it on the destination.")
         if not (capabilities.has_sessions or capabilities.accepts_piped_input and is_plain(password) or has_terminal()):
             raise Failure(f"cloudhsm-cli must prompt for the new password, because {capabilities.session_problem}. "
                           "Run the script on a terminal.")
@@ -151,13 +152,14 @@ class Users:
                 continue
             try:
                 change(user)
-                self.problems[step, name] = "The command reported no error, but the destination doesn't show it."
+                self.problems[step, name] = ("The command reported success, but the change doesn't appear in the "
+                                             "destination's 'user list' output.")
             except Failure as failure:
                 self.problems[step, name] = str(failure)
             if (step, name) in self._attempted:
                 changed.append(name)
         if changed:
-            raise Failure(f"Not every HSM has confirmed the changes to these users: {listing(changed)}.")
+            raise Failure(f"The changes to these users might not have reached every HSM yet: {listing(changed)}.")
 
     def provide(self) -> None:
         """Creates and registers the users. The final check reports those that are still missing."""
@@ -165,12 +167,13 @@ class Users:
         for step, is_needed, change in (CREATE, self.is_missing, self._create), (
                 REGISTER, self._needs_registration, self._register):
             try:
-                self.waiter.for_hsms("every HSM has the users", lambda: self._check_and_change(step, is_needed, change))
+                self.waiter.for_hsms("the migrated users to appear on every HSM",
+                                     lambda: self._check_and_change(step, is_needed, change))
             except Failure as failure:
-                self.report.fail(f"The users on the destination are not ready. {failure}")
+                self.report.fail(f"The script couldn't finish setting up the users on the destination. {failure}")
         for name in self.plan.users:
             if self.dry_run and self.is_missing(name):
-                self.report.fail(f"The user {name} would not be created. {self.problems[CREATE, name]}")
+                self.report.fail(f"The migration would fail to create the user {name}. {self.problems[CREATE, name]}")
             elif not self.dry_run and not self.is_missing(name):
                 self._report_outcome(name)
 

@@ -54,10 +54,11 @@ class Waiter:
                 describe_state: Callable[[], str] = lambda: "") -> None:
         """Polls AWS until is_reached returns true. A failed poll doesn't end the wait, because AWS keeps working.
 
-        It prints the state or the error whenever that changes, and at least every ten minutes.
+        The goal completes the sentence "Waiting for ...". This method prints the state or the error whenever it
+        changes, and at least every ten minutes.
         """
         if self._options.dry_run:
-            self._report.say(f"Wait until {goal}.")
+            self._report.say(f"Wait for {goal}.")
             return
         self.unfinished_wait = goal
         interval = minutes * 60 // MIN_AWS_POLLS
@@ -75,17 +76,17 @@ class Waiter:
             state = error or describe_state()
             if elapsed == 0 or state != shown or elapsed - shown_at >= STATUS_SECONDS:
                 shown, shown_at = state, elapsed
-                waiting = f"Waiting until {goal} ({plural(elapsed // 60, 'minute')} so far)."
+                waiting = f"Waiting for {goal} ({plural(elapsed // 60, 'minute')} so far)."
                 if error:
                     self._report.warn(f"{waiting}{error} The check will be retried.")
                 else:
                     self._report.say(f"{waiting} {state}".strip())
             self.pause(interval)
-        raise Fatal(f"Timed out after waiting {minutes} minutes until {goal}.{error} "
-                    "To keep waiting, run the same command again.")
+        raise Fatal(f"Timed out after {minutes} minutes of waiting for {goal}.{error} To keep waiting, run the same "
+                    "command again.")
 
     def for_hsms(self, goal: str, check: Callable[[], object]) -> None:
-        """Calls check until it stops raising Failure, for up to ten minutes. It may also repair what it finds."""
+        """Calls check until it stops raising Failure, for up to ten minutes. The check may also make repairs."""
         for attempt in range(1, self.hsm_attempts + 1):
             try:
                 check()
@@ -99,6 +100,6 @@ class Waiter:
                     self.hsm_attempts = min(self.hsm_attempts, 3)  # The problem persists, so shorten later waits.
                     raise
                 if attempt == 2:
-                    self._report.say(f"Waiting until {goal}. {failure}")
+                    self._report.say(f"Waiting for {goal}. {failure}")
             if attempt >= 2:
                 self.pause(30)

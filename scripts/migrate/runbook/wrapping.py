@@ -36,14 +36,14 @@ def wrapped_data(response: Json | None, reference: str) -> str:
     if response is None:
         return "DATA"
     if response["payload-key-reference"].text_or(reference) != reference:
-        raise Failure("cloudhsm-cli returned the wrapped data of another key.")
+        raise Failure("cloudhsm-cli wrapped a different key than the one that the script requested.")
     return response["wrapped-key-data"].text()
 
 
 def describe_transport_key(key: TemporaryKey, destination: str, role: str = "Wrapping key") -> list[str]:
     """Tells approvers who will be able to unwrap a key that is wrapped with this public key."""
-    return [f"{role}: {key.reference}, the public transport key of {destination}",
-            f"Fingerprint of the transport key: SHA-256 {key.fingerprint}"]
+    return [f"{role}: {key.reference}, a temporary public key whose private key is in {destination}",
+            f"Fingerprint of the temporary public key: SHA-256 {key.fingerprint}"]
 
 
 class Wrapper:
@@ -73,7 +73,7 @@ class Wrapper:
                 self._temporary.set_flag(wrapping_key, "trusted")
             except Failure as failure:
                 raise Failure("The key has wrap-with-trusted=true, but its wrapping key couldn't be marked as trusted. "
-                              f"{failure} If the next run reports the same error, rotate the key or migrate it to a "
-                              "clone.") from None
+                              f"{failure} If the next run reports the same error, migrate key {key.reference} to a "
+                              "clone instead, or replace it with a new key.") from None
         words = ["key", "wrap", *mechanism, "--payload-filter", key.filter, "--wrapping-filter", wrapping_key.filter]
         return wrapped_data(self.manage(wrapping_key.cluster, key, words, "--payload-approval", details), key.reference)

@@ -57,15 +57,15 @@ class InPlaceTest(RunbookTest):
         output = self.migrate().stdout
         log, = self.book.glob("*.log")
         before, after = log.read_text().split("Change 1:")
-        self.assertRegex(before, rf"24 hours .* until about \d{{4}}-.*\n.*{ROLLBACK}")
-        self.assertIn(ROLLBACK, after.partition("Waiting until")[0])
+        self.assertRegex(before, rf"24 hours .* deadline is about \d{{4}}-.*\n.*{ROLLBACK}")
+        self.assertIn(ROLLBACK, after.partition("Waiting for")[0])
         self.assertRegex(after, rf"\(30 minutes so far\). {SOURCE} is MODIFY_IN_PROGRESS")
         summary = output.partition("Migration complete.")[2]
         self.assertIn(f"The rollback deadline is {self.cluster()['HsmTypeRollbackExpiration'][:19]}", summary)
         self.estate.shell(re.search(f"localhsm run -- {ROLLBACK}", summary)[0])
         self.estate.lab_command("clock", "advance", "--by", "3h")
         self.assertEqual(self.cluster()["HsmType"], "hsm1.medium")
-        self.assertIn("Stop: The cluster was rolled back", self.migrate("--preflight", status=1).stdout)
+        self.assertIn("Stop: An earlier attempt to migrate", self.migrate("--preflight", status=1).stdout)
         self.forget_progress()
         self.assertIn("pass --allow-rolled-back", self.migrate("--allow-warnings", status=1).stderr)
         self.assertEqual(self.cluster()["HsmType"], "hsm1.medium")
@@ -155,7 +155,7 @@ class InPlaceTest(RunbookTest):
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
         self.estate.ask("key", "delete", "--filter", "attr.label=ledger", as_user=login("user0"))
         result = self.migrate(status=1)
-        self.assertRegex(result.stderr, '"ledger" failed.*roll back.*--leave-key.*Don\'t overwrite the old inventory')
+        self.assertRegex(result.stderr, '"ledger" failed.*roll back.*--leave-key.*Don\'t overwrite the files')
         self.assertNotIn("'collect'", result.stdout + result.stderr)
         self.assertIn(ROLLBACK, result.stdout)
         self.estate.lab_command("plan", "--lists", "lists", "--to", "cluster", "--leave-key", "ledger", "--runbook",
@@ -187,7 +187,7 @@ class InPlaceTest(RunbookTest):
         self.estate.lab_command("set", "lag", "realistic")
         fault = f"localhsm fault set --hsm-id {lists.hsm(1)['HsmId']} --kind unreachable >/dev/null"
         result = self.migrate_with(1, MODIFY=f'aws "$@"; {fault}; exit')
-        self.assertRegex(result.stderr, "AWS reverted it.*with hsm1.medium HSMs.*an HSM does not answer")
+        self.assertRegex(result.stderr, "was rolled back.*with hsm1.medium HSMs.*an HSM does not answer")
         self.assertIn("AWS shows no operation in progress", result.stdout)
 
 

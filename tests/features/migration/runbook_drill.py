@@ -21,8 +21,8 @@ IS_WHOLE = IS_FULL_SIZE or "--whole" in sys.argv
 whole = unittest.skipUnless(IS_WHOLE, "it needs --whole")
 RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials", "people"
 # The trials that may be stuck, and the next step that their runs must name.
-ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "rotate the key",
-          "login:": "If the password is now correct, delete"}
+ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "to a clone instead",
+          "login:": "To try the same password again, delete"}
 
 
 class DrillTest(RunbookTest):

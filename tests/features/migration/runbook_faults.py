@@ -64,7 +64,7 @@ class FaultTest(Estate):
         self.assertIn("may remain on the destination", result.stdout)
         self.verify(result, status=1)
         self.estate.lab_command("fault", "clear")
-        advice = re.search("first add '(.*?)'", result.stdout)[1]
+        advice = re.search("check, add '(.*?)'", result.stdout)[1]
         config = pathlib.Path(self.estate.config_path())
         config.write_text(re.sub('"cluster_id": *"[^"]*"', rf"\g<0>, {advice}", config.read_text()))
         self.verify(self.migrate())
@@ -162,7 +162,7 @@ class SessionTest(Estate):
         self.assertEqual((len(ids), len(set(ids))), (3, 3))
 
     def test_a_client_that_holds_its_answers_back(self):
-        self.assertIn("doesn't respond on a pipe", self.migrate(env={"PIPE": "holds"}).stdout)
+        self.assertIn("doesn't respond to commands that are piped", self.migrate(env={"PIPE": "holds"}).stdout)
         self.assertMigrated()
         self.assertEqual(self.single_commands().count("unwrap"), 7)
 

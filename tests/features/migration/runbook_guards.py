@@ -49,8 +49,8 @@ class GuardTest(SmallEstate):
         self.plan_to_other()
         self.assertStopped("Specify --rehearsal or --real", status=2)
         self.assertStopped("only one of", "--real", "--rehearsal", status=2)
-        self.assertStopped("only under 'localhsm run'", "--rehearsal")
-        self.assertStopped("only under 'localhsm run'", "--rehearsal", LOCALHSM_RUN="1")
+        self.assertStopped("must start a rehearsal with", "--rehearsal")
+        self.assertStopped("must start a rehearsal with", "--rehearsal", LOCALHSM_RUN="1")
         self.disguise()
         self.assertStopped("not part of localhsm", "--rehearsal", LOCALHSM_RUN="1",
                            AWS_ENDPOINT_URL="http://127.0.0.1:1")
@@ -59,7 +59,7 @@ class GuardTest(SmallEstate):
         self.plan_to_other()
         self.assertStopped("simulated client", "--real")
         self.disguise()
-        self.assertStopped("under 'localhsm run'", "--real", LOCALHSM_RUN="1")
+        self.assertStopped("can't pass --real", "--real", LOCALHSM_RUN="1")
         self.assertStopped("AWS_ENDPOINT_URL_KMS", "--real", AWS_ENDPOINT_URL_KMS="http://localhost:1")
         config = self.estate.write("config",
                                    "[default]\nendpoint_url = http://127.0.0.1:1\n[profile lab]\nservices = s\n"
@@ -69,9 +69,9 @@ class GuardTest(SmallEstate):
         os.remove(self.estate.path("stubs", "aws"))
         self.assertStopped("substitute for the AWS CLI", "--real", AWS_CONFIG_FILE=config, AWS_PROFILE="production")
         self.disguise("111122223333")
-        self.assertIn("simulator responded", self.start("--real").stderr)
+        self.assertIn("connected to the localhsm simulator", self.start("--real").stderr)
         self.disguise(user="AIDACKCEVSQ6C2EXAMPLE")
-        self.assertIn("simulator responded", self.start("--real").stderr)
+        self.assertIn("connected to the localhsm simulator", self.start("--real").stderr)
         self.assertEqual(self.keys(self.other), {})
 
     def test_real_run_on_disguised_programs(self):
@@ -79,7 +79,7 @@ class GuardTest(SmallEstate):
         self.disguise(hsms=2)
         self.assertIn("with --subnet-ids", self.start("--real").stderr)
         output = self.start("--preflight", DENIED="cloudhsm:DeleteHsm").stdout
-        self.assertRegex(output, r"Stop: IAM denies .*\n +cloudhsm:DeleteHsm")
+        self.assertRegex(output, r"Stop: The IAM policy simulator reports .*\n +cloudhsm:DeleteHsm")
         self.assertIn("Stop: The migration needs a quota of 5 HSMs in eu-west-1, but the quota is 2", output)
         self.assertIn("has changed (key material)", output)
         self.assertIn("--policy-source-arn arn:aws:iam::444455556666:role/Mover ", self.estate.read("called").decode())

@@ -118,7 +118,7 @@ class RecoveryTest(SmallEstate):
         self.migrate(status=137, env={"KILL_PATTERN": "create-hsm", "KILL_AFTER": "1"})
         record, = self.book.glob("state/*/extra-hsm")
         record.write_text(lists.hsm(0)["EniIp"])  # A longer address, cut short.
-        self.assertIn("its record is damaged", self.migrate(status=1).stdout)
+        self.assertIn("the file that identifies it is damaged", self.migrate(status=1).stdout)
         hsms = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={SOURCE}")["Clusters"][0]["Hsms"]
         self.assertLess({lists.hsm(0)["HsmId"], lists.hsm(1)["HsmId"]}, {hsm["HsmId"] for hsm in hsms})
 

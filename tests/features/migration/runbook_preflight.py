@@ -82,7 +82,7 @@ class DriftTest(SmallEstate):
         result = self.migrate(status=1, env={"HOOK_PATTERN": "key delete",
                                              "BEFORE": f"{make} --cluster-id {SOURCE}; {delete}"})
         self.assertIn('"meanwhile" of user1', result.stderr)
-        self.assertIn("is no longer on the destination", result.stderr)
+        self.assertIn("no longer exists on the destination", result.stderr)
         self.verify(self.migrate("--allow-new-keys"))
 
     def test_a_copy_that_is_changed_during_the_run_fails(self):
@@ -105,8 +105,8 @@ class DriftTest(SmallEstate):
         self.estate.make_users("half", cluster=SOURCE)
         self.estate.lab_command("fault", "clear")
         errors = self.migrate(status=1, credentials=f"{self.credentials}crypto-user half:{PASSWORD}\n").stderr
-        self.assertRegex(errors, r"Stop: The HSMs of the source disagree.*\n +the user half")
-        self.assertIn("not on every HSM, so the password was not tried", errors)
+        self.assertRegex(errors, r"Stop: .* differ between the HSMs of the source.*\n +the user half")
+        self.assertIn("missing from some HSMs. The script didn't try to log in", errors)
         self.assertEqual(self.count_calls("--username half"), 0)
         self.assertUnchanged()
 
@@ -116,7 +116,7 @@ class DriftTest(SmallEstate):
         self.on_other("admin", "user", "create", "--username", "user1", "--role", "admin", "--password", PASSWORD)
         errors = self.migrate(status=1, credentials=f"{self.credentials}admin officer:Typ0-here\n").stderr
         self.assertIn("officer: The source rejected this user's password", errors)
-        self.assertIn("user1: The destination has a user with the same name and another role", errors)
+        self.assertIn("user1: The destination has a user with the same name but a different role", errors)
         self.assertEqual(self.count_calls("user create --username officer"), 0)
 
     def test_a_half_made_user_of_somebody_else_stops_it(self):
@@ -126,7 +126,7 @@ class DriftTest(SmallEstate):
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "lost-write")
         self.estate.make_users("user0", cluster=self.other)
         self.estate.lab_command("fault", "clear")
-        self.assertIn("Stop: The HSMs of the destination disagree", self.migrate(status=1).stderr)
+        self.assertRegex(self.migrate(status=1).stderr, "Stop: .* differ between the HSMs of the destination")
 
     def test_another_cluster_with_the_same_id_is_refused(self):
         self.plan_to_other("data")
@@ -177,7 +177,7 @@ class InPlaceTest(RunbookTest):
         self.estate.make_users("half")
         self.estate.lab_command("fault", "clear")
         self.assertRegex(self.migrate("--preflight", status=1).stdout,
-                         r"Stop: The HSMs of the source disagree.*\n +the user half")
+                         r"Stop: .* differ between the HSMs of the source.*\n +the user half")
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
         self.assertNotIn("half", [user["username"] for user in self.estate.ask("user", "list")["users"]])
         self.assertIn("The migration lost the user half.", self.estate.lab_command("report", "--output", "text").stdout)
@@ -195,7 +195,7 @@ class InPlaceTest(RunbookTest):
             self.estate.lab_command("fault", "clear")
             self.estate.lab_command("fault", "set", "--hsm-id", lists.hsm(0)["HsmId"], "--kind", "lost-write")
         self.estate.lab_command("fault", "clear")
-        self.assertIn("The HSMs of the source disagree", self.migrate("--preflight", status=1).stdout)
+        self.assertIn("differ between the HSMs of the source", self.migrate("--preflight", status=1).stdout)
 
     def test_it_finds_a_quorum_value_that_an_hsm_has_missed(self):
         inventory = Inventory(random.Random(7), users=1)
@@ -209,14 +209,14 @@ class InPlaceTest(RunbookTest):
         self.estate.ask("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2",
                         as_user=login("admin"))
         self.estate.lab_command("fault", "clear")
-        self.assertRegex(self.migrate("--preflight", status=1).stdout, "source disagree.*\n +the quorum values")
+        self.assertRegex(self.migrate("--preflight", status=1).stdout, "HSMs of the source.*\n +the quorum values")
 
     def test_it_finds_a_password_that_an_hsm_has_missed_or_says_that_it_cannot(self):
         inventory = Inventory(random.Random(7), users=2)
         inventory.add("data")
         self.make_estate(inventory)
         self.make_plan("--to", "cluster")
-        self.assertIn("compared between the HSMs: admin, user1.", self.migrate("--preflight").stdout)
+        self.assertIn("same password on every HSM: admin, user1.", self.migrate("--preflight").stdout)
         self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "lost-write")
         self.estate.ask("user", "change-password", "--username", "user1", "--role", "crypto-user", "--password",
                         "0ther-pass", as_user=login("admin"))
@@ -288,7 +288,7 @@ class FileTest(SmallEstate):
                            self.estate.run("bash", str(self.book / "migrate.sh"), "--rehearsal", "--credentials",
                                            "people").stderr)
                 problems = ("line 1", "line 2", "ASCII", "ROLE USERNAME:PASSWORD", "part of the password",
-                            "two passwords")
+                            "a second password")
                 self.assertEqual(*([text for text in problems if text in output] for output in outputs))
 
 

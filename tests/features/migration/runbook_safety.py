@@ -64,7 +64,7 @@ class PasswordTest(SmallEstate):
         result = self.migrate(status=1, credentials=f"{self.credentials}admin officer:{PASSWORD}\n")
         self.assertEqual(self.count_calls(f"login --cluster-id {self.other} --username officer"), 1)
         self.assertIn("officer on the destination: The login failed", result.stdout)
-        self.assertIn("the login of officer failed", str(self.verify(result, status=1)["findings"]))
+        self.assertIn("user officer couldn't log in", str(self.verify(result, status=1)["findings"]))
 
     def test_a_bad_line_stops_everything_and_is_not_quoted(self):
         self.plan_to_other()
@@ -110,7 +110,7 @@ class ResumeTest(SmallEstate):
         self.plan_to_other()
         self.migrate(status=137, env={"KILL_PATTERN": "unwrap aes-zero-pad", "KILL_AFTER": "1"})
         self.forget_progress()
-        self.assertRegex(self.migrate(status=1).stdout, 'match more keys on the destination.*\n.* "data"\n.* "mac"\n')
+        self.assertRegex(self.migrate(status=1).stdout, 'keys with the same labels.*\n.* "data"\n.* "mac"\n')
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
@@ -182,7 +182,7 @@ class ResumeTest(SmallEstate):
         self.migrate(status=137, env={"KILL_PATTERN": "--name trusted", "KILL_AFTER": "1"})
         self.plan_to_other("localhsm-migrate-user0")
         shutil.move(self.book / "state", self.estate.path("state"))
-        self.assertIn("belong to another migration, and may be trusted", self.migrate(status=1).stdout)
+        self.assertIn("temporary keys belong to another migration", self.migrate(status=1).stdout)
         self.assertEqual((self.results(), self.keys(self.other)), ({"localhsm-migrate-user0": "left"}, {}))
         # The saved progress shows that an earlier plan in this directory has made the key.
         self.forget_progress()
@@ -242,7 +242,7 @@ class ApprovalTest(SmallEstate):
         fingerprint = hashlib.sha256(signing.openssl("pkey", "-pubin", "-outform", "DER",
                                                      data=self.estate.read("transport.pem"))).hexdigest()
         logs = "".join(path.read_text() for path in self.book.glob("rehearsal-*.log"))
-        for text in (f'"guarded" of user2, in {SOURCE}', "key wrap rsa-aes", f"transport key of {self.other}",
+        for text in (f'"guarded" of user2, in {SOURCE}', "key wrap rsa-aes", f"private key is in {self.other}",
                      f"SHA-256 {fingerprint}", f"Token: {signed.hex()}"):
             for place in request, running.result().stdout, logs:
                 self.assertIn(text, place)
@@ -288,7 +288,7 @@ class ProtectedTest(RunbookTest):
         self.estate.lab_command("set", "lag", "realistic")
         self.migrate(status=137, env={"KILL_PATTERN": "modify-cluster --cluster-id", "KILL_AFTER": "1"})
         self.estate.lab_command("fault", "set", "--hsm-id", lists.hsm(1)["HsmId"], "--kind", "unreachable")
-        self.assertIn("reverted", self.migrate(status=1).stderr)
+        self.assertIn("was rolled back", self.migrate(status=1).stderr)
 
 
 if __name__ == "__main__":

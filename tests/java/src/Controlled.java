@@ -146,7 +146,7 @@ class Controlled extends Program {
         useOneHsm(estate, false);
         same(null, hsm().getService("KeyAgreement", "ECDH"));
         String log = logOf(estate);
-        for (String text : List.of("accepts a software key", "allows a second call", "sets KEY_AVAILABILITY_CHECK",
+        for (String text : List.of("stored in Java memory", "allows a second call", "sets KEY_AVAILABILITY_CHECK",
                 "configure-jce --enable-ecdh-without-kdf")) {
             check(log.contains(text), text);
         }
