@@ -26,6 +26,8 @@ AWS_COMMANDS = ["cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID",
                 "cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION "
                 "--tag-list Key=KEY,Value=VALUE"]
 EXTRA_HSM, OLD_BACKUPS = "extra-hsm", "old-backups"
+# The prefixes of the error codes with which AWS rejects a request.
+REJECTIONS = ("CloudHsm", "AccessDenied", "Throttling", "ExpiredToken")
 
 
 @dataclass(frozen=True)
@@ -95,8 +97,9 @@ class Backups:
                 hsm_id = response["Hsm"]["HsmId"].text() if response else "NEW-HSM"
             except Failure as failure:
                 problem, code = str(failure), failure.code if isinstance(failure, AwsError) else ""
-                if code.startswith("CloudHsm") and "InternalFailure" not in code:
-                    self._progress.forget(EXTRA_HSM)  # AWS rejected the request, so the HSM doesn't exist.
+                if code.startswith(REJECTIONS) and "InternalFailure" not in code:
+                    # No HSM was created. If the record remained, a later run would delete any HSM with this address.
+                    self._progress.forget(EXTRA_HSM)
                 if code == "CloudHsmInvalidRequestException":
                     continue  # The address may be in use.
                 break
@@ -186,7 +189,8 @@ class Backups:
 
     def _find_copy(self, original: str) -> Backup | None:
         """Returns the copy of a backup in the destination's Region. Without an original, looks for an earlier run's."""
-        return next((backup for backup in self._list(self._region) if (
+        # The new cluster has the same tag as the copy, so its own backups must not be mistaken for the copy.
+        return next((backup for backup in self._list(self._region) if backup.source_backup and (
             backup.source_backup == original if original else (TAG, self._progress.marker) in backup.tags)), None)
 
     def check_given_backup(self) -> None:

@@ -20,7 +20,12 @@ FINAL_ATTRIBUTES = {"trusted": True, "destroyable": False, "modifiable": False}
 def keep_copy_of_deleted_key(row: Row, copy: Key | None, source_check: SourceCheck, results: Results) -> None:
     """Accepts an earlier run's copy of a key that has since been deleted from the source, if it matches the plan."""
     drift, planned = source_check.drift.get(row.reference), source_check.plan.keys[row.reference].key
-    if copy and drift and drift.is_deleted and planned.has_same_type(copy) and not differences_from_plan(planned, copy):
+    if not (copy and drift and drift.is_deleted):
+        return
+    # On a clone, the reference may belong to a different key that has the same label and attributes.
+    is_another_key = not planned.has_same_type(copy) or (source_check.compares_material
+                                                         and planned.has_other_material(copy))
+    if not is_another_key and not differences_from_plan(planned, copy):
         row.new_reference, row.proof = copy.reference, EARLIER_RUN
         results.succeed(row, drift.message)
 

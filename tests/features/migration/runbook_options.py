@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The options of migrate.sh for a new cluster, recovery from crashes, keys that a clone rejects, and KMS errors."""
 
+import json
 import os
 import random
 
@@ -122,6 +123,15 @@ class RecoveryTest(SmallEstate):
         hsms = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={SOURCE}")["Clusters"][0]["Hsms"]
         self.assertLess({lists.hsm(0)["HsmId"], lists.hsm(1)["HsmId"]}, {hsm["HsmId"] for hsm in hsms})
 
+    def test_a_rejected_request_leaves_no_record_that_could_match_another_hsm(self):
+        self.make_plan("--to", "cluster", "--region", "us-west-2", *ONE_KEY)
+        self.estate.lab_command("set", "quota-hsms", "--number", "9")
+        os.chmod(self.estate.write("shims/aws", FAILING_AWS), 0o700)
+        for code in "AccessDeniedException", "ThrottlingException":
+            result = self.migrate(status=1, env={"FAIL_CALL": "create-hsm", "FAIL_WITH": code, "FAIL_TIMES": "1"})
+            self.assertIn("Can't add a temporary HSM", result.stderr)
+            self.assertEqual(list(self.book.glob("state/*/extra-hsm")), [])
+
     def test_the_ca_and_each_record_are_flushed_before_the_call_that_depends_on_them(self):
         trace = "strace -f -qq -y -o trace -s 40 -e trace=execve,fsync"
         for options, file, call in ((["--mode", "NON_FIPS"], "ca.key", "initialize-cluster"),
@@ -153,6 +163,18 @@ class CloneTest(RunbookTest):
         self.assertEqual((self.keys(SOURCE), len(self.keys(clone))), (self.before, 3))
         self.make_plan("--destination-cluster-id", clone)
         self.assertEqual([row["label"] for row in self.plan["keys"] if "already" not in row["reason"]], [])
+
+    def test_a_different_key_on_the_clone_does_not_replace_a_deleted_key(self):
+        inventory = Inventory(random.Random(6), users=1)
+        inventory.add("old")
+        self.make_estate(inventory)
+        clone = self.add_cluster("--hsm-type", "hsm1.medium", "--source-backup-id", newest_backup(self))
+        self.make_plan("--destination-cluster-id", clone)
+        self.plan["keys"][0]["attributes"]["check-value"] = "0x123456"
+        (self.book / "plan.json").write_text(json.dumps(self.plan))
+        self.estate.ask("key", "delete", "--filter", "attr.label=old", "--cluster-id", SOURCE, as_user=login("user0"))
+        self.migrate(status=1)
+        self.assertEqual([row["result"] for row in self.rows().values()], ["failed"])
 
 
 class KmsTest(SmallEstate):
