@@ -12,8 +12,9 @@ The code follows these rules:
 
 1. Only host.py starts processes. Every aws or cloudhsm-cli command is either on a list of read-only commands or runs
    inside Gate.change. gate.py lists the exceptions, which only read or log in.
-2. A command that failed may still have taken effect, so a command that creates something is repeated only after a list
-   shows that it didn't. A change is done when every HSM shows it. Saved progress is only a hint.
+2. A command that failed may still have taken effect. A command that creates something is therefore repeated only if
+   AWS rejected it, a list shows that it had no effect, or a duplicate is harmless, as it is for a temporary key. A
+   change is done when every HSM shows it. Saved progress is checked against the clusters before it is used.
 3. A run deletes only what it created: its own files and, if the method needs them, temporary keys and a temporary
    HSM.
 4. Attributes that would make a mistake permanent are set after the key is verified, unless that would need more quorum

@@ -124,7 +124,7 @@ class Account:
         return replace(self._login, selector=self.cluster.selector)
 
     def check_login(self) -> None:
-        """Tries the password unless it has been tried before. No other method uses an untested password."""
+        """Tests the password unless it has been tested before. No other method uses an untested password."""
         if not self.can_log_in and not self.was_rejected:
             try:
                 self._login = self._prepare_login()
@@ -202,8 +202,9 @@ class Account:
         self.forget_rejection()
 
     def handle_failed_login(self, cause: Failure) -> None:
-        """Blocks further logins and fails. Returns only if a password that had worked met an outage that is now over.
+        """Blocks further logins and raises an exception.
 
+        The method returns instead if the password worked earlier, and the failure was an outage that has now ended.
         AWS has several messages for a rejected login, so the cause is determined by listing the users.
         """
         try:

@@ -188,7 +188,7 @@ class Backups:
         return backup_id
 
     def _find_copy(self, original: str) -> Backup | None:
-        """Returns the copy of a backup in the destination's Region. Without an original, looks for an earlier run's."""
+        """Returns a backup's copy in the destination's Region. If 'original' is empty, finds the copy by its tag."""
         # The new cluster has the same tag as the copy, so its own backups must not be mistaken for the copy.
         return next((backup for backup in self._list(self._region) if backup.source_backup and (
             backup.source_backup == original if original else (TAG, self._progress.marker) in backup.tags)), None)
@@ -221,5 +221,8 @@ class Backups:
                                   lambda: self._find_copy(original))
 
     def finish(self) -> None:
-        """Called after the cluster has been created. If it is ever created again, it needs a new backup."""
+        """Forgets the backup after the cluster is created, so that re-creating the cluster triggers a new backup.
+
+        For a cluster in another Region, the tagged copy of the backup is reused for as long as that copy exists.
+        """
         self._progress.forget(OLD_BACKUPS)

@@ -1,4 +1,4 @@
-"""What the routes to a clone and to an unrelated cluster have in common."""
+"""The steps that all migrations to another cluster share, whether or not that cluster is a clone of the source."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ class ClusterRoute(CopyingRoute):
 
     @abc.abstractmethod
     def check_new_cluster(self) -> None:
-        """Checks that the cluster can be created or finished. If an earlier run created it, its ID is known."""
+        """Checks that the new cluster can be set up. destination.id is set if an earlier run created the cluster."""
 
     def check_existing_cluster(self) -> None:
         check_is_ready(self.destination, self.report)

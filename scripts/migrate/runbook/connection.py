@@ -1,4 +1,4 @@
-"""What can be learned about a cluster without logging in: its AWS description, users, HSMs, and quorum values."""
+"""Reads the information about a cluster that requires no login: its description, users, HSMs, and quorum values."""
 
 from __future__ import annotations
 

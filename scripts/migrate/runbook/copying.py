@@ -1,4 +1,4 @@
-"""What the routes that copy keys out of the source have in common: to a cluster, to a clone, and to AWS KMS."""
+"""The steps that are shared by the migrations that copy keys to another cluster, to a clone, or to AWS KMS."""
 
 from __future__ import annotations
 
@@ -142,7 +142,7 @@ class CopyingRoute(BaseRoute):
     # The final check
 
     def check_final_state(self) -> None:
-        """Reports what the plan neither migrates nor excludes."""
+        """Reports the keys and users that the plan neither migrates nor excludes."""
         advice = "Fix the cause and create a new plan, or exclude them with 'localhsm plan"
         for planned in self._undecided_keys():
             drift = self.source_check.drift.get(planned.key.reference)

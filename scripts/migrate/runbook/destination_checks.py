@@ -48,7 +48,7 @@ class DestinationCheck:
     # Before the migration
 
     def check_contents(self, saved: SavedKeys) -> None:
-        """The destination's users must have been listed."""
+        """Compares the destination's users and keys with the plan. Call destination.list_users first."""
         check_agreement(self.destination, self.client, self.report, will_repair=self.users.was_started_earlier)
         self.users.quorum = self.destination.quorum_value("user")
         for name, planned in self.plan.users.items():
@@ -189,7 +189,7 @@ class DestinationCheck:
                                  "continue without them, pass --allow-new-keys.", account.name)
 
     def _check_copy(self, row: Row, planned: Key, copy: Key | None) -> None:
-        """Someone may have changed the copy while the other keys were being migrated."""
+        """Checks a migrated key again, because someone may have changed it while the other keys were being migrated."""
         if not copy:
             self.results.fail(row, f"The migrated key {row.new_reference} no longer exists on the destination. Run the "
                               "same command again.")
@@ -199,7 +199,7 @@ class DestinationCheck:
                               "run the same command again.")
 
     def _check_copies_of_unmigrated_keys(self) -> None:
-        """The plan explains why such a key isn't migrated, but not why an existing copy differs from it."""
+        """Reports each key that can't be migrated, but that has an earlier copy with different attributes."""
         for planned in self.plan.keys.values():
             copy = self.destination.find_key(planned.earlier_copy) if planned.earlier_copy else None
             # A key that the destination generated is a replacement with the same label, and not a copy.

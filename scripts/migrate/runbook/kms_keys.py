@@ -60,7 +60,7 @@ class KmsKeys:
     def __init__(self, plan: Plan, aws: Aws, progress: Progress, waiter: Waiter, report: Report) -> None:
         self.saved = SavedKeys(progress, "kms")
         self.by_reference: dict[str, KmsKey] = {}  # The KMS key to use for each source key, in its state when found.
-        self._original_of: dict[str, str] = {}  # The source key of each recognized ARN, even if the plan can't use it.
+        self._original_of: dict[str, str] = {}  # The source key's reference for each recognized KMS key ARN.
         self._plan = plan
         self._aws = aws
         self._progress = progress
@@ -128,7 +128,7 @@ class KmsKeys:
             return ""
         match = DESCRIPTION.match(kms_key.description)
         if match:
-            # Unlike the tags, an unedited description distinguishes a cluster from its twins.
+            # Unlike the tags, an unedited description distinguishes a real cluster from its simulated replicas.
             is_ours = (match["cluster"], match["identity"]) == (self._plan.source.cluster_id,
                                                                 self._progress.source_identity)
             return match["reference"] if is_ours else ""

@@ -60,7 +60,7 @@ class Quotas:
 
 
 def record_cluster_id(cluster: Cluster, plan: Plan, options: Options) -> None:
-    """Writes destination-MODE.txt for the operator's scripts, unless that file has other contents."""
+    """Writes destination-MODE.txt for the operator's scripts, unless the file contains unrelated text."""
     path = plan.path.parent / f"destination-{options.mode}.txt"
     contents = read_possibly_truncated(path).strip()
     if not options.dry_run and ("cluster-".startswith(contents) or re.fullmatch("cluster-[a-z0-9]+", contents)):

@@ -46,7 +46,7 @@ class KeyCounter:
     destination_keys: Mapping[str, Key]  # Empty for AWS KMS. For an in-place migration, the same as source_keys.
     keeps_references: bool
     allow_new_keys: bool
-    compares_material: bool  # False for a twin, whose keys have other material than the plan shows.
+    compares_material: bool  # False in a rehearsal whose dummy keys differ from the keys in the plan.
     unlisted_users: list[str]
 
     def count(self) -> KeyCounts:

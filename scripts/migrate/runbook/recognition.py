@@ -69,7 +69,11 @@ class Recognizer:
         self._claimed.add(copy.reference)
 
     def _use_saved_progress(self, row: Row) -> None:
-        """Leaves the material to verification. If the destination displays it differently, a second copy won't help."""
+        """Claims the copy that an earlier run recorded.
+
+        The key material is compared later, during verification. Rejecting the copy here would only create a duplicate
+        if the destination displays the same material differently.
+        """
         saved, original = self._saved.by_reference.get(row.reference), self._expected(row)
         copy = self._destination.keys.get(saved.new_reference) if saved else None
         if (copy and not row.new_reference and copy.reference not in self._claimed and copy.has_same_type(original)
@@ -83,7 +87,7 @@ class Recognizer:
                 and not key.has_other_material(original)]
 
     def _is_same_key(self, original: Key, candidate: Key) -> bool | None:
-        """Returns None if there is no way to tell."""
+        """Returns whether two keys have the same material, or None if they can't be compared."""
         # A key check value has only 24 bits, so secret keys are compared with the witness key where possible.
         if original.key_class == "secret-key" and candidate.has("extractable"):
             try:

@@ -113,7 +113,7 @@ class BaseRoute(abc.ABC):
         return []
 
     def accepted_options(self) -> Collection[str]:
-        """Returns the options that only some routes accept and that this route does."""
+        """Returns the route-specific command-line options that this route accepts."""
         return ()
 
     def aws_activity(self) -> list[str]:

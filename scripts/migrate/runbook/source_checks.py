@@ -42,7 +42,7 @@ class SourceCheck:
         self.results = results
         self.report = report
         self.allow_new_keys = allow_new_keys
-        self.compares_material = True  # False for a twin, whose keys have other material than the plan shows.
+        self.compares_material = True  # False in a rehearsal whose dummy keys differ from the keys in the plan.
         self.requires_admin = False
         self.is_preflight_over = False
         self.drift: dict[str, Drift] = {}  # By reference.
@@ -239,7 +239,10 @@ class SourceCheck:
         return reference not in self.plan.keys and not self.source.find_key(reference)
 
     def _check_keys_of_unlisted_users(self) -> None:
-        """Uses what other users can see. That an admin sees every key is an assumption, so this verifies no key."""
+        """Looks for new and deleted keys whose owners can't log in, using the key lists of admins and other users.
+
+        It is only an assumption that an admin can list every key, so this check never counts a key as verified.
+        """
         for reference, label in self._other_labels.items():
             if self._is_unknown(reference):
                 self._found_new_key(reference, label)

@@ -130,6 +130,7 @@ class TemporaryKeys:
     # Deleting keys
 
     def suspect(self, cluster: Cluster, owner: str) -> None:
+        """Schedules a cleanup, because this owner appears to have temporary keys from an earlier run."""
         self._leftovers.setdefault((cluster, owner), "An earlier run didn't delete them.")
 
     def notice_leftovers(self, clusters: Sequence[Cluster]) -> None:
@@ -150,7 +151,7 @@ class TemporaryKeys:
         owner.change("key", "delete", "--filter", key.filter)
 
     def _delete_listed_keys(self, cluster: Cluster, owner: str) -> str:
-        """Deletes the owner's temporary keys. If there were any, returns what to report if they are still there."""
+        """Deletes the owner's temporary keys. Returns "" if there were none, and otherwise a status message."""
         if self._is_dry_run:
             cluster.account(owner).change("key", "delete", "--filter", "key-reference=EACH-TEMPORARY-KEY")
             return ""

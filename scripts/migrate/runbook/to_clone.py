@@ -59,7 +59,7 @@ class CloneSourceCheck(CopyingSourceCheck):
                 and not setting_differences(original, replica))
 
     def report_replaced_key(self, planned: PlannedKey) -> None:
-        """A backup contains all keys, including those that the plan doesn't select."""
+        """Reports nothing, because a backup contains all keys, including those that the plan doesn't select."""
 
 
 class Route(ClusterRoute):

@@ -191,8 +191,8 @@ class Route(CopyingRoute):
             return PUBLIC_KEY
         if (kms_key.state == "Enabled" and key.needs_approval
                 and self._kms_keys.saved.was_verified(key.reference, kms_key.arn)):
-            return EARLIER_SECOND_IMPORT  # This spares the approvers another round.
-        # KMS shows nothing of a secret key, but it rejects a second import of different material.
+            return EARLIER_SECOND_IMPORT  # Another import would require new approvals.
+        # KMS has no check value for a secret key. It rejects a second import of different material, so import it again.
         self._import_material(key, kms_key)
         return SECOND_IMPORT
 
@@ -221,7 +221,7 @@ class Route(CopyingRoute):
         assert self.inventory
         path = self.inventory.directory / self.source.side / "kms-keys.json"
         if not path.is_file():
-            return  # That has been reported as missing data in the inventory.
+            return  # The missing file has already been reported as an incomplete inventory.
         kms_keys = [read_kms_key(entry) for entry in Json.load(path)["kms-keys"]["keys"].array()]
         self._check_still_enabled(kms_keys)
         self._check_earlier_imports(kms_keys)

@@ -29,7 +29,7 @@ def initial_attributes(key: Key) -> list[str]:
     """Returns the attributes to specify when the copy is created. An omitted attribute silently gets its default."""
     flags = {name for name in FLAGS if key.settings[name] is (name not in TRUE_BY_DEFAULT)}
     if key.key_class == "secret-key":
-        flags |= {name for name in ("sign", "verify") if key.settings[name] is not None}  # Their defaults vary.
+        flags |= {name for name in ("sign", "verify") if key.settings[name] is not None}  # AWS's defaults vary.
     if key.key_class != "private-key":
         flags.discard("sensitive")
     flags.discard("trusted")  # Only an admin can set it.
@@ -105,7 +105,7 @@ class Transfer:
             keep_copy_of_deleted_key(row, self._account.keys.get(saved.new_reference), self.source_check, self.results)
 
     def _check_before_copying(self, row: Row) -> None:
-        # A key waits for its shared users. If it has a quorum, they couldn't be added later without approvals.
+        # Don't copy a key until every user that it is shared with exists. Sharing it later could require approvals.
         for name in self._original(row).shared_users:
             user = self.destination.user(name)
             if user.role != CRYPTO_USER or not user.is_on_every_hsm:
@@ -116,7 +116,11 @@ class Transfer:
     # Copying
 
     def _copy_keys(self) -> None:
-        """A command that failed may have created its key. It is repeated only if it was throttled and no key exists."""
+        """Creates the copies.
+
+        A failed command may still have created its key. The command is therefore repeated only if it was throttled,
+        and a new key list shows no copy.
+        """
         for attempt, seconds in enumerate(BACKOFF_SECONDS, 1):
             self._errors = {}
             self.results.each(self.rows, self._copy, percent=70 if attempt == 1 else 0)
@@ -181,7 +185,7 @@ class Transfer:
         self.saved.save(row.reference, copy.reference, row.proof)
 
     def _verify_by_witness(self, original: Key, copy: Key) -> str:
-        # Approvers don't have to sign again, and a copy that is no longer extractable can't be wrapped again.
+        # Reuse an earlier result if another wrap would need approvals, or if the copy is no longer extractable.
         if ((original.needs_approval or not copy.has("extractable"))
                 and self.saved.was_verified(original.reference, copy.reference)):
             return EARLIER_WITNESS
@@ -217,7 +221,7 @@ class Transfer:
                                      f"set the attribute {setting} on every HSM. {failure} Run the same command again.")
 
     def _lacking(self, rows: Sequence[Row], flag: str, value: bool) -> list[Row]:
-        """Returns the pending keys whose copies should have the value and don't."""
+        """Returns the pending keys whose copies still need to have 'flag' set to 'value'."""
         copies = self._account.keys
         return [row for row in rows if row.result == PENDING and self._original(row).settings[flag] is value
                 and (row.new_reference not in copies or copies[row.new_reference].settings[flag] is not value)]

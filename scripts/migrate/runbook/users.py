@@ -141,7 +141,7 @@ class Users:
 
     def _check_and_change(self, step: str, is_needed: Callable[[str], bool],
                           change: Callable[[PlannedUser], None]) -> None:
-        """Fails if it changed anything, so that the next call reads the change back."""
+        """Makes the needed changes. Raises Failure after any change, so that the caller retries and confirms it."""
         if not self.dry_run:
             self.destination.require_every_hsm()
             self.destination.list_users()
