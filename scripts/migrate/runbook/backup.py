@@ -166,8 +166,7 @@ class Backups:
     def _create_backup(self) -> str:
         hsm_id = self.find_extra_hsm()
         if not hsm_id and not self._find_new_backup():
-            self._report.say("To trigger a backup, the script will add a temporary HSM to the source and then delete "
-                             "it.")
+            self._report.say("To trigger a backup, the script will add an HSM to the source and then delete it.")
             self._record_old_backups()
             hsm_id = self._add_extra_hsm()
         elif not self.has_started:  # A crash damaged the record.

@@ -45,8 +45,7 @@ class CopyingSourceCheck(SourceCheck):
     def report_replaced_key(self, planned: PlannedKey) -> None:
         if not self.allow_new_keys:
             self.report.fail("These key references have been reused for different keys since the plan was created. "
-                             f"{REPLAN}",
-                             planned.key.reference)
+                             f"{REPLAN}", planned.key.reference)
 
 
 def required_client_version(key: Key) -> tuple[int, int]:

@@ -42,7 +42,7 @@ class PasswordTest(SmallEstate):
             self.assertEqual(self.count_calls("--username user2 ") + self.count_calls("# as user2"), tries)
             self.assertEqual("failed in an earlier run" in result.stdout, tries == 0)
         self.assertEqual(self.results(), {"data": "moved", "mac": "moved", "shared": "failed", "guarded": "failed"})
-        self.assertIn("shared with user2", result.stderr)
+        self.assertIn("shared with user user2", result.stderr)
         self.migrate()
         self.assertMigrated()
 
