@@ -170,6 +170,7 @@ class CloneTest(RunbookTest):
         self.make_estate(inventory)
         clone = self.add_cluster("--hsm-type", "hsm1.medium", "--source-backup-id", newest_backup(self))
         self.make_plan("--destination-cluster-id", clone)
+        self.plan["source"].update({"certificate-sha256": "", "twin": False})  # A twin's key material isn't compared.
         self.plan["keys"][0]["attributes"]["check-value"] = "0x123456"
         (self.book / "plan.json").write_text(json.dumps(self.plan))
         self.estate.ask("key", "delete", "--filter", "attr.label=old", "--cluster-id", SOURCE, as_user=login("user0"))
