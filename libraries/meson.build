@@ -1,4 +1,4 @@
-# What applications load. Libraries see include/ and nothing of src/, as commands do.
+# Builds the libraries that applications load. Like the commands, they may use headers from include/ but not from src/.
 
 subdir('openssl')
 

@@ -1,10 +1,10 @@
 /*
- * What CloudHSM adds to PKCS #11 2.40, under the names of its own header: sources that include that
- * one compile with this one. It includes pkcs11.h unless a header of the standard was included
- * before.
+ * This header defines CloudHSM's extensions to PKCS #11 2.40. It uses the same names as AWS's
+ * header, so source code that was written for AWS's header also compiles with this one. It includes
+ * pkcs11.h unless a standard PKCS #11 header has already been included.
  *
- * Values that no document and no log shows are marked as guesses: recompile with the service's
- * header before you use them there.
+ * Values that don't appear in documentation or logs are marked as unconfirmed. If your program uses
+ * such a value, recompile it with AWS's header before you run it on AWS.
  */
 #ifndef CLOUDHSM_PKCS11_VENDOR_DEFS_H
 #define CLOUDHSM_PKCS11_VENDOR_DEFS_H
@@ -13,7 +13,7 @@
 #include "pkcs11.h"
 #endif
 
-/* Mechanisms */
+/* Vendor-defined mechanisms. */
 
 #define CKM_CLOUDHSM_SP800_108_COUNTER_KDF (CKM_VENDOR_DEFINED | 0x00000001UL)
 #ifndef CKM_SP800_108_COUNTER_KDF
@@ -29,32 +29,42 @@
 #define CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (CKM_VENDOR_DEFINED | 0x0000216fUL)
 #define CKM_DES3_NIST_WRAP (CKM_VENDOR_DEFINED | 0x00008000UL)
 
-/* Key derivation functions of CKM_ECDH1_DERIVE: X9.63 with a hash. Guesses. */
+/* ANSI X9.63 key derivation functions for CKM_ECDH1_DERIVE. These values are unconfirmed. */
 #define CKD_CLOUDHSM_X963_SHA1_KDF (CKM_VENDOR_DEFINED | 0x00000002UL)
 #define CKD_CLOUDHSM_X963_SHA224_KDF (CKM_VENDOR_DEFINED | 0x00000005UL)
 #define CKD_CLOUDHSM_X963_SHA256_KDF (CKM_VENDOR_DEFINED | 0x00000006UL)
 #define CKD_CLOUDHSM_X963_SHA384_KDF (CKM_VENDOR_DEFINED | 0x00000007UL)
 #define CKD_CLOUDHSM_X963_SHA512_KDF (CKM_VENDOR_DEFINED | 0x00000008UL)
 
-/* Parameter sets of ML-DSA. The number of the attribute is a guess. */
+/*
+ * The attribute that selects an ML-DSA parameter set, followed by its possible values. The numeric
+ * value of CKA_CLOUDHSM_PARAMETER_SET is unconfirmed.
+ */
 #define CKA_CLOUDHSM_PARAMETER_SET (CKM_VENDOR_DEFINED | 0x0000061dUL)
 #define CKP_CLOUDHSM_ML_DSA_44 0x00000001UL
 #define CKP_CLOUDHSM_ML_DSA_65 0x00000002UL
 #define CKP_CLOUDHSM_ML_DSA_87 0x00000003UL
 
-/* CKM_CLOUDHSM_SP800_108_COUNTER_KDF */
+/* Parameter types for the CKM_CLOUDHSM_SP800_108_COUNTER_KDF mechanism. */
 
 typedef CK_ULONG CK_PRF_DATA_TYPE;
 typedef CK_MECHANISM_TYPE CK_PRF_TYPE;
 
-/* How the input of the function is put together: counter ‖ label ‖ 00 ‖ context ‖ length. */
+/*
+ * Field types for the fixed layout of the KDF input. In this layout, the input is always counter ||
+ * label || 0x00 || context || length, regardless of the order of the fields.
+ */
 #define SP800_108_COUNTER_FORMAT 0x0004
 #define SP800_108_PRF_LABEL 0x0005
 #define SP800_108_PRF_CONTEXT 0x0006
 #define SP800_108_DKM_FORMAT 0x0007
 #define SP800_108_BYTE_ARRAY 0x0008
 
-/* The same field by field, in the order of the parameters. PKCS #11 3.0 has other numbers. */
+/*
+ * Field types for a custom layout of the KDF input, in which the fields are concatenated in the
+ * order that the application lists them. The numbering differs from PKCS #11 3.0, so any existing
+ * definitions are replaced.
+ */
 #undef CK_SP800_108_ITERATION_VARIABLE
 #undef CK_SP800_108_DKM_LENGTH
 #undef CK_SP800_108_BYTE_ARRAY

@@ -1,4 +1,7 @@
-/* PKCS #11 2.40, with the macros that the standard leaves to each platform. */
+/*
+ * This header defines the platform-specific macros that PKCS #11 2.40 requires, and then includes
+ * the standard's declarations.
+ */
 #ifndef LOCALHSM_CRYPTOKI_H
 #define LOCALHSM_CRYPTOKI_H
 

@@ -1,13 +1,13 @@
 /*
- * The types and constants of PKCS #11 2.40: p11-kit's header, and what it lacks for the mechanisms
- * and objects of CloudHSM.
+ * This header defines the types and constants of PKCS #11 2.40. It includes p11-kit's header, and
+ * adds the missing definitions that CloudHSM's mechanisms and objects need.
  */
 #ifndef LOCALHSM_PKCS11T_H
 #define LOCALHSM_PKCS11T_H
 
 #include "p11-kit/pkcs11.h"
 
-/* That header leaves macros with common names behind. */
+/* p11-kit's header defines these macros, which could clash with an application's identifiers. */
 #undef aad_len
 #undef aad_ptr
 #undef counter_bits
@@ -27,7 +27,10 @@
 #undef string_data_len
 #undef tag_bits
 
-/* Later versions of p11-kit have some of these types. A macro does not conflict with them. */
+/*
+ * Newer versions of p11-kit define some of the following types. Defining the names as macros avoids
+ * a conflicting typedef.
+ */
 
 typedef struct localhsm_rsa_aes_key_wrap_params {
 	CK_ULONG ulAESKeyBits;
@@ -52,7 +55,7 @@ typedef struct localhsm_rsa_aes_key_wrap_params {
 #define CK_CERTIFICATE_CATEGORY_OTHER_ENTITY 3UL
 #endif
 
-/* Programs list these when they print the names of attributes, flags and mechanisms. */
+/* Programs use these constants when they print the names of attributes, flags, and mechanisms. */
 #ifndef CKA_SUBPRIME_BITS
 #define CKA_SUBPRIME_BITS 0x134UL
 #endif

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Compiles the Java library into a jar with the native library in it, and writes a Maven repository beside it.
-# Meson's own jar() can neither hold a built library nor be optional in Meson 0.61.
+# Builds the JCE provider's JAR file, which includes the native library, and writes a Maven repository next to it.
+# We don't use Meson's jar(), because in Meson 0.61 it can't include a built library and can't be optional.
 #
 # usage: make-jar.sh JDK JAR DEPFILE NATIVE_LIBRARY CJSON ARCHIVES SDK_VERSION VERSION JAVAC_ARGUMENT...
 #
@@ -15,7 +15,8 @@ work=$jar.p
 # shellcheck source=packaging/bundle.sh
 . "$tree/packaging/bundle.sh"
 
-# add_native DIRECTORY LICENCES: the libraries, and what NativeLibrary.java has to know of them.
+# add_native DIRECTORY LICENSE_DIRECTORY
+# Copies the native libraries and their licenses, and records their system requirements for NativeLibrary.java.
 add_native() {
 	cp "$native" "$1/libcloudhsm_jce.so"
 	beside=$(needed_libraries "$native" | grep '^libcjson\.') || beside=
@@ -35,7 +36,7 @@ END
 
 rm -rf "$work"
 mkdir -p "$work/classes/native"
-# Joining strings without invokedynamic makes the first provider faster.
+# Compiling string concatenation without invokedynamic shortens the provider's startup time.
 find "$sources" -name '*.java' -exec "$jdk/bin/javac" -XDstringConcat=inline -d "$work/classes" "$@" {} +
 add_native "$work/classes/native" "$work/classes/META-INF/licenses/localhsm"
 cat >"$work/manifest" <<END
@@ -45,7 +46,7 @@ Localhsm-Version: $version
 END
 "$jdk/bin/jar" --create --file "$jar" --manifest "$work/manifest" -C "$work/classes" .
 
-# AWS publishes no artifact. Its examples install the jar under the first name, and other projects under the second.
+# AWS doesn't publish a Maven artifact. Its examples use the artifact ID cloudhsm, and other projects use cloudhsm-jce.
 for name in cloudhsm cloudhsm-jce; do
 	artifact=$(dirname -- "$jar")/maven/com/amazonaws/$name/$sdk_version/$name-$sdk_version
 	mkdir -p "$(dirname -- "$artifact")"
@@ -65,5 +66,5 @@ END
 done
 touch "$(dirname -- "$jar")/maven"
 
-# With the directories, so that a new file counts, too.
+# List the directories as dependencies too, so that adding a source file triggers a rebuild.
 printf '%s: %s\n' "$jar" "$(find "$sources" | sed 's/[ #]/\\&/g' | tr '\n' ' ')" >"$depfile"

@@ -1,9 +1,9 @@
-# The JCE provider: a jar with its native library inside.
+# Builds the JCE provider, which is a JAR file that contains its own native library.
 
 has_java = false
 javac = find_program('javac', version: '>=17', required: get_option('java'))
 if javac.found()
-  # The javac of PATH can be a link or a script of a version manager.
+  # Ask javac for the JDK's location, because the javac in PATH can be a symlink or a version manager's wrapper script.
   settings = run_command(javac, '-J-XshowSettings:properties', '-version', check: true).stderr()
   jdk = settings.split('java.home = ')[1].split('\n')[0]
   see_jni = ['-isystem' + jdk / 'include', '-isystem' + jdk / 'include' / 'linux']
@@ -21,7 +21,7 @@ jni = static_library('jni',
   'native/scratch.c', 'native/session.c', 'native/test-estate.c', 'native/use-key.c',
   c_args: see_jni + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
   dependencies: threads)
-# Not by link_whole: the symbols of archives are hidden.
+# Link the objects directly instead of using link_whole, because symbols from static libraries are hidden.
 jni_objects = jni.extract_all_objects(recursive: false)
 jce_native = shared_module('cloudhsm_jce',
   objects: jni_objects,
@@ -30,7 +30,8 @@ jce_native = shared_module('cloudhsm_jce',
   kwargs: portable['library'],
   install: true)
 
-# The copy in the jar. Debian has cJSON only as a shared library, so the jar has that beside it.
+# This copy of the native library goes into the JAR file. Debian ships cJSON only as a shared library, so the JAR file
+# bundles that library too.
 jar_native = shared_module('cloudhsm_jce_in_jar',
   objects: jni_objects,
   link_args: '-Wl,--strip-debug',
@@ -45,7 +46,7 @@ build_class = configure_file(input: 'Build.java.in', output: 'Build.java', confi
   'ARCHITECTURE': settings.split('os.arch = ')[1].split('\n')[0],
   'LIBRARY_DIRECTORY': get_option('prefix') / get_option('libdir'),
 })
-# Debian's jars name others in their manifests that need not be installed.
+# Disable the path warning, because the manifests of Debian's JAR files refer to other JARs that might not be installed.
 javac_args = ['--release', '17', '-encoding', 'UTF-8', '-Xlint:all,-path'] + (get_option('werror') ? ['-Werror'] : [])
 jce = custom_target('cloudhsm-jce',
   output: ['cloudhsm-jce-@0@.jar'.format(sdk_version), 'maven'],

@@ -1,5 +1,5 @@
-/* Keeps OpenSSL from using an EC reference as a private key: see ec-guard.h. */
-#define OPENSSL_SUPPRESS_DEPRECATED /* EC_KEY */
+/* This file prevents OpenSSL from using an EC key reference as a private key. See ec-guard.h. */
+#define OPENSSL_SUPPRESS_DEPRECATED /* OpenSSL 3 deprecates the EC_KEY functions. */
 
 #include "libraries/openssl/ec-guard.h"
 
@@ -12,7 +12,10 @@ static ecdsa_sign_fn *sign_unguarded;
 static int (*agree_unguarded)(
     unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key);
 
-/* A public key that OpenSSL has computed, because the file had none, does not count. */
+/*
+ * Returns true if the key's public point matches its private scalar. Returns false if the file had
+ * no public point, because OpenSSL then computes the point from the scalar.
+ */
 static bool has_matching_public_key(const EC_KEY *key)
 {
 	const EC_GROUP *group = EC_KEY_get0_group(key);
@@ -22,7 +25,10 @@ static bool has_matching_public_key(const EC_KEY *key)
 
 	if (!stated || (EC_KEY_get_enc_flags(key) & EC_PKEY_NO_PUBKEY))
 		return false;
-	/* Unlike a single product, a sum of two is quick for short numbers. */
+	/*
+	 * Check that d*G - Q is the point at infinity. For a small scalar d, OpenSSL computes this
+	 * sum of two products faster than d*G alone.
+	 */
 	negated = EC_POINT_dup(stated, group);
 	difference = EC_POINT_new(group);
 	matches = negated && difference && EC_POINT_invert(group, negated, NULL) &&
@@ -34,7 +40,10 @@ static bool has_matching_public_key(const EC_KEY *key)
 	return matches;
 }
 
-/* Real keys of test vectors have short private numbers, too. */
+/*
+ * A small private scalar isn't enough to identify a reference, because test vectors use real keys
+ * with small scalars. So we also check that the public point doesn't match the scalar.
+ */
 bool ec_is_reference(const EC_KEY *key, uint64_t *number)
 {
 	return reference_read(EC_KEY_get0_private_key(key), number) &&

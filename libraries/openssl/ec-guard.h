@@ -1,8 +1,12 @@
 /*
- * To OpenSSL, the reference in an EC key file is a valid private number. If such a key bypasses the
- * engine or the provider, OpenSSL computes wrong signatures and secrets without an error. The guard
- * refuses these operations. It is the default EC_KEY_METHOD of the process, which both the default
- * provider and functions such as ECDSA_sign call.
+ * This header declares a guard that prevents OpenSSL from using an EC key reference as a private
+ * key.
+ *
+ * An EC reference PEM file stores the key reference in place of the private scalar, and OpenSSL
+ * considers that a valid key. If such a key bypassed the engine or provider, OpenSSL would silently
+ * compute wrong signatures and shared secrets. The guard makes these operations fail instead. It is
+ * installed as the process's default EC_KEY_METHOD, which both the default provider and functions
+ * such as ECDSA_sign() use.
  */
 #ifndef LOCALHSM_LIBRARIES_OPENSSL_EC_GUARD_H
 #define LOCALHSM_LIBRARIES_OPENSSL_EC_GUARD_H
@@ -13,20 +17,32 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Guards the keys that are loaded from now on. False: out of memory. */
+/*
+ * Installs the guard for all EC keys that are loaded afterward. Returns false if memory runs out.
+ */
 MUST_CHECK bool ec_guard_install(void);
+/* Returns true if the key refers to a key in the HSM, and stores the key reference in *number. */
 bool ec_is_reference(const EC_KEY *key, uint64_t *number);
-/* For a reference. NULL, with the cause in OpenSSL's error queue. */
+/*
+ * Signs a hash with the HSM key that 'number' refers to. On failure, returns NULL and adds the
+ * cause to OpenSSL's error queue.
+ */
 ECDSA_SIG *ec_sign_in_hsm(const EC_KEY *key, uint64_t number, const unsigned char *hash, int len);
 
 typedef ECDSA_SIG *ecdsa_sign_fn(
     const unsigned char *hash, int len, const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key);
-/* A copy of the default method that signs with another function. NULL: out of memory. */
+/*
+ * Returns a copy of the default EC method that signs with 'replacement', or NULL if memory runs
+ * out. The original signing function is stored in *replaced.
+ */
 EC_KEY_METHOD *ec_method_with(ecdsa_sign_fn *replacement, ecdsa_sign_fn **replaced);
 
 typedef int ecdsa_sign_der_fn(int type, const unsigned char *hash, int len, unsigned char *der,
     unsigned *der_len, const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key);
-/* Gives the calls of ECDSA_sign to another function before the installed guard sees them. */
+/*
+ * Routes ECDSA_sign() calls to 'replacement' before the guard checks them, and stores the previous
+ * function in *replaced. The guard must already be installed.
+ */
 void ec_guard_intercept(ecdsa_sign_der_fn *replacement, ecdsa_sign_der_fn **replaced);
 
 #endif

@@ -1,4 +1,7 @@
-/* The engine's method for EC keys. It inherits the refusal of ECDH from the guard. */
+/*
+ * This file implements the engine's EC method. The method is copied from the one in ec-guard.c, so
+ * it also rejects ECDH with HSM keys.
+ */
 #include "libraries/openssl/engine.h"
 
 #include "libraries/openssl/ec-guard.h"

@@ -1,4 +1,6 @@
-/* The engine's method for RSA keys. OpenSSL pads for PSS and for TLS itself, and asks for raw RSA.
+/*
+ * This file implements the engine's RSA method. For PSS and TLS, OpenSSL handles the padding itself
+ * and asks the engine for a raw RSA operation.
  */
 #include "libraries/openssl/engine.h"
 
@@ -19,7 +21,7 @@ static int choose_mechanism(int padding, struct key_wanted *wanted, struct error
 	if (padding == RSA_NO_PADDING) {
 		wanted->cipher = CIPHER_RSA_RAW;
 	} else if (padding != RSA_PKCS1_PADDING) {
-		/* AWS's engine has no OAEP either. */
+		/* AWS's engine doesn't support OAEP either. */
 		return hsm_unsupported(err, "this padding",
 		    wanted->purpose == KEY_TO_DECRYPT ? "the PKCS #11 library for OAEP"
 						      : "PKCS #1 v1.5 or PSS");
@@ -32,7 +34,7 @@ static int choose_mechanism(int padding, struct key_wanted *wanted, struct error
 	return 0;
 }
 
-/* The length of the result, or -1. */
+/* Sends an RSA private key operation to the HSM. Returns the output length, or -1 on error. */
 static int ask(
     uint64_t number, const RSA *key, int padding, struct request *request, unsigned char *out)
 {
@@ -60,7 +62,10 @@ static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key
 	return RSA_meth_get_priv_enc(RSA_PKCS1_OpenSSL())(len, data, out, key, padding);
 }
 
-/* OpenSSL removes the padding of both TLS and OAEP itself. Only the block tells them apart. */
+/*
+ * In strict mode, rejects raw RSA decryption unless it is for TLS. OpenSSL requests raw RSA for
+ * both TLS and OAEP, so we have to inspect the decrypted block to tell them apart.
+ */
 static int check_raw_block(const unsigned char *block, size_t len, struct error *err)
 {
 	bool is_tls = len > TLS_PREMASTER_BYTES + 2 && block[0] == 0 && block[1] == 2 &&
@@ -68,7 +73,7 @@ static int check_raw_block(const unsigned char *block, size_t len, struct error 
 
 	if (is_tls)
 		return 0;
-	/* A block of OAEP begins with a zero. */
+	/* An OAEP-encoded block always starts with a zero byte. */
 	return leniency_check(
 	    block[0] == 0 ? LENIENCY_ENGINE_OAEP : LENIENCY_ENGINE_NO_PADDING, err);
 }
@@ -86,7 +91,10 @@ static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *
 	return RSA_meth_get_priv_dec(RSA_PKCS1_OpenSSL())(len, data, out, key, padding);
 }
 
-/* Gives key the numbers of a reference PEM. */
+/*
+ * Fills in an RSA key in the format of a reference PEM file. The private exponent contains the key
+ * reference, and the other private components are zero.
+ */
 static int refer_to(
     const struct key_view *made, const BIGNUM *exponent, RSA *key, struct error *err)
 {
@@ -109,14 +117,19 @@ static int refer_to(
 	return 0;
 }
 
-/* Whether a simulated HSM is at work in this thread, for any library of ours: see crypto-context.h.
+/*
+ * Returns true if this thread is running the simulated HSM's own code, in any localhsm library.
+ * That code uses a private OpenSSL context (see crypto-context.h).
  */
 static bool is_inside_hsm(void)
 {
 	return OSSL_LIB_CTX_set0_default(NULL) != OSSL_LIB_CTX_get0_global_default();
 }
 
-/* Like AWS's engine, it silently makes other kinds of keys in software. */
+/*
+ * Generates an RSA key in the HSM. Like AWS's engine, this function silently falls back to software
+ * for key parameters that the engine doesn't support.
+ */
 static int generate(RSA *key, int bits, int primes, BIGNUM *exponent, BN_GENCB *progress)
 {
 	struct error err = ERROR_INIT;

@@ -1,4 +1,7 @@
-/* The dynamic engine "cloudhsm". Like AWS's, it loads no keys by name. */
+/*
+ * This file implements the OpenSSL dynamic engine "cloudhsm". Like AWS's engine, it doesn't support
+ * loading keys by name.
+ */
 #include "libraries/openssl/engine.h"
 
 #include "libraries/openssl/ec-guard.h"
@@ -12,11 +15,14 @@
 
 #define ENGINE_ID "cloudhsm"
 
-/* The entry points. */
+/* OpenSSL looks up these two entry points when it loads the engine. */
 unsigned long v_check(unsigned long version);
 int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *functions);
 
-/* OpenSSL goes on without an engine that cannot start, and may drop its error. */
+/*
+ * Explains why a key bypassed the engine. If the engine fails to start, OpenSSL continues without
+ * it and may discard the error, so we first check whether an HSM is reachable.
+ */
 static int explain_bypass(struct error *err)
 {
 	int rc = hsm_probe(err);
@@ -38,12 +44,15 @@ const struct front_end front_end = {
 
 static RSA_METHOD *rsa_method;
 static EC_KEY_METHOD *ec_method;
-/* Where an ENGINE has the error that its initialisation reports, if any. */
+/* Index of the ENGINE ex_data slot that stores a connection error for initialize() to report. */
 static int failure_index;
 
 static void prepare(void)
 {
-	/* This makes the lock that RSA_set_method takes, if another OpenSSL has loaded us. */
+	/*
+	 * Creating an ENGINE initializes the global lock that RSA_set_method() needs. The lock
+	 * wouldn't exist if a different copy of OpenSSL had loaded this library.
+	 */
 	ENGINE_free(ENGINE_new());
 	rsa_method = engine_rsa_method();
 	ec_method = engine_ec_method();
@@ -63,7 +72,10 @@ static int destroy(ENGINE *engine)
 	return 1;
 }
 
-/* initialise cannot do this: it runs under a lock of OpenSSL that checking a certificate needs. */
+/*
+ * Checks that an HSM is reachable, and saves any error for initialize(). The check can't run in
+ * initialize(), because OpenSSL then holds a lock that certificate verification also needs.
+ */
 static bool probe(ENGINE *engine)
 {
 	struct error err = ERROR_INIT, *failure;
@@ -82,7 +94,10 @@ EXPORTED unsigned long v_check(unsigned long version)
 	return version >= OSSL_DYNAMIC_OLDEST ? OSSL_DYNAMIC_VERSION : 0;
 }
 
-/* An engine has no way to the error queue of another OpenSSL. */
+/*
+ * Prints an error to standard error. This is used if the application has its own copy of OpenSSL,
+ * because an engine can't access that copy's error queue.
+ */
 PRINTF_LIKE(1, 2) static void print_error(const char *format, ...)
 {
 	va_list args;
@@ -98,11 +113,17 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	const bool is_foreign = functions->static_state != ENGINE_get_static_state();
 
-	/* The application frees the signatures that we allocate. */
+	/*
+	 * Use the application's allocator, because the application frees the signatures that we
+	 * return.
+	 */
 	if (is_foreign)
 		CRYPTO_set_mem_functions(functions->mem_fns.malloc_fn,
 		    functions->mem_fns.realloc_fn, functions->mem_fns.free_fn);
-	/* The guard comes first: it is needed most when the rest fails. */
+	/*
+	 * Install the guard before the steps that may fail. Without a working engine, only the
+	 * guard prevents OpenSSL from signing with a key reference.
+	 */
 	if (!hsm_start(is_foreign ? print_error : NULL) || !ec_guard_install() ||
 	    (id && strcmp(id, ENGINE_ID) != 0))
 		return 0;
@@ -111,7 +132,9 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 	    !ENGINE_set_name(engine, front_end.name) || !ENGINE_set_RSA(engine, rsa_method) ||
 	    !ENGINE_set_EC(engine, ec_method))
 		return 0;
-	/* Another OpenSSL has no guard. So the engine always starts there, and its requests fail.
+	/*
+	 * The guard doesn't protect an application's own copy of OpenSSL. In that case, the engine
+	 * must always start, and connection errors are reported for each request instead.
 	 */
 	return is_foreign || (ENGINE_set_init_function(engine, initialise) &&
 				 ENGINE_set_destroy_function(engine, destroy) && probe(engine));

@@ -1,18 +1,20 @@
 /*
- * The methods of the engine. As the default engine it gets every RSA and EC key of the process,
- * those inside the simulated HSM too. So each method first hands real keys to OpenSSL, without a
- * lock.
+ * This header declares the RSA and EC methods of the OpenSSL engine.
+ *
+ * When this is the default engine, it receives every RSA and EC key in the process, including the
+ * keys inside the simulated HSM. Each method therefore passes software keys on to OpenSSL before it
+ * takes any lock.
  */
 #ifndef LOCALHSM_LIBRARIES_OPENSSL_ENGINE_H
 #define LOCALHSM_LIBRARIES_OPENSSL_ENGINE_H
 
-/* OpenSSL 3 has deprecated all that an engine is made of. */
+/* OpenSSL 3 deprecates the entire ENGINE API, so suppress the warnings. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 
 #include <openssl/ec.h>
 #include <openssl/rsa.h>
 
-/* NULL: out of memory. */
+/* Each of these functions returns a new method, or NULL if memory runs out. */
 RSA_METHOD *engine_rsa_method(void);
 EC_KEY_METHOD *engine_ec_method(void);
 

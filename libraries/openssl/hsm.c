@@ -1,4 +1,7 @@
-/* The connection of this process, and the requests that go through it. */
+/*
+ * This file manages the process's connection to the cluster, and sends the engine's and provider's
+ * requests through it.
+ */
 #include "libraries/openssl/hsm.h"
 
 #include "base/reword.h"
@@ -17,13 +20,14 @@
 #include <ucontext.h>
 #include <unistd.h>
 
-#define ORDER_MAX 66 /* bytes of the order of P-521 */
+#define ORDER_MAX 66 /* Size of the P-521 group order, in bytes. */
 #define REASON_FAILED 100
 #define STACK_SIZE ((size_t)256 * 1024)
 
 static struct application application;
 static bool is_started;
-static bool may_lose_estate; /* it was there at the start, and no loss was reported yet */
+/* True if the database existed at startup and we haven't yet reported that it is missing. */
+static bool may_lose_estate;
 static int error_library;
 static report_fn *_Atomic report_to_application;
 
@@ -53,8 +57,8 @@ static void start(void)
 	register_errors();
 	application_init(&application, &options);
 	/*
-	 * nginx clears the environment of its workers, so they use the directories that are found
-	 * here. The first request reports a failure.
+	 * Locate the database and configuration now, because nginx clears the environment of its
+	 * worker processes. If this fails, the first request reports the error.
 	 */
 	if (host_find(&application.host, HOME_READ, &err) != 0)
 		host_close(&application.host);
@@ -64,7 +68,10 @@ static void start(void)
 		     hsm_result(login_start(&err), &err) && application_watch_forks(&application);
 }
 
-/* OpenSSL never tells the library that the process ends, and may have cleaned up by now. */
+/*
+ * Cleans up at process exit. OpenSSL doesn't notify this library, and may already have shut down,
+ * so this function must not call OpenSSL.
+ */
 __attribute__((destructor)) static void end(void)
 {
 	application_exit(&application);
@@ -76,13 +83,19 @@ bool hsm_start(report_fn *report)
 
 	if (report)
 		report_to_application = report;
-	/* Not inside pthread_once: the configuration may load this library, too. */
+	/*
+	 * Load OpenSSL's configuration outside pthread_once(), because the configuration may load
+	 * this library again, which would deadlock.
+	 */
 	crypto_context_load_config();
 	pthread_once(&once, start);
 	return is_started;
 }
 
-/* The workers of a server often run as a user who cannot open the estate. */
+/*
+ * Replaces the error with a more helpful one if the process lacks permission to open the database
+ * directory. This is common for server workers that run as an unprivileged user.
+ */
 static int explain_open(int rc, struct error *err)
 {
 	const char *estate = application.host.home.estate;
@@ -105,7 +118,9 @@ int hsm_probe(struct error *err)
 	application_begin_exclusive(&application);
 	if (rc == 0 && !application.is_usable) {
 		rc = explain_open(application_open(&application, err), err);
-		/* Workers should inherit no open estate. After a failure the log is still needed.
+		/*
+		 * Close the database again, so that forked workers don't inherit it. After a
+		 * failure, skip this step, because the log is still needed.
 		 */
 		if (rc == 0)
 			application_reset(&application);
@@ -115,7 +130,7 @@ int hsm_probe(struct error *err)
 	return rc;
 }
 
-/* As application_enter, with a login. */
+/* Calls application_enter(), and then logs in if necessary. The mutex is held even on failure. */
 static int enter_as_user(struct error *err)
 {
 	int rc = explain_open(application_enter(&application, err), err);
@@ -130,7 +145,10 @@ static int enter_as_user(struct error *err)
 
 typedef int job_fn(void *job, struct error *err);
 
-/* makecontext passes no pointers. */
+/*
+ * The arguments and result of the current job. They are thread-local because makecontext() can't
+ * portably pass pointers.
+ */
 static _Thread_local struct call {
 	job_fn *work;
 	void *job;
@@ -138,7 +156,10 @@ static _Thread_local struct call {
 	int rc;
 } call;
 
-/* A job that finds the estate replaced, as by a snapshot, runs again on the new one. */
+/*
+ * Runs the current job. If the database was replaced, for example by loading a snapshot, the job is
+ * retried once with the new database.
+ */
 static void attempt(void)
 {
 	void *before = crypto_context_enter();
@@ -151,7 +172,10 @@ static void attempt(void)
 	crypto_context_leave(before);
 }
 
-/* An async job of OpenSSL has a stack of 32 KiB, and a login alone takes 27 of them. */
+/*
+ * Runs the current job on a separate stack. An OpenSSL async job has only 32 KiB of stack, and
+ * logging in alone needs 27 KiB.
+ */
 static bool attempt_on(void *stack)
 {
 	ucontext_t caller, callee;
@@ -171,7 +195,10 @@ static int run(job_fn *work, void *job, struct error *err)
 	call = (struct call){work, job, err, crypto_context_check(err)};
 	if (call.rc != 0)
 		return call.rc;
-	/* The jobs of another OpenSSL cannot be seen. */
+	/*
+	 * Switch to a larger stack inside an async job. If the application has its own copy of
+	 * OpenSSL, we can't detect its async jobs, so we always switch.
+	 */
 	if (!report_to_application && !ASYNC_get_current_job())
 		attempt();
 	else if (!attempt_on(stack = malloc(STACK_SIZE)))
@@ -287,7 +314,10 @@ int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_
 	size_t halves_len = sizeof(halves);
 	int rc;
 
-	/* An engine is not told the hash function, and the rule against weak ones needs it. */
+	/*
+	 * OpenSSL doesn't tell an engine which hash function was used, so infer it from the digest
+	 * length. The HSM needs it to reject weak hash functions.
+	 */
 	while (*function < HASH_SHA512 && digest_length(*function) != len)
 		++*function;
 	if (digest_length(*function) != len)
@@ -338,7 +368,10 @@ int hsm_unsupported(struct error *err, const char *what, const char *instead)
 	return ERR_LAB;
 }
 
-/* The usual hints are for users of cloudhsm-cli. */
+/*
+ * Replaces the default hints, which are written for cloudhsm-cli users, with advice for OpenSSL
+ * users.
+ */
 static void advise(struct error *err)
 {
 	if (err->code == ERR_KEY_NOT_PERMITTED)
@@ -353,7 +386,9 @@ static void advise(struct error *err)
 	application_fit_hint(&application, err);
 }
 
-/* This runs as a job, because writing to the journal needs our OpenSSL context and a large stack.
+/*
+ * Records a failure for 'localhsm run' and the command history. Call this function through run(),
+ * because writing the history needs our OpenSSL context and a large stack.
  */
 static int report_failure(void *failure, struct error *err UNUSED)
 {
@@ -369,7 +404,10 @@ int hsm_result(int rc, struct error *err)
 
 	if (rc == 0)
 		return 1;
-	/* Exclusively only if it must: that waits for all other threads, and stops new ones. */
+	/*
+	 * Take the exclusive lock only if the log has to be opened, because that lock blocks all
+	 * other threads.
+	 */
 	application_begin(&application);
 	if (!application.host.log) {
 		application_end(&application);
@@ -382,7 +420,10 @@ int hsm_result(int rc, struct error *err)
 	joint = err->hint[0] != '\0' ? error_joint(err) : "";
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
 	    joint, err->hint);
-	/* The log is lost with the estate, and HAProxy does not show OpenSSL's errors. */
+	/*
+	 * If the database directory was deleted, the log is gone too. Print the error once to
+	 * standard error, because servers such as HAProxy don't show OpenSSL's errors.
+	 */
 	if (may_lose_estate && !application.is_usable && !application.host.log) {
 		(void)fprintf(stderr, "%s: %s%s%s\n", front_end.name, err->text, joint, err->hint);
 		may_lose_estate = false;

@@ -1,6 +1,9 @@
 /*
- * What the engine and the provider ask of the cluster. Each process connects and logs in when it
- * first needs to. Any thread may call these functions.
+ * This header declares the HSM operations that the OpenSSL engine and provider share.
+ *
+ * Call hsm_start() first, when OpenSSL loads the library. Each process connects and logs in on its
+ * first request, so forked workers get their own connections. Pass every failure to hsm_result(),
+ * which reports it to OpenSSL. All functions are thread-safe.
  */
 #ifndef LOCALHSM_LIBRARIES_OPENSSL_HSM_H
 #define LOCALHSM_LIBRARIES_OPENSSL_HSM_H
@@ -12,47 +15,68 @@
 
 #include <openssl/ec.h>
 
-/* Each of the two libraries defines it. */
+/*
+ * The properties that differ between the engine and the provider. Each library defines one
+ * instance.
+ */
 struct front_end {
-	const char *name;    /* in OpenSSL's lists and errors */
-	const char *program; /* see config.h */
+	const char *name;    /* The name that OpenSSL shows in listings and error messages. */
+	const char *program; /* Selects the configuration file. See config.h. */
 	const char *log_name;
-	enum key_curve curves[3]; /* of ECDSA */
+	enum key_curve curves[3]; /* The curves that the library supports for ECDSA. */
 	bool refuses_hsm1;
-	/* Raises the error for a signature that OpenSSL did not ask of this library. */
+	/*
+	 * Sets the error to report when OpenSSL tries to sign with a key reference without calling
+	 * this library.
+	 */
 	int (*explain_bypass)(struct error *err);
 };
 extern const struct front_end front_end;
 
 typedef void report_fn(const char *format, ...);
 /*
- * Whenever OpenSSL loads the library. An application with its own copy of OpenSSL does not see our
- * error queue, and gets errors through report. For others it is NULL.
+ * Initializes the library. Call this function each time OpenSSL loads the library. An application
+ * that has its own copy of OpenSSL can't see our error queue, so it receives errors through
+ * 'report'. For other applications, pass NULL.
  */
 MUST_CHECK bool hsm_start(report_fn *report);
-/* Whether an HSM answers. It needs no login. */
+/* Checks that an HSM is reachable, without logging in. */
 MUST_CHECK int hsm_probe(struct error *err);
 
 struct request {
-	struct key_wanted wanted; /* without its handle */
+	/* The operation to perform. hsm_request() fills in the key handle. */
+	struct key_wanted wanted;
 	struct cipher_parameters cipher;
 	const unsigned char *data;
 	size_t len;
-	/* May refuse the result, and may call leniency_check. NULL: any result is good. */
+	/* An optional callback that can reject the result. It may call leniency_check(). */
 	int (*check)(const unsigned char *result, size_t len, struct error *err);
 };
-/* Signs or decrypts. out has room for *len bytes, and *len becomes the length of the result. */
+/*
+ * Signs or decrypts data with a key in the HSM. *len is the size of 'out' on input, and the length
+ * of the result on return.
+ */
 MUST_CHECK int hsm_request(const struct reference *key, const struct request *request,
     unsigned char *out, size_t *len, struct error *err);
+/* Signs a hash with an EC key in the HSM. The caller frees *signature. */
 MUST_CHECK int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_t len,
     ECDSA_SIG **signature, struct error *err);
-/* Makes a pair of token keys. *key is the private one, for key_view_done. */
+/*
+ * Generates a persistent RSA key pair. *key describes the private key, and the caller frees it with
+ * key_view_done().
+ */
 MUST_CHECK int hsm_generate_rsa(
     uint64_t bits, uint64_t exponent, struct key_view *key, struct error *err);
 
-/* OpenSSL's result for rc: 1; or 0, with cause and next step in its error queue and in the log. */
+/*
+ * Converts 'rc' to OpenSSL's convention of 1 for success and 0 for failure. A failure is also
+ * logged and added to OpenSSL's error queue, with advice for the user.
+ */
 int hsm_result(int rc, struct error *err);
-/* Raises the error for something that the library cannot do with a key of the HSM. */
+/*
+ * Sets an error saying that the library doesn't support 'what'. 'advice' is a complete sentence
+ * that tells the user what to do instead.
+ */
 int hsm_unsupported(struct error *err, const char *what, const char *instead);
 
 #endif

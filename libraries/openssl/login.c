@@ -1,6 +1,9 @@
 /*
- * Logs in with CLOUDHSM_PIN. A few wrong passwords lock a user, and a server has many workers and
- * handshakes. So a process and its children log in one at a time, and remember a refusal together.
+ * This file logs in with the CLOUDHSM_PIN environment variable.
+ *
+ * A few failed logins lock a user out, and a server with many workers would quickly reach that
+ * limit. So a process and its children log in one at a time, and record a rejected PIN in shared
+ * memory so that none of them retries it.
  */
 #include "libraries/openssl/login.h"
 
@@ -17,7 +20,7 @@
 
 static struct family {
 	pthread_mutex_t lock;
-	unsigned char refused[DIGEST_MAX]; /* the digest of a PIN */
+	unsigned char refused[DIGEST_MAX]; /* SHA-512 digest of the last rejected PIN. */
 } * family;
 
 int login_start(struct error *err)
@@ -64,7 +67,7 @@ int login_from_environment(struct connection *connection, struct error *err)
 {
 	const char *pin = getenv("CLOUDHSM_PIN");
 
-	/* Its name in Client SDK 3. */
+	/* Fall back to the variable name that Client SDK 3 uses. */
 	if (!pin)
 		pin = getenv("n3fips_password");
 	if (!pin || !strchr(pin, ':')) {

@@ -1,4 +1,4 @@
-/* The login with the credentials of the environment. */
+/* This header declares the functions that log in with credentials from environment variables. */
 #ifndef LOCALHSM_LIBRARIES_OPENSSL_LOGIN_H
 #define LOCALHSM_LIBRARIES_OPENSSL_LOGIN_H
 
@@ -7,9 +7,12 @@
 struct connection;
 struct error;
 
-/* Once, before the process forks its workers. */
+/* Sets up the shared login state. Call this function once, before the process forks its workers. */
 MUST_CHECK int login_start(struct error *err);
-/* Errors as client_login; ERR_LAB without credentials. */
+/*
+ * Logs in with CLOUDHSM_PIN. Returns the same errors as client_login(), or ERR_LAB if the variable
+ * is missing or malformed.
+ */
 MUST_CHECK int login_from_environment(struct connection *connection, struct error *err);
 
 #endif

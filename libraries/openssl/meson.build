@@ -1,4 +1,4 @@
-# The engine and the provider for OpenSSL. It finds each as cloudhsm.so, in a directory for its kind.
+# Builds the OpenSSL engine and provider. OpenSSL looks for each as cloudhsm.so, in engines-3 and ossl-modules.
 
 openssl_shared = static_library('openssl-shared', 'ec-guard.c', 'hsm.c', 'login.c', 'reference.c', dependencies: openssl, kwargs: layer)
 
@@ -15,7 +15,7 @@ openssl_modules = {}
 openssl_libraries = []
 foreach kind, parts : openssl_kinds
   name = 'cloudhsm_openssl_' + kind
-  # Servers unload and load it when they read their configuration: its login and its fork handlers stay.
+  # Servers reload the library when they reread their configuration. -z nodelete preserves its login and fork handlers.
   openssl_modules += {kind: shared_module(name, parts[1],
     kwargs: layer + portable['library'],
     link_args: '-Wl,-z,nodelete',
@@ -26,5 +26,5 @@ foreach kind, parts : openssl_kinds
   install_symlink('cloudhsm.so', pointing_to: '../lib' + name + '.so', install_dir: get_option('libdir') / parts[0])
 endforeach
 
-# AWS's guide gives the directory of the libraries to -provider-path.
+# AWS's guide passes the library directory to -provider-path, so the provider must also be found there.
 install_symlink('cloudhsm.so', pointing_to: 'libcloudhsm_openssl_provider.so', install_dir: get_option('libdir'))

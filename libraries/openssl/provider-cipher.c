@@ -1,4 +1,6 @@
-/* The provider's RSA encryption: see provider-asym_cipher(7). */
+/*
+ * This file implements the provider's RSA encryption and decryption. See provider-asym_cipher(7).
+ */
 #include "libraries/openssl/provider.h"
 
 static void *new_cipher(void *provider UNUSED)

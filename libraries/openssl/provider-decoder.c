@@ -1,7 +1,7 @@
 /*
- * Reads the files of `key generate-file`, which crypto/keyfile/reference.c describes: see
- * provider-decoder(7). A decoder that finds something else succeeds without a result, and OpenSSL
- * asks the next one.
+ * This file decodes the key reference files that 'cloudhsm-cli key generate-file' writes. Their
+ * formats are described in src/crypto/keyfile/reference.c. For any other input, a decoder succeeds
+ * without a result, so that OpenSSL tries the next decoder. See provider-decoder(7).
  */
 #include "libraries/openssl/provider.h"
 
@@ -15,7 +15,7 @@
 
 struct decoder {
 	OSSL_LIB_CTX *streams;
-	enum kind kind; /* KINDS: the decoder of PEM */
+	enum kind kind; /* The key type to decode, or KINDS for the PEM decoder. */
 };
 
 static void *new_decoder(void *provider, enum kind kind)
@@ -32,7 +32,10 @@ static void *new_pem_decoder(void *provider)
 	return new_decoder(provider, KINDS);
 }
 
-/* Reads one block, as OpenSSL's decoder does: the file may have certificates, too. */
+/*
+ * Reads only one PEM block, as OpenSSL's own decoder does, because the file may also contain
+ * certificates.
+ */
 static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_CALLBACK *take,
     void *context, OSSL_PASSPHRASE_CALLBACK *ask UNUSED, void *asker UNUSED)
 {
@@ -76,7 +79,10 @@ static bool read_number(const unsigned char **at, const unsigned char *end, uint
 	return ok;
 }
 
-/* der is a SEQUENCE. All forms of private keys begin with a version; certificates do not. */
+/*
+ * Decodes a key reference from a DER SEQUENCE. Returns NULL for any other input. Every private key
+ * format starts with a version number, which distinguishes it from a certificate.
+ */
 static struct provided_key *read_key(enum kind kind, const unsigned char *der, long len)
 {
 	const unsigned char *at = der, *end = der + len;
@@ -145,7 +151,10 @@ static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBAC
 	return ok;
 }
 
-/* OpenSSL calls it without looking whether there is one. No other provider can hold such a key. */
+/*
+ * Always fails, because no other provider can use an HSM key. This function must exist, because
+ * OpenSSL calls it without checking for NULL.
+ */
 static int refuse_export(void *decoder UNUSED, const void *key UNUSED, size_t size UNUSED,
     OSSL_CALLBACK *take UNUSED, void *context UNUSED)
 {

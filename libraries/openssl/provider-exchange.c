@@ -1,13 +1,16 @@
 /*
- * The provider's ECDH: see provider-keyexch(7). It is here to refuse keys of the HSM. The default
- * provider would take a reference for the private number, and compute a wrong secret.
+ * This file implements the provider's ECDH key exchange, only in order to reject HSM keys.
+ * Otherwise, the default provider would use the key reference as the private scalar and compute a
+ * wrong secret. See provider-keyexch(7).
  */
 #include "libraries/openssl/provider.h"
 
 #define KEYEXCH(name, NAME)                                                                        \
 	OSSL_FUNC_keyexch_##name(&software.keyexch[KIND_EC][OSSL_FUNC_KEYEXCH_##NAME])
 
-/* The context is the software's own. */
+/*
+ * Returns the default provider's context directly, because key exchange needs no state of our own.
+ */
 static void *new_exchange(void *provider UNUSED)
 {
 	return KEYEXCH(newctx, NEWCTX)(software.provider);

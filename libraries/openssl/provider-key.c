@@ -1,11 +1,14 @@
-/* The provider's keys: see provider-keymgmt(7). */
+/* This file implements the provider's key management. See provider-keymgmt(7). */
 #include "libraries/openssl/provider.h"
 
 #include <stdlib.h>
 
 #define PRIVATE OSSL_KEYMGMT_SELECT_PRIVATE_KEY
 
-/* Takes wrapped over, which may be NULL after a failure. */
+/*
+ * Wraps a key from the default provider, and takes ownership of it. Returns NULL if 'wrapped' is
+ * NULL or memory runs out.
+ */
 static struct provided_key *wrap(enum kind kind, void *wrapped)
 {
 	struct provided_key *key = wrapped ? malloc(sizeof(*key)) : NULL;
@@ -31,7 +34,10 @@ void provided_key_free(void *data)
 	free(key);
 }
 
-/* For the software, the public half stands in for a private one that is in the HSM. */
+/*
+ * Adjusts a key selection for the default provider. For an HSM key, the default provider has only
+ * the public key, so we select that instead of the private key.
+ */
 static int in_software(const struct provided_key *key, int selection)
 {
 	if (!key->is_in_hsm || !(selection & PRIVATE))
@@ -53,7 +59,7 @@ static int set_params(void *data, const OSSL_PARAM *params)
 	return KEYMGMT(key->kind, set_params, SET_PARAMS)(key->software, params);
 }
 
-/* NULL if there is none. */
+/* Returns the named parameter as a new BIGNUM, or NULL if the parameter is missing. */
 static BIGNUM *number_of(const OSSL_PARAM *params, const char *name)
 {
 	const OSSL_PARAM *param = OSSL_PARAM_locate_const(params, name);
@@ -82,7 +88,10 @@ static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *num
 
 static int note_public_half(struct provided_key *key, const OSSL_PARAM *params)
 {
-	/* The first is uncompressed, whatever form the file has. */
+	/*
+	 * For EC keys, request the encoded public key, which is uncompressed regardless of the
+	 * point format in the file.
+	 */
 	const char *name =
 	    key->kind == KIND_EC ? OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY : OSSL_PKEY_PARAM_PUB_KEY;
 	unsigned char half[PUBLIC_HALF_MAX];
@@ -103,7 +112,10 @@ static int note_public_half(struct provided_key *key, const OSSL_PARAM *params)
 	return hsm_result(rc, &err);
 }
 
-/* A reference PEM arrives here if another provider has decoded it. */
+/*
+ * Imports a key. If another provider decoded a reference PEM file, this is where we detect that the
+ * key is in the HSM.
+ */
 static int import_key(void *data, int selection, const OSSL_PARAM *params)
 {
 	struct provided_key *key = data;
@@ -140,7 +152,10 @@ struct provided_key *provided_key_from(
 	return NULL;
 }
 
-/* The refusal is no error: it makes OpenSSL sign with this provider instead of another. */
+/*
+ * Exporting the private part of an HSM key fails without raising an error. The failure makes
+ * OpenSSL use this provider for the key instead of another one.
+ */
 static int export_key(void *data, int selection, OSSL_CALLBACK *take, void *context)
 {
 	const struct provided_key *key = data;
@@ -164,7 +179,10 @@ static void *copy(const void *data, int selection)
 	return made;
 }
 
-/* Takes over what a decoder has made. OpenSSL cannot copy RSA keys while an engine is loaded. */
+/*
+ * Takes ownership of the key that our decoder created. We avoid copying the key, because OpenSSL
+ * can't copy RSA keys while an engine is loaded.
+ */
 static void *load(const void *data, size_t size)
 {
 	const struct decoded *decoded = data;
@@ -200,7 +218,7 @@ static int match(const void *one, const void *other, int selection)
 	    a->software, b->software, in_software(a, in_software(b, selection)));
 }
 
-/* Keys are generated in software, such as those of ECDHE. */
+/* The provider generates all keys in software, including ephemeral ECDHE keys. */
 static void *begin_generation(enum kind kind, int selection, const OSSL_PARAM *params)
 {
 	return operation_new(kind,

@@ -1,8 +1,11 @@
 /*
- * An EC_KEY inside an EVP_PKEY. OpenSSL passes such a key to a provider only if it has the built-in
- * method, which the guard has replaced. So the guard signs if this provider would have got the key.
+ * This file handles legacy EC_KEY objects that are wrapped in an EVP_PKEY.
+ *
+ * OpenSSL passes such a key to a provider only if the key uses the built-in EC method, but
+ * ec-guard.c has replaced that method. To compensate, we intercept the signing call, and sign in
+ * the HSM if OpenSSL would otherwise have chosen this provider.
  */
-#define OPENSSL_SUPPRESS_DEPRECATED /* EC_KEY */
+#define OPENSSL_SUPPRESS_DEPRECATED /* OpenSSL 3 deprecates the EC_KEY functions. */
 
 #include "libraries/openssl/provider.h"
 
@@ -26,7 +29,10 @@ static bool is_preferred_provider(void)
 	return is_ours;
 }
 
-/* EVP names the hash function in type. The default provider and most applications pass 0. */
+/*
+ * Signs in the HSM only if the call came through the EVP API, which passes the hash function in
+ * 'type'. The default provider and most direct callers pass 0.
+ */
 static int sign(int type, const unsigned char *hash, int len, unsigned char *der, unsigned *der_len,
     const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key)
 {

@@ -1,4 +1,4 @@
-/* The state of an operation of the provider. */
+/* This file creates, copies, and frees the state of the provider's operations. */
 #include "libraries/openssl/provider.h"
 
 #include <stdlib.h>

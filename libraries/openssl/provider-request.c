@@ -1,4 +1,7 @@
-/* Turns the parameters that the software has collected into a request to the HSM. */
+/*
+ * This file converts an operation's OpenSSL parameters, which the default provider stores, into a
+ * request to the HSM.
+ */
 #include "libraries/openssl/provider.h"
 
 #include "base/secret.h"
@@ -8,9 +11,12 @@
 #include <string.h>
 #include <strings.h>
 
-#define PREMASTER_LEN 48 /* RFC 5246, 7.4.7.1 */
+#define PREMASTER_LEN 48 /* Length of a TLS premaster secret (RFC 5246, section 7.4.7.1). */
 
-/* By their spelling: the headers of OpenSSL 3.0 have no names for them. */
+/*
+ * Returns true if the HSM doesn't support a signature parameter's value. The parameter names are
+ * string literals, because OpenSSL 3.0 has no macros for them.
+ */
 static bool is_unsupported(const OSSL_PARAM *param)
 {
 	static const struct {
@@ -56,15 +62,22 @@ int request_find_hash(const char *name, enum hash_function *hash, struct error *
 	return hsm_unsupported(err, name, "SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512");
 }
 
-/* What does not apply to an operation stays 0. */
+/* The OpenSSL parameters of an operation. Fields that don't apply to the operation are 0. */
 struct settings {
 	int padding, salt;
 	char hash[HASH_NAME_SIZE], mgf[HASH_NAME_SIZE];
-	unsigned tls_versions[2]; /* the client's, and another that is accepted */
+	/*
+	 * The TLS version that the client offered, and an alternative version that is also
+	 * accepted.
+	 */
+	unsigned tls_versions[2];
 	bool has_label;
 };
 
-/* Signatures and ciphers have the same names for what they share. */
+/*
+ * Reads the parameters of a signature or cipher operation. One function can read both, because
+ * OpenSSL uses the same parameter names for them.
+ */
 static int read_settings(const struct operation *operation, int (*get)(void *, OSSL_PARAM *),
     struct settings *settings, struct error *err)
 {
@@ -157,7 +170,10 @@ int request_signature(const struct operation *operation, const unsigned char *da
 	return rc == 0 ? hsm_request(key, &request, out, out_len, err) : rc;
 }
 
-/* Copies the secret to out if the block is well formed, without a branch on its content. */
+/*
+ * Copies the TLS premaster secret to 'out' if the block's padding and version are valid. To avoid a
+ * timing leak, this function doesn't branch on the block's contents.
+ */
 static void take_premaster(
     const unsigned char *block, size_t len, const unsigned versions[2], unsigned char *out)
 {
@@ -175,7 +191,10 @@ static void take_premaster(
 		out[i] = (unsigned char)((secret[i] & mask) | (out[i] & ~mask));
 }
 
-/* RFC 5246, 7.4.7.1: a malformed block gives a random secret, and no error. */
+/*
+ * Decrypts a TLS premaster secret. As RFC 5246, section 7.4.7.1 requires, a malformed block
+ * produces a random secret instead of an error.
+ */
 static int decrypt_premaster(const struct reference *key, const struct request *request,
     const unsigned versions[2], unsigned char *out, size_t *out_len, struct error *err)
 {

@@ -1,7 +1,12 @@
-/* The provider's signatures: see provider-signature(7). The software verifies. */
+/*
+ * This file implements the provider's signature operations. Verification is always delegated to the
+ * default provider. See provider-signature(7).
+ */
 #include "libraries/openssl/provider.h"
 
-/* From OpenSSL 3.4. They are called through the types of older functions with the same arguments.
+/*
+ * These function IDs were added in OpenSSL 3.4. Older headers don't declare the function types, so
+ * we use the types of older functions that have the same parameters.
  */
 #ifndef OSSL_FUNC_SIGNATURE_SIGN_MESSAGE_INIT
 #define OSSL_FUNC_SIGNATURE_QUERY_KEY_TYPES 26
@@ -13,7 +18,7 @@
 #define OSSL_FUNC_SIGNATURE_VERIFY_MESSAGE_FINAL 32
 #endif
 
-/* Calls the software's function for an operation. */
+/* Forwards a call to the default provider's implementation of the operation. */
 #define FORWARD(operation, name, NAME, ...)                                                        \
 	SIGNATURE(kind_of(operation), name, NAME)(operation_software(operation), __VA_ARGS__)
 
@@ -79,7 +84,7 @@ static int sign_in_hsm(const struct operation *operation, unsigned char *out, si
 {
 	struct error err = ERROR_INIT;
 
-	/* Without out, the caller asks for the size. */
+	/* If 'out' is NULL, the caller is only asking for the maximum signature size. */
 	*out_len = out ? room : operation->signature_max;
 	return !out || hsm_result(request_signature(operation, in, len, out, out_len, &err), &err);
 }
@@ -273,7 +278,10 @@ static const OSSL_DISPATCH shared[] = {
     {0},
 };
 
-/* The application's property query is about its own providers, so the software does not get it. */
+/*
+ * Defines the dispatch table for one key type. The application's property query isn't passed to the
+ * default provider, because the query applies to the application's own library context.
+ */
 #define FUNCTIONS_OF(kind, ...)                                                                    \
 	static void *new_##kind(void *provider UNUSED, const char *query UNUSED)                   \
 	{                                                                                          \

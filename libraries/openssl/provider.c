@@ -1,4 +1,7 @@
-/* The provider "cloudhsm": its entry point, and the algorithms that it offers. */
+/*
+ * This file contains the entry point of the OpenSSL provider "cloudhsm", and the tables of the
+ * algorithms that it offers.
+ */
 #include "libraries/openssl/provider.h"
 
 #include "libraries/openssl/ec-guard.h"
@@ -38,7 +41,10 @@ static const char *const exchange_names[KINDS] = {[KIND_EC] = "ECDH"};
 struct software software;
 static OSSL_PROVIDER *default_provider;
 
-/* Filled at run time: the OpenSSL of the process may know more than that of the build. */
+/*
+ * The algorithm tables are filled in at run time, because the loaded OpenSSL may support more
+ * algorithms than the version that we were built with.
+ */
 static struct provided {
 	int operation;
 	const char *const *names;
@@ -70,7 +76,10 @@ static const OSSL_ALGORITHM *find_in_software(int operation, const char *name)
 	return NULL;
 }
 
-/* Returns the new end of the table. */
+/*
+ * Appends each of our functions that the default provider also implements to a dispatch table.
+ * Returns the new end of the table.
+ */
 static OSSL_DISPATCH *append_functions(
     OSSL_DISPATCH *end, const OSSL_DISPATCH *ours, const OSSL_DISPATCH *wrapped)
 {
@@ -167,18 +176,27 @@ static int get_params(void *provider UNUSED, OSSL_PARAM *params)
 	       (!status || OSSL_PARAM_set_int(status, 1));
 }
 
-/* libssl drops a group or a signature scheme unless the provider of its keys announces it. */
+/*
+ * Forwards the default provider's capabilities. libssl ignores a TLS group or signature scheme
+ * unless the provider that manages its keys advertises it.
+ */
 static int get_capabilities(
     void *provider UNUSED, const char *capability, OSSL_CALLBACK *take, void *context)
 {
 	return OSSL_PROVIDER_get_capabilities(default_provider, capability, take, context);
 }
 
-/* Of an application with its own copy of OpenSSL. */
+/*
+ * The error functions of the application's OpenSSL. They are set only if the application has its
+ * own copy of OpenSSL.
+ */
 static OSSL_FUNC_core_new_error_fn *_Atomic new_error;
 static OSSL_FUNC_core_vset_error_fn *_Atomic set_error;
 
-/* With a library in the reason, OpenSSL needs no handle, which may be gone by now. */
+/*
+ * Adds an error to the application's OpenSSL error queue. The reason code includes a library
+ * number, so OpenSSL doesn't need our provider handle, which may have been freed.
+ */
 static void raise_in_application(const char *format, ...)
 {
 	va_list args;
@@ -189,7 +207,11 @@ static void raise_in_application(const char *format, ...)
 	va_end(args);
 }
 
-/* The table of functions lies in the OpenSSL that loads us. */
+/*
+ * Returns a function for reporting errors if a different copy of OpenSSL loaded us, or NULL
+ * otherwise. We detect a different copy by checking which shared object contains the dispatch table
+ * 'in'.
+ */
 static report_fn *choose_report(const OSSL_DISPATCH *in)
 {
 	Dl_info theirs, ours;
@@ -208,12 +230,15 @@ static report_fn *choose_report(const OSSL_DISPATCH *in)
 
 static void tear_down(void *provider)
 {
-	/* Our OpenSSL may have shut down before the application's. */
+	/* If the application has its own copy of OpenSSL, our copy may already have shut down. */
 	if (!set_error || !crypto_context_is_gone())
 		OSSL_LIB_CTX_free(provider);
 }
 
-/* The provider's context is a library context through which the decoders read OpenSSL's streams. */
+/*
+ * The provider's entry point. The provider context is an OSSL_LIB_CTX, which the decoders need to
+ * read from OpenSSL's core BIOs.
+ */
 EXPORTED int OSSL_provider_init(const OSSL_CORE_HANDLE *handle, const OSSL_DISPATCH *in,
     const OSSL_DISPATCH **out, void **provctx)
 {

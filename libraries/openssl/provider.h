@@ -1,7 +1,10 @@
 /*
- * The parts of the provider. Depending on the order of providers, OpenSSL brings it every key of a
- * kind, real ones too. So each of its objects wraps one of the default provider, called "software",
- * which does everything except the private operation of a key in the HSM.
+ * This header declares the internal interfaces of the OpenSSL provider.
+ *
+ * Depending on the order of providers, OpenSSL may send this provider every key of a type,
+ * including ordinary software keys. So each of our keys and operations wraps an object from
+ * OpenSSL's default provider, in a field named 'software'. The default provider does all the work
+ * except private key operations with HSM keys.
  */
 #ifndef LOCALHSM_LIBRARIES_OPENSSL_PROVIDER_H
 #define LOCALHSM_LIBRARIES_OPENSSL_PROVIDER_H
@@ -12,7 +15,10 @@
 #include <openssl/core_names.h>
 #include <openssl/evp.h>
 
-/* X(constant, OpenSSL's name of the keys, and of their signatures) */
+/*
+ * Lists the supported key types. Each row has an enum constant, OpenSSL's name for the key type,
+ * and OpenSSL's name for the signature algorithm.
+ */
 #define EACH_KIND(X)                                                                               \
 	X(KIND_RSA, "RSA", "RSA")                                                                  \
 	X(KIND_EC, "EC", "ECDSA")                                                                  \
@@ -27,11 +33,13 @@ extern const char *const kind_names[KINDS];
 
 #define HASH_NAME_SIZE 64
 
-/* Above the number of every function that is wrapped. */
+/* Size of a dispatch table. It must be greater than the ID of every function that we wrap. */
 #define FUNCTIONS_MAX 64
 
-/* The default provider, in the library context of crypto-context.h. Its functions are indexed by
- * number. */
+/*
+ * OpenSSL's default provider, loaded into our private library context. Each table is indexed by key
+ * type and function ID.
+ */
 struct software {
 	OSSL_LIB_CTX *library;
 	void *provider;
@@ -49,79 +57,110 @@ extern struct software software;
 #define ASYM_CIPHER(name, NAME)                                                                    \
 	OSSL_FUNC_asym_cipher_##name(&software.asym_cipher[KIND_RSA][OSSL_FUNC_ASYM_CIPHER_##NAME])
 
-/* A row of a table of functions. */
+/* Defines an entry in an OSSL_DISPATCH table. */
 #define FUNCTION(NAME, function)                                                                   \
 	{                                                                                          \
 		OSSL_FUNC_##NAME, (void (*)(void))(function)                                       \
 	}
-/* A row for a function that takes no object of ours: the software's own is offered. */
+/*
+ * Defines a dispatch table entry that uses the default provider's function directly. This works
+ * only for functions that don't receive one of our wrapper objects.
+ */
 #define UNWRAPPED(NAME)                                                                            \
 	{                                                                                          \
 		OSSL_FUNC_##NAME, NULL                                                             \
 	}
 
-/* For EACH_KIND, in files that define such a table for each. */
+/* Use this macro with EACH_KIND to list a file's dispatch tables, one for each key type. */
 #define TABLE_OF(kind, ...) functions_##kind,
 
-/* The functions of one operation. OpenSSL is offered those that the software has, too. */
+/*
+ * Our dispatch tables for one type of operation. A function is offered to OpenSSL only if the
+ * default provider also implements it.
+ */
 struct wrappers {
 	const OSSL_DISPATCH *shared;
-	const OSSL_DISPATCH *of_kind[KINDS]; /* those that no argument tells the kind */
+	/*
+	 * Functions that need a separate version for each key type, because their arguments don't
+	 * identify the type.
+	 */
+	const OSSL_DISPATCH *of_kind[KINDS];
 };
 extern const struct wrappers key_wrappers, signature_wrappers, cipher_wrappers, exchange_wrappers;
 extern const OSSL_DISPATCH pem_decoder[], *const der_decoders[KINDS];
 
-/* provider-key.c */
+/* A key object of this provider. It is either a software key or a reference to a key in the HSM. */
 struct provided_key {
 	enum kind kind;
-	void *software; /* of a key in the HSM, the public half alone */
+	/* The default provider's key. For an HSM key, it contains only the public key. */
+	void *software;
 	bool is_in_hsm;
 	struct reference reference;
 	size_t signature_max;
 };
 /*
- * A key in the HSM with the public half of source. number NULL: source is a reference PEM. Returns
- * NULL if it is a real key.
+ * Creates an object for the HSM key whose public key is in 'source'. If 'number' is NULL, the key
+ * reference is read from the private part of 'source', as in a reference PEM file. Returns NULL on
+ * failure, or if 'source' is an ordinary software key.
  */
 struct provided_key *provided_key_from(
     enum kind kind, const EVP_PKEY *source, const uint64_t *number);
 void provided_key_free(void *data);
-/* What a decoder passes through OpenSSL to the management of keys, which sets *key to NULL. */
+/*
+ * A decoder passes this structure through OpenSSL to the key manager's load function. That function
+ * takes ownership of the key, and sets *key to NULL.
+ */
 struct decoded {
 	struct provided_key **key;
 };
 
-/* provider-operation.c: signing, decrypting or generating. The software checks and keeps the
- * parameters. */
+/*
+ * The state of a signature, cipher, or key generation operation. The default provider's context in
+ * 'software' validates and stores the operation's parameters.
+ */
 struct operation {
 	enum kind kind;
 	void *software;
 	void (*free_software)(void *);
 	bool is_in_hsm;
 	struct reference reference;
-	size_t signature_max; /* of a key in the HSM */
-	EVP_MD_CTX *hash;     /* of the message so far; without one: */
+	size_t signature_max; /* Maximum signature length, if the key is in the HSM. */
+	/*
+	 * The running hash of the message. If this is NULL, the data is collected in 'message'
+	 * instead.
+	 */
+	EVP_MD_CTX *hash;
 	struct bytes message;
 };
-/* Both take wrapped over, which may be NULL after a failure. */
+/*
+ * These two functions take ownership of 'wrapped', the default provider's context. They return NULL
+ * if 'wrapped' is NULL or memory runs out.
+ */
 struct operation *operation_new(enum kind kind, void *wrapped, void (*free_software)(void *));
 struct operation *operation_copy(const struct operation *operation, void *wrapped);
 void operation_free(void *data);
-void *operation_software(const struct operation *operation); /* takes NULL */
-/* Begins anew, and returns the key for the software. key NULL: the same as before. */
+/* Returns the default provider's context, or NULL if 'operation' is NULL. */
+void *operation_software(const struct operation *operation);
+/*
+ * Restarts the operation with 'key', and returns the default provider's version of that key. If
+ * 'key' is NULL, the operation keeps its previous key, and NULL is returned.
+ */
 void *operation_begin(struct operation *operation, const struct provided_key *key);
 
-/* provider-request.c: out has room for *out_len bytes, as with hsm_request. */
+/*
+ * These two functions sign or decrypt data with the operation's HSM key. *out_len is the size of
+ * 'out' on input, and the length of the result on return.
+ */
 MUST_CHECK int request_signature(const struct operation *operation, const unsigned char *data,
     size_t len, unsigned char *out, size_t *out_len, struct error *err);
 MUST_CHECK int request_decryption(const struct operation *operation, const unsigned char *data,
     size_t len, unsigned char *out, size_t *out_len, struct error *err);
-/* Refuses parameters of a signature that the HSM would not follow. */
+/* Rejects signature parameters that the HSM doesn't support. */
 MUST_CHECK int request_check(const OSSL_PARAM *params, struct error *err);
-/* Refuses a hash function that the HSM does not sign with. */
+/* Looks up a hash function by its OpenSSL name. Fails if the HSM doesn't support the function. */
 MUST_CHECK int request_find_hash(const char *name, enum hash_function *hash, struct error *err);
 
-/* provider-legacy.c: call it once, after ec_guard_install. */
+/* Enables signing with legacy EC_KEY objects. Call this function once, after ec_guard_install(). */
 void legacy_keys_accept(void);
 
 #endif

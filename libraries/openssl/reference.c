@@ -1,6 +1,7 @@
 /*
- * Finds the key that a file stands for. The public half decides: in another cluster the same number
- * may belong to another key, and a key that was unwrapped has a new number.
+ * This file finds the HSM key that a key file refers to. The public key must match, because the key
+ * reference alone is unreliable. The same reference can identify a different key in another
+ * cluster, and a key gets a new reference when it is unwrapped.
  */
 #include "libraries/openssl/reference.h"
 
@@ -17,7 +18,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The latest results. Each holds until the estate changes. The application's lock guards them. */
+/*
+ * A cache of recent key lookups, protected by the application's mutex. Each entry is valid until
+ * the database changes.
+ */
 static struct finding {
 	struct reference reference;
 	struct referred_key key;
@@ -34,7 +38,10 @@ bool reference_read(const BIGNUM *private_number, uint64_t *number)
 
 bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number)
 {
-	/* The placeholder is 0 in a reference PEM, and 2 in the file of a Java key store. */
+	/*
+	 * The placeholder for the prime is 0 in a reference PEM file, and 2 in a Java key store
+	 * file.
+	 */
 	return (!prime || !BN_is_odd(prime)) && reference_read(private_exponent, number);
 }
 
@@ -72,7 +79,10 @@ static int read_spki(
 	return rc;
 }
 
-/* Of the other types, the public half is at the end of the SubjectPublicKeyInfo. */
+/*
+ * Returns true if the key's attributes include its public key. For other key types, the public key
+ * must be read from the end of the SubjectPublicKeyInfo.
+ */
 static bool view_has_half(const struct key_view *key)
 {
 	return key->type == KEY_RSA || (key->type == KEY_EC && key->curve != CURVE_ED25519);
@@ -214,7 +224,9 @@ int reference_find(struct application *application, const struct reference *refe
 	struct finding *finding = finding_of(reference);
 	int rc = 0;
 
-	/* On a copy: while this thread waits for the key, another may take its place in the table.
+	/*
+	 * Refresh a copy of the cache entry, because another thread may reuse the entry while this
+	 * thread waits for the key to become available.
 	 */
 	if (!revision_equal(&finding->revision, &application->revision)) {
 		struct finding fresh = *finding;

@@ -1,4 +1,7 @@
-/* What a key file says of a private key in the HSM, and which key that is. */
+/*
+ * This header declares the functions that read the key reference in a key file, and find the
+ * corresponding private key in the HSM.
+ */
 #ifndef LOCALHSM_LIBRARIES_OPENSSL_REFERENCE_H
 #define LOCALHSM_LIBRARIES_OPENSSL_REFERENCE_H
 
@@ -10,20 +13,30 @@
 
 struct application;
 
-/* Bytes of the longest public half: that of ML-DSA-87. */
+/* Size of the largest supported public key (ML-DSA-87), in bytes. */
 #define PUBLIC_HALF_MAX 2592
 
-/* The public half is the modulus, the uncompressed point, or the raw public key. */
+/*
+ * Identifies an HSM key by its key reference and a digest of its public key. The digest covers the
+ * modulus for RSA, the uncompressed point for ECDSA, and the raw public key for other types.
+ */
 struct reference {
 	uint64_t number;
 	size_t public_len;
 	unsigned char public_digest[DIGEST_MAX];
 };
 
-/* Whether the private number of a key, which may be NULL, is short enough to be a reference. */
+/*
+ * Returns true if 'private_number' fits in 64 bits, so that it could be a key reference, and stores
+ * it in *number. Returns false if 'private_number' is NULL.
+ */
 bool reference_read(const BIGNUM *private_number, uint64_t *number);
-/* The same for RSA. A reference has no first prime, or a placeholder. */
+/*
+ * Like reference_read(), but for an RSA key. The key is a reference only if its first prime is
+ * missing or is an even placeholder value.
+ */
 bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number);
+/* Stores the length and digest of the public key in 'reference'. */
 MUST_CHECK int reference_set_public(
     struct reference *reference, const void *half, size_t len, struct error *err);
 MUST_CHECK int reference_set_modulus(
@@ -33,10 +46,13 @@ struct referred_key {
 	uint64_t handle;
 	enum key_curve curve;
 };
-/* The caller has entered the application. ERR_LAB if the user sees no key with that public half. */
+/*
+ * Finds the HSM key that a key file refers to. The caller must have called application_enter().
+ * Returns ERR_LAB if the user can't access a private key that matches the file's public key.
+ */
 MUST_CHECK int reference_find(struct application *application, const struct reference *reference,
     struct referred_key *key, struct error *err);
-/* Forgets what reference_find has found. */
+/* Clears the cached results of reference_find(). */
 void reference_forget(void);
 
 #endif

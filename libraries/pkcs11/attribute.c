@@ -1,4 +1,7 @@
-/* Which keys have an attribute, when an application may give it, and how its value is written. */
+/*
+ * This file defines which keys have each attribute, which templates may set the attribute, and how
+ * its value is encoded.
+ */
 #include "libraries/pkcs11/attribute.h"
 
 #include "libraries/pkcs11/names.h"
@@ -7,7 +10,7 @@
 #define KIND(type, is_public) (1U << (2 * (type) + (is_public)))
 #define BOTH(type) (KIND(type, false) | KIND(type, true))
 
-/* Sets of keys. The DSA keys of Client SDK 3 are only in ALL. */
+/* Bit masks for sets of key types and classes. Only ALL includes the DSA keys of Client SDK 3. */
 enum {
 	EC_PRIV = KIND(KEY_EC, false),
 	EC_PUB = KIND(KEY_EC, true),
@@ -27,13 +30,16 @@ enum {
 	WRAPPING = EC_PUB | RSA_PUB | CIPHER,
 	UNWRAPPING = EC_PRIV | RSA_PRIV | CIPHER,
 	ALL = KIND(KEY_TYPES, false) - 1,
-	/* No key takes the attribute, and the refusal has a code of its own. */
+	/*
+	 * These two values are not masks. They mean that no template may set the attribute, and
+	 * they select the error code.
+	 */
 	READ_ONLY,
 	TYPE_INVALID,
 };
 
 enum form {
-	FORM_FLAG, /* of the key's view */
+	FORM_FLAG, /* A Boolean value that is stored with the key. */
 	FORM_TRUE,
 	FORM_FALSE,
 	FORM_CLASS,
@@ -48,19 +54,25 @@ enum form {
 	FORM_CURVE,
 	FORM_POINT,
 	FORM_LENGTH,
-	FORM_SECRET, /* nobody sees it */
+	FORM_SECRET, /* The value is never returned. */
 };
 
 struct rule {
 	CK_ATTRIBUTE_TYPE type;
 	enum form form;
-	unsigned readable;       /* the keys that have it */
-	unsigned given[MAKINGS]; /* the keys that take it: generated, created, unwrapped, derived */
+	unsigned readable; /* The set of keys that have the attribute. */
+	/*
+	 * For each way of creating a key, the set of keys whose template may contain the attribute.
+	 */
+	unsigned given[MAKINGS];
 };
 #define ALWAYS ALL, ALL, ALL, ALL
 #define NEVER READ_ONLY, READ_ONLY, READ_ONLY, READ_ONLY
 
-/* A boolean needs a row only if the real library differs from the default of find_rule. */
+/*
+ * A Boolean attribute needs a row in this table only if AWS's library treats it differently from
+ * the defaults in find_rule().
+ */
 static const struct rule rules[] = {
     {CKA_CLASS, FORM_CLASS, ALL, {ALWAYS}},
     {CKA_KEY_TYPE, FORM_TYPE, ALL, {ALWAYS}},
@@ -81,11 +93,14 @@ static const struct rule rules[] = {
     {CKA_VERIFY_RECOVER, FORM_FALSE, RSA_PUB, {0}},
     {CKA_TRUSTED, FORM_FLAG, VERIFYING, {WRAPPING | ML_PUB, WRAPPING, 0, 0}},
     {CKA_WRAP_WITH_TRUSTED, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, 0, 0}},
-    /* template-read.c reads them. */
+    /* These two attributes contain nested templates, so template-read.c returns their values. */
     {CKA_WRAP_TEMPLATE, FORM_SECRET, WRAPPING, {WRAPPING, WRAPPING, 0, 0}},
     {CKA_UNWRAP_TEMPLATE, FORM_SECRET, UNWRAPPING, {UNWRAPPING, UNWRAPPING, 0, 0}},
     {CKA_SENSITIVE, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, ALL, ALL}},
-    /* AWS's table gives it to no public key, but programs that run there do. */
+    /*
+     * AWS's documentation doesn't allow CKA_EXTRACTABLE in a public key's template, but programs
+     * that run on AWS set it there.
+     */
     {CKA_EXTRACTABLE, FORM_FLAG, ALL, {ALL, ALL & ~ML, ALL, ALL}},
     {CKA_NEVER_EXTRACTABLE, FORM_FLAG, SIGNING | ML_PUB, {NEVER}},
     {CKA_CHECK_VALUE, FORM_CHECK_VALUE, EC | RSA | CIPHER, {NEVER}},
@@ -93,7 +108,7 @@ static const struct rule rules[] = {
     {CKA_MODULUS_BITS, FORM_MODULUS_BITS, RSA_PUB, {RSA_PUB, 0, 0, 0}},
     {CKA_PUBLIC_EXPONENT, FORM_PUBLIC_EXPONENT, RSA, {RSA_PUB, RSA, 0, 0}},
     {CKA_EC_PARAMS, FORM_CURVE, EC, {EC_PUB, EC, 0, 0}},
-    /* Programs read it from the private key, too, although AWS's table does not list that. */
+    /* Programs also read CKA_EC_POINT from private keys, although AWS doesn't document that. */
     {CKA_EC_POINT, FORM_POINT, EC, {0, EC_PUB, 0, 0}},
     {CKA_VALUE_LEN, FORM_LENGTH, AES | GENERIC, {AES | GENERIC, 0, TYPE_INVALID, SECRET}},
     {CKA_VALUE, FORM_SECRET, EC_PRIV | SECRET, {0, EC_PRIV | SECRET, 0, 0}},
@@ -106,7 +121,7 @@ static const struct rule rules[] = {
     {CKA_COEFFICIENT, FORM_SECRET, RSA_PRIV, {0, RSA_PRIV, 0, 0}},
 };
 
-/* NULL for an unknown attribute. */
+/* Returns the rule for an attribute type, or NULL if the type is unknown. */
 static const struct rule *find_rule(CK_ATTRIBUTE_TYPE type)
 {
 	static const struct rule given_flag = {0, FORM_FLAG, ALL, {ALWAYS}};
@@ -138,7 +153,10 @@ static void append_flag(struct bytes *value, bool flag)
 	bytes_append_u8(value, flag ? CK_TRUE : CK_FALSE);
 }
 
-/* For Ed25519 the real library gives the whole SubjectPublicKeyInfo (RFC 8410, 4). */
+/*
+ * Appends the value of CKA_EC_POINT. For an Ed25519 key, AWS's library returns the whole
+ * SubjectPublicKeyInfo (RFC 8410, section 4).
+ */
 static void append_point(struct bytes *value, const struct key_view *key)
 {
 	static const unsigned char start[] = {
@@ -156,7 +174,10 @@ static void append_point(struct bytes *value, const struct key_view *key)
 #define SECRET_ATTRIBUTE "CloudHSM never returns secret key material such as %s"
 #define WRAP_INSTEAD "To export a key, wrap it with C_WrapKey"
 
-/* Other tokens return the value of a key that is extractable and not sensitive. */
+/*
+ * Rejects an attempt to read secret key material. If the key is extractable and not sensitive, this
+ * also logs a warning, because other PKCS #11 tokens would return the value.
+ */
 static struct result refuse_secret(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
 {
 	if (!key_view_flag(key, ATTR_SENSITIVE) && key_view_flag(key, ATTR_EXTRACTABLE))
@@ -236,7 +257,10 @@ bool attribute_is_readable(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
 	return rule && rule->form != FORM_SECRET && contains(rule->readable, key->type, key->class);
 }
 
-/* The most common mistake with a key pair is to use the attribute with the wrong key. */
+/*
+ * Returns a hint if the attribute belongs to the other key of the pair, or an empty string
+ * otherwise. Confusing the public and private keys is a common mistake.
+ */
 static const char *other_half(unsigned keys, enum key_type type, enum key_class class)
 {
 	if (class == KEY_CLASS_PUBLIC && contains(keys, type, KEY_CLASS_PRIVATE))
@@ -288,7 +312,10 @@ struct result attribute_may_be_given(
 		    "Remove the attribute from this template, even if its value is false",
 		    attribute_name(type).text, verbs[making], key_kind_name(key_type, class).text,
 		    other_half(rule->given[making], key_type, class));
-	/* pkcs11-tool asks that generic secrets encrypt, too: they get the flag, and never do. */
+	/*
+	 * pkcs11-tool requests encryption even for generic secrets. Outside strict mode, we accept
+	 * the attribute, although such a key can never encrypt.
+	 */
 	if (key_type == KEY_GENERIC_SECRET && (type == CKA_ENCRYPT || type == CKA_DECRYPT))
 		return tolerate(LENIENCY_PKCS11_SECRET_ENCRYPTS, CKR_TEMPLATE_INCONSISTENT);
 	return RESULT_OK;

@@ -1,4 +1,7 @@
-/* Attributes of keys, as PKCS #11 has them. */
+/*
+ * This header declares the functions that read and check PKCS #11 attributes, and the functions
+ * that find, change, and delete objects.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_ATTRIBUTE_H
 #define LOCALHSM_LIBRARIES_PKCS11_ATTRIBUTE_H
 
@@ -6,42 +9,54 @@
 #include "libraries/pkcs11/module.h"
 
 /*
- * Appends the value. CKR_ATTRIBUTE_TYPE_INVALID if a key of this kind has no such attribute,
- * CKR_ATTRIBUTE_SENSITIVE if nobody may see it.
+ * Appends the value of a key's attribute to 'value'. Returns CKR_ATTRIBUTE_TYPE_INVALID if the
+ * attribute doesn't apply to the key, or CKR_ATTRIBUTE_SENSITIVE if the value is secret.
  */
 struct result attribute_read(
     const struct key_view *key, CK_ATTRIBUTE_TYPE type, struct bytes *value);
 
-/* Without a line in the log: whether the key has the attribute, and whether it can be read. */
+/* Returns true if keys of this type and class have the attribute. Nothing is logged. */
 bool attribute_is_of(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
+/* Returns true if the key has the attribute and its value is not secret. Nothing is logged. */
 bool attribute_is_readable(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
 
-/* How a key comes to be: each has templates of its own. */
+/* The ways to create a key. Each way allows different attributes in the template. */
 enum making { MADE_GENERATED, MADE_CREATED, MADE_UNWRAPPED, MADE_DERIVED, MAKINGS };
 
 /*
- * Whether a template for a new key of that kind may have the attribute: CKR_ATTRIBUTE_READ_ONLY,
- * CKR_TEMPLATE_INCONSISTENT, CKR_ATTRIBUTE_TYPE_INVALID.
+ * Checks that an attribute is allowed in the template for a new key. Returns
+ * CKR_ATTRIBUTE_READ_ONLY, CKR_TEMPLATE_INCONSISTENT, or CKR_ATTRIBUTE_TYPE_INVALID if the
+ * attribute is not allowed.
  */
 struct result attribute_may_be_given(
     CK_ATTRIBUTE_TYPE type, enum making making, enum key_type key_type, enum key_class class);
-/* ATTR_COUNT for what is no flag. */
+/*
+ * Converts a Boolean PKCS #11 attribute type to the corresponding key_attribute. Returns ATTR_COUNT
+ * if the type is not a Boolean attribute that is stored with the key.
+ */
 enum key_attribute attribute_flag(CK_ATTRIBUTE_TYPE type);
 
-/* object.c */
+/* Implements C_GetAttributeValue. This function and the following ones are in object.c. */
 
 struct result object_read(
     const struct session *session, CK_OBJECT_HANDLE handle, CK_ATTRIBUTE *template, CK_ULONG count);
-/* Whether the user sees such a key, or, if that counts, such a certificate. */
+/*
+ * Returns true if the object exists and the logged-in user can see it. Certificates are considered
+ * only if 'include_certificates' is true.
+ */
 bool object_exists(const struct session *session, uint64_t object, bool counts_certificates);
-/* False if the user sees no such key. */
+/* Looks up the class of a key. Returns false if the logged-in user can't see the key. */
 bool object_class(const struct session *session, CK_OBJECT_HANDLE handle, enum key_class *class);
+/* Implements C_SetAttributeValue. */
 struct result object_change(const struct session *session, CK_OBJECT_HANDLE handle,
     const CK_ATTRIBUTE *template, CK_ULONG count);
 struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle);
 struct result object_find_init(
     struct session *session, const CK_ATTRIBUTE *template, CK_ULONG count);
-/* Without handles it counts the matches, and leaves them for the next call. */
+/*
+ * Implements C_FindObjects. If 'handles' is NULL, the function only counts the remaining matches,
+ * so the next call still returns them.
+ */
 struct result object_find(
     struct session *session, CK_OBJECT_HANDLE *handles, CK_ULONG most, CK_ULONG *count);
 struct result object_find_final(struct session *session);

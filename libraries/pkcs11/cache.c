@@ -1,6 +1,6 @@
 /*
- * Keys that stay open from one use to the next, until anybody has changed anything: see
- * application_enter. Then the HSM says again whether a key may be used.
+ * This file keeps keys open between operations. The cache is cleared whenever the database changes
+ * (see application_enter()), so that the HSM checks again whether each key may be used.
  */
 #include "libraries/pkcs11/module.h"
 
@@ -21,7 +21,7 @@ void cache_clear(void)
 	module.changes++;
 }
 
-/* The attribute that a key needs. */
+/* Maps each operation to the attribute that must be true for a key to perform it. */
 static const CK_ATTRIBUTE_TYPE usages[] = {
     [KEY_TO_SIGN] = CKA_SIGN,
     [KEY_TO_VERIFY] = CKA_VERIFY,
@@ -42,7 +42,10 @@ static struct result refuse_use(const struct operation *operation, const struct 
 	return refuse_key(err, operation->wanted.handle, usages[operation->wanted.purpose]);
 }
 
-/* Whether only an HSM can tell. The library itself knows its login and its handles. */
+/*
+ * Returns true if only an HSM could detect this error. The library detects a missing login or an
+ * unknown handle without contacting an HSM.
+ */
 static bool is_about_key(
     const struct session *session, const struct operation *operation, enum error_code cause)
 {
@@ -73,8 +76,9 @@ struct result cache_open_key(const struct session *session, struct operation *op
 }
 
 /*
- * The functions that continue an operation have no return code about the key, and one about the
- * login only if the key is private.
+ * Returns true if PKCS #11 doesn't allow this error's return code in the middle of an operation.
+ * Functions such as C_Encrypt can't return errors about the key, and only signing and decryption
+ * can report a missing login.
  */
 static bool lacks_code(enum key_purpose purpose, enum error_code cause)
 {
@@ -104,7 +108,10 @@ struct result cache_recheck_key(const struct session *session, struct operation 
 {
 	if (operation->deferred)
 		return cache_refuse_deferred(operation);
-	/* Hashes have no key, and what will be refused has opened none. */
+	/*
+	 * There is nothing to check if the operation has no open key, as when hashing, or if the
+	 * cache hasn't been cleared since the key was opened.
+	 */
 	if ((!operation->use && !operation->cipher) || operation->changes == module.changes)
 		return RESULT_OK;
 	return reopen_key(session, operation);

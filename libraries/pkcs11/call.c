@@ -1,9 +1,12 @@
-/* The frame of each exported function. */
+/* This file implements the locking and logging that surround each exported PKCS #11 function. */
 #include "libraries/pkcs11/call.h"
 
 #include <pthread.h>
 
-/* Takes the mutex. If only the HSMs fail, the call goes on: it may not need them. */
+/*
+ * Takes the mutex and refreshes the connections to the clusters. Unreachable HSMs are not an error
+ * here, because the call might not need an HSM.
+ */
 static struct result refresh(enum call_kind kind)
 {
 	struct application *application = &module.application;
@@ -17,7 +20,7 @@ static struct result refresh(enum call_kind kind)
 	    refuse_error(&err), err.code == ERR_MEMORY ? CKR_HOST_MEMORY : CKR_DEVICE_ERROR);
 }
 
-/* Takes the gate. Returns whether the module is initialised. */
+/* Takes the application's outer read-write lock. Returns true if the library is initialized. */
 static bool begin(enum call_kind kind)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -62,7 +65,7 @@ struct result call_request(const struct session *session, struct operation *oper
 	struct connection *connection = session_connection(session);
 	struct error err = ERROR_INIT;
 
-	/* The library answers these calls itself. */
+	/* If no user is logged in or the operation is inactive, the call doesn't contact an HSM. */
 	if (connection_role(connection) == ROLE_NONE || (operation && !operation->mechanism))
 		return RESULT_OK;
 	if (connection_request(connection, &err) == 0)

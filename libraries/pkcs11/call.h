@@ -1,6 +1,6 @@
 /*
- * What each exported function begins and ends with: OpenSSL's context, the lock, the module or a
- * session of it, and a line in the log for a failure.
+ * This header provides the common entry and exit code for the exported PKCS #11 functions. The code
+ * switches to our OpenSSL context, takes the locks, looks up the session, and logs any failure.
  */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_CALL_H
 #define LOCALHSM_LIBRARIES_PKCS11_CALL_H
@@ -10,39 +10,58 @@
 #include "localhsm/crypto-context.h"
 
 enum call_kind {
-	CALL_EXCLUSIVE,    /* opens or closes the module */
-	CALL_LOCAL,        /* does not depend on changes of the estate */
-	CALL_REQUEST,      /* needs the estate as it is now */
-	CALL_CONTINUATION, /* continues an operation that a request began */
+	CALL_EXCLUSIVE,    /* The call initializes or finalizes the library. */
+	CALL_LOCAL,        /* The call doesn't depend on changes to the database. */
+	CALL_REQUEST,      /* The call needs the current state of the clusters. */
+	CALL_CONTINUATION, /* The call continues an operation that is already active. */
 };
 
-/* Takes the locks, also when it fails. A forked child counts as not initialised. */
+/*
+ * Takes the locks and checks that the library is initialized. The locks are held even if the check
+ * fails. After fork(), the child process must initialize the library again.
+ */
 struct result call_enter(enum call_kind kind);
-/* The same for a function that needs no module. Returns whether the module is initialised. */
+/*
+ * Takes the locks for a function that also works before C_Initialize. Returns true if the library
+ * is initialized.
+ */
 bool call_lock(enum call_kind kind);
-/* Releases them and returns the code. before is the result of crypto_context_enter. */
+/*
+ * Logs the result, releases the locks, and returns the PKCS #11 return code. 'before' must be the
+ * value that crypto_context_enter() returned.
+ */
 CK_RV call_leave(const char *name, void *before, struct result result);
-/* The same after the last line of the log was written. */
+/* Releases the locks and restores the OpenSSL context, without logging a result. */
 void call_unlock(void *before);
 /*
- * The call goes to an HSM, and meets the faults that count requests. operation may be NULL; a
- * refusal ends it.
+ * Counts the current call as a request to an HSM, so that injected faults such as throttling apply
+ * to it. If the request fails and 'operation' is not NULL, the operation is terminated.
  */
 struct result call_request(const struct session *session, struct operation *operation);
 
-/* The body of a function: expression is what it does, and can use the session as s. */
+/*
+ * Each of these macros forms the body of an exported function. It takes the locks, evaluates
+ * 'expression', and returns the result. In the macros that accept a session handle, 'expression'
+ * can refer to the session as 's'.
+ */
 #define WITH_MODULE(expression) IN_MODULE(CALL_LOCAL, expression)
 #define WITH_TOKENS(expression) IN_MODULE(CALL_REQUEST, expression)
 #define WITH_SESSION(handle, expression) IN_SESSION(handle, CALL_REQUEST, expression)
 #define WITH_OPERATION(handle, expression) IN_SESSION(handle, CALL_CONTINUATION, expression)
-/* The same two for a request to an HSM. An operation makes none if only a length is asked for. */
+/*
+ * These macros work like WITH_SESSION and WITH_OPERATION, but also count the call as a request to
+ * an HSM. WITH_DATA doesn't count a call that only queries the output length.
+ */
 #define WITH_REQUEST(handle, expression)                                                           \
 	WITH_SESSION(handle, is_ok(result = call_request(s, NULL)) ? (expression) : result)
 #define WITH_DATA(handle, operation, out, expression)                                              \
 	WITH_OPERATION(handle,                                                                     \
 	    !(out) || is_ok(result = call_request(s, &s->operation)) ? (expression) : result)
 
-/* Inside one of these: in expression, the variable handle is the number of its object. */
+/*
+ * Replaces the application's handle with the internal object ID, and then evaluates 'expression'.
+ * Use this macro only inside a macro that defines the session 's', such as WITH_SESSION.
+ */
 #define RESOLVING(handle, code, expression)                                                        \
 	(is_ok(result = handle_take(s, &(handle), (code))) ? (expression) : result)
 #define ON_OBJECT(handle, expression) RESOLVING(handle, CKR_OBJECT_HANDLE_INVALID, expression)

@@ -1,6 +1,6 @@
 /*
- * Certificates as objects. The estate keeps what the application gave, as pairs of a type and a
- * value; the rest is the same for all.
+ * This file implements certificate objects. Only the attributes that the application supplied are
+ * stored, as type-value pairs. All other attributes have default or computed values.
  */
 #include "libraries/pkcs11/certificate-store.h"
 
@@ -12,20 +12,20 @@
 
 #define CHECK_VALUE_LEN 3
 
-/* How a template may have an attribute. */
+/* Specifies whether a certificate template may set an attribute. */
 enum rule {
 	RULE_FREE,
 	RULE_NEEDED,
-	RULE_ONCE, /* free, and it stays */
-	RULE_TRUE, /* nothing else, given or not */
+	RULE_ONCE, /* The attribute is optional, and can't be changed later. */
+	RULE_TRUE, /* The attribute is always true, even if the template omits it. */
 	RULE_FALSE,
-	RULE_SET, /* by the HSM */
+	RULE_SET, /* The HSM computes the value. */
 };
 
 static const struct {
 	CK_ATTRIBUTE_TYPE type;
 	enum rule rule;
-	CK_ULONG most; /* bytes */
+	CK_ULONG most; /* Maximum length of the value, in bytes. */
 } attributes[] = {
     {CKA_CLASS, RULE_NEEDED, sizeof(CK_ULONG)},
     {CKA_CERTIFICATE_TYPE, RULE_NEEDED, sizeof(CK_ULONG)},
@@ -79,7 +79,10 @@ struct result store_count(const struct session *session, enum certificate_call c
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
 
-/* What the slot has now; cache_clear lets go of it. */
+/*
+ * Loads the slot's certificates into the cache, unless they are already there. cache_clear() frees
+ * them.
+ */
 static struct result load(const struct session *session)
 {
 	struct known_certificates *known = &module.certificates;
@@ -119,7 +122,7 @@ struct result store_at(const struct session *session, size_t index, CK_OBJECT_HA
 	return result;
 }
 
-/* Pairs */
+/* A certificate's attributes are serialized as a sequence of type-value pairs. */
 
 static void append_pair(struct bytes *pairs, CK_ATTRIBUTE_TYPE type, const void *value, size_t len)
 {
@@ -188,8 +191,6 @@ struct result store_read(const struct session *session, CK_OBJECT_HANDLE object,
 	return is_ok(result) && bytes_failed(value) ? refuse_memory() : result;
 }
 
-/* Changing */
-
 static bool is_number(const CK_ATTRIBUTE *attribute, CK_ULONG wanted)
 {
 	return attribute->ulValueLen == sizeof(wanted) &&
@@ -222,7 +223,10 @@ static struct result check_value(const CK_ATTRIBUTE *attribute, enum rule rule)
 	return RESULT_OK;
 }
 
-/* One attribute of a template, for a new certificate or for one that is there. */
+/*
+ * Validates one attribute of a template. 'is_new' is true when a certificate is being created, and
+ * false when an existing certificate is being changed.
+ */
 static struct result check(const CK_ATTRIBUTE *attribute, bool is_new)
 {
 	size_t index = find_rule(attribute->type);
@@ -253,7 +257,10 @@ static struct result check_all(const struct wanted *wanted, bool is_new)
 	return result;
 }
 
-/* before: NULL for a new one. What is in both is as wanted. */
+/*
+ * Creates or updates a certificate. 'before' is the existing certificate, or NULL for a new one.
+ * Attributes in the template replace the existing values.
+ */
 static struct result put(const struct session *session, const struct certificate *before,
     const struct wanted *wanted, uint32_t *reference)
 {

@@ -1,4 +1,7 @@
-/* Certificates as objects of PKCS #11, where the configuration has them. */
+/*
+ * This header declares the functions that store certificates as PKCS #11 objects. They apply only
+ * if certificate storage is enabled in the client configuration.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_CERTIFICATE_STORE_H
 #define LOCALHSM_LIBRARIES_PKCS11_CERTIFICATE_STORE_H
 
@@ -6,22 +9,31 @@
 #include "libraries/pkcs11/module.h"
 #include "libraries/pkcs11/template.h"
 
-/* The number of a certificate is this plus its reference. Those of keys are below it. */
+/* A certificate's object ID is its reference plus this offset. All key IDs are lower. */
 #define FIRST_CERTIFICATE (UINT64_C(1) << 32)
 
+/* Returns true if certificate storage is enabled for the session's slot. */
 bool store_has(const struct session *session);
-/* Once for each call that reads certificates. Calls that write count themselves. */
+/*
+ * Counts a call against the cluster's rate limit for certificates. Call this function once for each
+ * PKCS #11 call that reads certificates. The functions that write certificates call it themselves.
+ */
 struct result store_count(const struct session *session, enum certificate_call call);
+/* Stores a new certificate, and sets *object to the application's handle for it. */
 struct result store_create(
     const struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *object);
+/* Returns true if certificates have an attribute of this type. */
 bool store_knows(CK_ATTRIBUTE_TYPE type);
-/* Appends the value. CKR_OBJECT_HANDLE_INVALID, CKR_ATTRIBUTE_TYPE_INVALID. */
+/*
+ * Appends the value of a certificate's attribute to 'value'. Returns CKR_OBJECT_HANDLE_INVALID for
+ * an unknown certificate, or CKR_ATTRIBUTE_TYPE_INVALID for an unknown attribute.
+ */
 struct result store_read(const struct session *session, CK_OBJECT_HANDLE object,
     CK_ATTRIBUTE_TYPE type, struct bytes *value);
 struct result store_change(
     const struct session *session, CK_OBJECT_HANDLE object, const struct wanted *wanted);
 struct result store_delete(const struct session *session, CK_OBJECT_HANDLE object);
-/* The number of each in turn, from index 0; 0 after the last. */
+/* Sets *object to the ID of the certificate at 'index', or to 0 if 'index' is out of range. */
 struct result store_at(const struct session *session, size_t index, CK_OBJECT_HANDLE *object);
 
 #endif

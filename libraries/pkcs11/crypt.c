@@ -1,4 +1,4 @@
-/* Encrypting and decrypting. */
+/* This file implements single-part and multi-part encryption and decryption. */
 #include "libraries/pkcs11/crypt.h"
 
 #include "base/bytes.h"
@@ -32,7 +32,10 @@ struct result crypt_init(struct session *session, enum key_purpose purpose,
 		return result;
 	operation->wanted = (struct key_wanted){key, purpose, mechanism->cipher};
 	result = cache_open_key(session, operation, &use, &cause);
-	/* If the mode forbids PKCS #1 1.5, AWS's C_DecryptInit succeeds, and C_Decrypt fails. */
+	/*
+	 * If the cluster's mode forbids PKCS #1 v1.5 decryption, C_DecryptInit still succeeds on
+	 * AWS. The error is returned later, by C_Decrypt.
+	 */
 	if (cause == ERR_POLICY && mechanism->cipher == CIPHER_RSA_PKCS &&
 	    purpose == KEY_TO_DECRYPT) {
 		request.refusal = with_code(result, CKR_ENCRYPTED_DATA_INVALID);
@@ -96,7 +99,10 @@ static struct result refuse_data(
 	    length_advice(operation->mechanism->cipher));
 }
 
-/* What each call with data begins with. An error ends the operation, unless it is one of order. */
+/*
+ * Performs the checks that are common to all calls that pass data. A failure terminates the
+ * operation, unless the application only called the functions in the wrong order.
+ */
 static struct result check_call(
     struct session *session, enum key_purpose purpose, size_t len, bool is_whole)
 {
@@ -128,7 +134,10 @@ static void write_iv(const struct operation *operation)
 		memcpy(operation->iv, cipher_iv(operation->cipher), WRAP_IV_LEN);
 }
 
-/* Where the buffer is surely large enough, other threads need not wait. */
+/*
+ * Encrypts or decrypts a whole message with the mutex released, so that other threads can run. The
+ * caller must have checked that the output buffer is large enough.
+ */
 static struct result crypt_apart(struct operation *operation, enum key_purpose purpose,
     const void *data, size_t len, unsigned char *out, CK_ULONG *out_len)
 {
@@ -151,7 +160,11 @@ static struct result crypt_apart(struct operation *operation, enum key_purpose p
 	return result;
 }
 
-/* How long plain text is shows only once it is there: then the operation may have to go on. */
+/*
+ * Decrypts a whole message into a buffer that might be too small, because the exact plaintext
+ * length is known only after decryption. If the buffer is too small, the operation stays active so
+ * that the application can retry.
+ */
 static struct result crypt_here(struct operation *operation, enum key_purpose purpose,
     const void *data, size_t len, unsigned char *out, CK_ULONG *out_len)
 {
@@ -184,7 +197,9 @@ struct result crypt_whole(struct session *session, enum key_purpose purpose, con
 	return give_length(most, out, out_len);
 }
 
-/* Pieces keep the lock: two threads may not be in one message. */
+/*
+ * Multi-part calls keep the mutex locked, so that two threads can't modify the same cipher state.
+ */
 struct result crypt_update(struct session *session, enum key_purpose purpose, const void *data,
     size_t len, unsigned char *out, CK_ULONG *out_len)
 {

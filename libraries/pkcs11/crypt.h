@@ -1,16 +1,22 @@
-/* Encrypting and decrypting in a session. */
+/*
+ * This header declares the functions that implement PKCS #11 encryption and decryption. In each
+ * function, 'purpose' is either KEY_TO_ENCRYPT or KEY_TO_DECRYPT.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_CRYPT_H
 #define LOCALHSM_LIBRARIES_PKCS11_CRYPT_H
 
 #include "libraries/pkcs11/module.h"
 
-/* purpose: KEY_TO_ENCRYPT or KEY_TO_DECRYPT, here and below. */
+/* Implements C_EncryptInit and C_DecryptInit. */
 struct result crypt_init(struct session *session, enum key_purpose purpose,
     const CK_MECHANISM *given, CK_OBJECT_HANDLE key);
+/* Implements C_Encrypt and C_Decrypt. The mutex may be released while the data is processed. */
 struct result crypt_whole(struct session *session, enum key_purpose purpose, const void *data,
     size_t len, unsigned char *out, CK_ULONG *out_len);
+/* Implements C_EncryptUpdate and C_DecryptUpdate. */
 struct result crypt_update(struct session *session, enum key_purpose purpose, const void *data,
     size_t len, unsigned char *out, CK_ULONG *out_len);
+/* Implements C_EncryptFinal and C_DecryptFinal. */
 struct result crypt_final(
     struct session *session, enum key_purpose purpose, unsigned char *out, CK_ULONG *out_len);
 

@@ -1,4 +1,7 @@
-/* PKCS #11 2.40 with CloudHSM's additions: the headers that applications get. */
+/*
+ * This header includes the PKCS #11 2.40 headers and CloudHSM's extensions. The library is compiled
+ * with the same headers that are installed for applications.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_CRYPTOKI_H
 #define LOCALHSM_LIBRARIES_PKCS11_CRYPTOKI_H
 

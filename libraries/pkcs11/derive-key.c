@@ -1,4 +1,4 @@
-/* Keys that are derived: from an agreement on a curve, or with a counter. */
+/* This file implements C_DeriveKey for ECDH and for the SP 800-108 counter KDF. */
 #include "libraries/pkcs11/template.h"
 
 #include "base/bytes.h"
@@ -129,7 +129,11 @@ static struct result derive(struct session *session, const CK_MECHANISM *mechani
 	return result;
 }
 
-/* The refusal was measured only with CKD_NULL. It comes before that of a missing length. */
+/*
+ * In strict mode, rejects a template that sets CKA_EXTRACTABLE to false for ECDH with CKD_NULL.
+ * This error has been observed on AWS only with CKD_NULL. It takes precedence over the error for a
+ * missing key length.
+ */
 static struct result check_extractable(
     const CK_MECHANISM *mechanism, const struct template *template)
 {

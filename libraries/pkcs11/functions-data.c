@@ -1,9 +1,12 @@
-/* The functions that do something to a message. */
+/*
+ * This file defines the exported PKCS #11 functions that encrypt, decrypt, hash, sign, and verify
+ * data.
+ */
 #include "libraries/pkcs11/call.h"
 #include "libraries/pkcs11/crypt.h"
 #include "libraries/pkcs11/sign.h"
 
-/* Encrypting */
+/* Encryption and decryption functions. */
 
 EXPORTED_CALL C_EncryptInit(
     CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key)
@@ -64,7 +67,7 @@ EXPORTED_CALL C_DecryptFinal(CK_SESSION_HANDLE session, unsigned char *out, CK_U
 	    out_len ? crypt_final(s, KEY_TO_DECRYPT, out, out_len) : refuse_null("pulLastPartLen"));
 }
 
-/* Hashing */
+/* Message digest functions. */
 
 EXPORTED_CALL C_DigestInit(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism)
 {
@@ -92,7 +95,7 @@ EXPORTED_CALL C_DigestFinal(CK_SESSION_HANDLE session, unsigned char *digest, CK
 					   : refuse_null("pulDigestLen"));
 }
 
-/* Signing */
+/* Signing and verification functions. */
 
 EXPORTED_CALL C_SignInit(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key)
 {

@@ -1,9 +1,9 @@
-/* The functions that find, read, make and delete objects. */
+/* This file defines the exported PKCS #11 functions that find, read, create, and delete objects. */
 #include "libraries/pkcs11/attribute.h"
 #include "libraries/pkcs11/call.h"
 #include "libraries/pkcs11/template.h"
 
-/* Objects */
+/* Object management functions. */
 
 EXPORTED_CALL C_GetAttributeValue(
     CK_SESSION_HANDLE session, CK_OBJECT_HANDLE object, CK_ATTRIBUTE *template, CK_ULONG count)
@@ -51,7 +51,7 @@ EXPORTED_CALL C_FindObjectsFinal(CK_SESSION_HANDLE session)
 	WITH_OPERATION(session, object_find_final(s));
 }
 
-/* Keys */
+/* Key management functions. */
 
 EXPORTED_CALL C_GenerateKey(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism,
     CK_ATTRIBUTE *template, CK_ULONG count, CK_OBJECT_HANDLE *key)

@@ -1,11 +1,15 @@
-/* The functions that are about the library, its slots and sessions. */
+/*
+ * This file defines the exported PKCS #11 functions that manage the library, its slots, and its
+ * sessions.
+ */
 #include "libraries/pkcs11/call.h"
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/slot-id.h"
 
-/* The module */
-
-/* NULL if the arguments are right; otherwise the cause, and the code. */
+/*
+ * Validates the arguments of C_Initialize. Returns NULL if they are valid. Otherwise, returns an
+ * error message and sets *code to the PKCS #11 return code.
+ */
 static const char *fault_of(const CK_C_INITIALIZE_ARGS *args, CK_RV *code)
 {
 	*code = CKR_ARGUMENTS_BAD;
@@ -57,7 +61,7 @@ EXPORTED_CALL C_Initialize(void *args)
 
 	if (is_ok(result) || is_initialized)
 		return call_leave(__func__, before, result);
-	/* The log closes with the module. */
+	/* Log the failure first, because module_close() also closes the log. */
 	log_return(__func__, result);
 	if (rc == 0)
 		module_close();
@@ -67,7 +71,10 @@ EXPORTED_CALL C_Initialize(void *args)
 
 static struct result finalize(bool is_initialized, const void *reserved)
 {
-	/* Language bindings finalize once for each wrapper object, and ignore the result. */
+	/*
+	 * Language bindings call C_Finalize once for each wrapper object and ignore the result, so
+	 * a redundant call isn't logged as an error.
+	 */
 	if (!is_initialized)
 		return refuse_harmless(
 		    CKR_CRYPTOKI_NOT_INITIALIZED, "The library is not initialized in this process");
@@ -82,7 +89,10 @@ EXPORTED_CALL C_Finalize(void *reserved)
 	void *before;
 	CK_RV code;
 
-	/* Here and wherever something only ends: the end of the process will do that. */
+	/*
+	 * If OpenSSL has already shut down, we can't clean up. Report success anyway, because the
+	 * resources are released when the process exits.
+	 */
 	if (crypto_context_is_gone())
 		return CKR_OK;
 	before = crypto_context_enter();
@@ -107,7 +117,7 @@ EXPORTED_CALL C_GetInfo(CK_INFO *info)
 	WITH_MODULE(get_info(info));
 }
 
-/* Slots */
+/* Slot and token management functions. */
 
 static struct result list_slots(CK_SLOT_ID *list, CK_ULONG *count)
 {
@@ -193,7 +203,7 @@ EXPORTED_CALL C_GetMechanismInfo(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHA
 	WITH_MODULE(get_mechanism_info(id, type, info));
 }
 
-/* Sessions */
+/* Session management functions. */
 
 EXPORTED_CALL C_OpenSession(
     CK_SLOT_ID id, CK_FLAGS flags, void *application, CK_NOTIFY notify, CK_SESSION_HANDLE *session)
@@ -260,9 +270,7 @@ EXPORTED_CALL C_Logout(CK_SESSION_HANDLE session)
 	WITH_SESSION(session, session_logout(s));
 }
 
-/* Random numbers */
-
-/* They are an HSM's: without one there are none. */
+/* On AWS, random numbers come from an HSM, so this call fails if no HSM is reachable. */
 static struct result make_random(const struct session *session, unsigned char *data, CK_ULONG len)
 {
 	const struct error *lost = &module.application.clusters[session->slot].error;

@@ -1,9 +1,9 @@
 /*
- * The handles of this run, in a hash table.
+ * This file keeps a hash table of the object handles that the application is using.
  *
- * By default a handle is the object's number. In strict mode it is that number under a mask, which
- * is random for each run, so that a stored handle names nothing in the next one. A handle stays
- * valid when the mode changes.
+ * By default, a handle equals the object's ID. In strict mode, the ID is XORed with a random mask
+ * that changes at each C_Initialize, so a handle that was saved from an earlier run is invalid.
+ * Issued handles remain valid when strict mode is turned on or off.
  */
 #include "libraries/pkcs11/handle.h"
 
@@ -15,25 +15,28 @@
 
 #include <stdlib.h>
 
-/* The two highest bits of a masked handle are 01, and those of an object's number 00. */
+/* The top two bits are 01 in a masked handle, and 00 in a plain object ID. */
 #define MARK_SHIFT 62
 #define MARK (UINT64_C(1) << MARK_SHIFT)
 
 struct entry {
-	struct hash_link link; /* its hash is the handle */
+	struct hash_link link; /* The hash value is the handle itself. */
 	size_t slot;
-	bool is_given;    /* otherwise the application came with it, and that was tolerated */
-	uint64_t changes; /* the module's, when it was tolerated last */
+	/*
+	 * True if the library issued this handle. False if the application supplied an object ID
+	 * from another source, which is accepted outside strict mode.
+	 */
+	bool is_given;
+	/* The value of module.cache_generation when the handle was last accepted. */
+	uint64_t changes;
 };
 
 static struct table {
 	struct hash_table entries;
 	uint64_t mask;
 	bool is_strict;
-	struct revision revision; /* the application's, when the mode was read */
+	struct revision revision; /* The database revision at which 'is_strict' was read. */
 } table;
-
-/* The table */
 
 static struct entry *find(size_t slot, CK_OBJECT_HANDLE handle)
 {
@@ -67,8 +70,6 @@ static void drop(struct entry *entry)
 	free(entry);
 }
 
-/* Runs */
-
 struct result handles_open(void)
 {
 	struct error err = ERROR_INIT;
@@ -91,8 +92,6 @@ void handles_close(void)
 	hash_table_done(&table.entries);
 	table = (struct table){.mask = 0};
 }
-
-/* Handles */
 
 static bool is_strict(void)
 {
@@ -130,7 +129,7 @@ struct result handle_take(const struct session *session, CK_OBJECT_HANDLE *handl
 	}
 	if (entry && (entry->is_given || entry->changes == module.changes))
 		return RESULT_OK;
-	/* A number that names nothing fails in either mode. */
+	/* If the object doesn't exist, let the caller report that error, even in strict mode. */
 	if (!object_exists(session, *handle, code == CKR_OBJECT_HANDLE_INVALID))
 		return RESULT_OK;
 	result = tolerate(LENIENCY_PKCS11_STORED_HANDLE, code);

@@ -1,4 +1,8 @@
-/* The three forms of a list of CK_PRF_DATA_PARAM. */
+/*
+ * This file parses the CK_PRF_DATA_PARAM array of the counter KDF. The array can describe a fixed
+ * layout, a custom layout with AWS's constants, or a custom layout with the constants of PKCS #11
+ * 3.0.
+ */
 #include "libraries/pkcs11/kdf-fields.h"
 
 #include <string.h>
@@ -6,12 +10,15 @@
 #define COUNTER_BITS_MAX 32
 #define LENGTH_BITS_MAX 64
 
-/* Types of the fields in a list that gives their order. The counter is 1 in both numberings. */
+/*
+ * The type constants for the length and byte array fields, which differ between AWS's header and
+ * PKCS #11 3.0. The counter field has type 1 in both.
+ */
 struct numbering {
 	CK_PRF_DATA_TYPE length, bytes;
 };
 static const struct numbering aws_numbering = {CK_SP800_108_DKM_LENGTH, CK_SP800_108_BYTE_ARRAY};
-/* That of PKCS #11 3.0, which the header of earlier versions of localhsm had. */
+/* The field types of PKCS #11 3.0. Earlier versions of localhsm's header also used these values. */
 static const struct numbering standard_numbering = {3, 4};
 
 static struct bytes *place_of(struct kdf_input *input)
@@ -24,7 +31,10 @@ static bool is_width(CK_ULONG bits, CK_ULONG most)
 	return bits >= 8 && bits <= most && bits % 8 == 0;
 }
 
-/* The structure of CloudHSM has the width alone; that of PKCS #11 3.0 a flag before it. */
+/*
+ * Parses the counter field. CloudHSM's structure contains only the counter's width, whereas the
+ * PKCS #11 3.0 structure has a flag before the width.
+ */
 static struct result take_counter(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
 {
 	CK_ULONG words[2], width;
@@ -102,7 +112,11 @@ static const CK_PRF_DATA_PARAM *find_field(
 	return NULL;
 }
 
-/* Only AWS has type 2, and only the standard type 4. With neither, the value of a 3 decides. */
+/*
+ * Detects whether the application uses AWS's field types or those of PKCS #11 3.0. Only AWS uses
+ * type 2, and only the standard uses type 4. If neither type is present, we check whether a field
+ * of type 3 contains a valid length structure.
+ */
 static const struct numbering *numbering_of(const CK_PRF_DATA_PARAM *list, CK_ULONG count)
 {
 	const CK_PRF_DATA_PARAM *three = find_field(list, count, standard_numbering.length);
@@ -145,7 +159,10 @@ static struct result take_in_order(
 	return result;
 }
 
-/* The older form, whose fields have their places: counter ‖ label ‖ 00 ‖ context ‖ length. */
+/*
+ * Parses the older, fixed layout, in which the KDF input is always counter || label || 0x00 ||
+ * context || length.
+ */
 static struct result take_by_name(
     const CK_PRF_DATA_PARAM *list, CK_ULONG count, struct kdf_input *input)
 {
@@ -168,7 +185,7 @@ static struct result take_by_name(
 		result = take_bytes(context, input);
 	if (is_ok(result))
 		result = take_length(length, input);
-	/* Other fields are skipped. */
+	/* Extra fields are ignored by default, but strict mode rejects them. */
 	if (is_ok(result) && count > 2U + (label != NULL) + (context != NULL))
 		result = tolerate(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
 	return result;

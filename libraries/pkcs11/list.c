@@ -1,4 +1,4 @@
-/* The table of functions that applications get. */
+/* This file defines C_GetFunctionList and the function table that it returns. */
 #include "libraries/pkcs11/call.h"
 
 static CK_FUNCTION_LIST functions = {

@@ -1,11 +1,14 @@
-/* New keys: generated, or from the application's numbers. */
+/* This file generates new keys, and imports keys from plaintext key material. */
 #include "libraries/pkcs11/template.h"
 
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/usage.h"
 
-/* What the HSM does not take of the template has one code; all else is as everywhere. */
+/*
+ * Converts a key creation error to a PKCS #11 result. Any template value that the HSM rejects
+ * causes CKR_ATTRIBUTE_VALUE_INVALID. Other errors get their usual return codes.
+ */
 static struct result refuse_making(const struct template *template, const struct error *err)
 {
 	if (err->code == ERR_KEY_SIZE && (template->value_len > 0 || template->modulus_bits > 0))
@@ -54,7 +57,10 @@ struct result make_answer(struct session *session, const struct template *templa
 	return result;
 }
 
-/* Keys that the application names by a mechanism alone. */
+/*
+ * Finds the type of secret key that a mechanism generates. Returns false if the mechanism doesn't
+ * generate secret keys.
+ */
 static bool secret_type(CK_MECHANISM_TYPE mechanism, enum key_type *type)
 {
 	switch (mechanism) {
@@ -105,7 +111,10 @@ struct result make_key(struct session *session, const CK_MECHANISM *mechanism,
 	return result;
 }
 
-/* Pairs */
+/*
+ * Finds the type of key pair that a mechanism generates. Returns false if the mechanism doesn't
+ * generate key pairs.
+ */
 
 static bool pair_type(CK_MECHANISM_TYPE mechanism, enum key_type *type)
 {
@@ -125,7 +134,7 @@ static bool pair_type(CK_MECHANISM_TYPE mechanism, enum key_type *type)
 	}
 }
 
-/* Whether what the engine must know of the pair was given. */
+/* Checks that the templates contain the attributes that are required to generate the key pair. */
 static struct result check_pair(enum key_type type, const struct template *public_template,
     const struct template *private_template)
 {
@@ -173,7 +182,7 @@ static struct result generate_pair(struct session *session, enum key_type type,
 	rc = key_generate(connection, &spec, &private_template->engine, &private_view,
 	    &public_template->engine, &public_view, &err);
 	result = make_answer(session, public_template, rc, &public_view, &err, public_key);
-	/* What the mode forbids of EC keys is a curve. */
+	/* For EC keys, a policy error means that the cluster's mode doesn't allow the curve. */
 	if (rc == ERR_POLICY && type == KEY_EC)
 		return with_code(result, CKR_ATTRIBUTE_VALUE_INVALID);
 	if (rc != 0)
@@ -209,8 +218,6 @@ struct result make_pair(struct session *session, const CK_MECHANISM *mechanism,
 	return result;
 }
 
-/* From numbers */
-
 static struct result require(const struct key_number *number, CK_ATTRIBUTE_TYPE type)
 {
 	return number->len > 0 ? RESULT_OK : refuse_missing(type);
@@ -238,7 +245,10 @@ static struct result check_numbers(
 					 : require(&numbers->value, CKA_VALUE);
 }
 
-/* The real service says less of a private key than of a public one. */
+/*
+ * Adjusts the return code of a failed import. For an invalid private key, AWS returns only the
+ * generic CKR_FUNCTION_FAILED.
+ */
 static struct result with_import_code(
     enum key_class class, const struct error *err, struct result result)
 {

@@ -1,4 +1,4 @@
-/* The table of mechanisms. */
+/* This file contains the table of supported PKCS #11 mechanisms. */
 #include "libraries/pkcs11/mechanism.h"
 
 #include "libraries/pkcs11/names.h"
@@ -14,7 +14,7 @@
 
 /* clang-format off */
 
-/* What does nothing else has these. */
+/* Initializers for a mechanism that doesn't sign, encrypt, or wrap. */
 #define NEITHER .signs = NO_SIGNATURE, .cipher = NO_CIPHER, .wraps = NO_WRAPPING
 
 #define GENERATES(number, least, greatest, flag)                                                   \
@@ -31,7 +31,7 @@
 #define EC(number, function) SIGNS_HASH(number, EC_MIN, EC_MAX, SIGN_ECDSA, function)
 #define DIGEST(number, function)                                                                   \
 	{.type = (number), .uses = USE_DIGEST, .hashes = true, .hash = (function), NEITHER}
-/* They report that they sign, and verify as well. */
+/* HMAC mechanisms report only CKF_SIGN, although they also support verification. */
 #define HMAC(number, greatest, function, limit)                                                    \
 	{.type = (number), .uses = USE_SIGN, .min = 1, .max = (greatest),                          \
 	    .flags = CKF_HW | CKF_SIGN, .signs = NO_SIGNATURE, .hash = (function),                 \
@@ -50,7 +50,7 @@
 #define DERIVES(number, least, greatest)                                                           \
 	{.type = (number), .uses = USE_DERIVE, .min = (least), .max = (greatest),                  \
 	    .flags = CKF_HW | CKF_DERIVE, NEITHER}
-/* In the list, and refused wherever they are used. */
+/* Defines a mechanism that C_GetMechanismList reports, but that no operation accepts. */
 #define LISTED(number) {.type = (number), .min = 16, .max = 32, .flags = CKF_HW | WRAPS, NEITHER}
 
 static const struct mechanism mechanisms[] = {

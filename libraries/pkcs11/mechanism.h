@@ -1,11 +1,16 @@
-/* The mechanisms: what C_GetMechanismInfo says of each, and how the engine does it. */
+/*
+ * This header describes the supported PKCS #11 mechanisms, and maps them to localhsm's algorithms.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_MECHANISM_H
 #define LOCALHSM_LIBRARIES_PKCS11_MECHANISM_H
 
 #include "libraries/pkcs11/module.h"
 #include "localhsm/cipher.h"
 
-/* What a mechanism can be used for, whatever it reports. */
+/*
+ * The operations that a mechanism supports. These can differ from the flags that C_GetMechanismInfo
+ * reports.
+ */
 enum {
 	USE_GENERATE = 1,
 	USE_DIGEST = 2,
@@ -15,7 +20,7 @@ enum {
 	USE_DERIVE = 32,
 };
 
-/* For members that do not concern a mechanism. */
+/* Placeholder values for the fields of struct mechanism that don't apply to a mechanism. */
 #define NO_SIGNATURE SIGN_MECHANISMS
 #define NO_CIPHER CIPHER_MECHANISMS
 #define NO_WRAPPING WRAP_MECHANISMS
@@ -23,42 +28,62 @@ enum {
 struct mechanism {
 	CK_MECHANISM_TYPE type;
 	unsigned uses;
-	CK_ULONG min, max; /* with flags, as it reports */
+	CK_ULONG min, max; /* The key size range that C_GetMechanismInfo reports. */
 	CK_FLAGS flags;
 	enum sign_mechanism signs;
-	bool hashes; /* the message, before it is signed */
+	bool hashes; /* True if the mechanism hashes the message. */
 	enum hash_function hash;
-	enum cipher_mechanism cipher; /* for USE_ENCRYPT; for USE_SIGN where signs is none */
+	/* The algorithm for encryption. MACs and raw RSA signatures also use this field. */
+	enum cipher_mechanism cipher;
 	enum wrap_mechanism wraps;
-	size_t most; /* the bytes that one call takes to the HSM; 0: as many as one likes */
+	size_t most; /* Maximum input length for one call, in bytes, or 0 if there is no limit. */
 };
 
-/* NULL: there is none; of that use. */
+/* Returns the table entry for a mechanism, or NULL if C_GetMechanismList doesn't list it. */
 const struct mechanism *mechanism_listed(CK_MECHANISM_TYPE type);
+/*
+ * Returns the table entry for a mechanism, or NULL if it supports none of the operations in 'uses'.
+ */
 const struct mechanism *mechanism_find(CK_MECHANISM_TYPE type, unsigned uses);
-const struct mechanism *mechanism_at(size_t index); /* NULL after the last */
+const struct mechanism *mechanism_at(size_t index); /* Returns NULL if 'index' is out of range. */
 
-/* CKR_MECHANISM_INVALID, for one that is not there for that use. 0: for any use. */
+/*
+ * Logs that a mechanism is not supported, and returns CKR_MECHANISM_INVALID. 'use' is the operation
+ * to name in the message, or 0 for none.
+ */
 struct result mechanism_refuse(CK_MECHANISM_TYPE type, unsigned use);
 
-/* parameter.c: what the engine is to be told. CKR_MECHANISM_PARAM_INVALID. */
+/*
+ * The following functions are in parameter.c. They convert a mechanism's parameters to our internal
+ * structures, and return CKR_MECHANISM_PARAM_INVALID if the parameters are invalid.
+ */
 
-/* Copies the parameter, which may lie anywhere, if it has that size. what: "a CK_GCM_PARAMS". */
+/*
+ * Checks that the mechanism's parameter has 'size' bytes, and copies it, because the application's
+ * pointer might be unaligned. 'what' describes the expected type for the error message, for example
+ * "a CK_GCM_PARAMS".
+ */
 struct result parameter_copy(
     const CK_MECHANISM *given, void *parameter, size_t size, const char *what);
 
 struct result parameter_sign(const struct mechanism *mechanism, const CK_MECHANISM *given,
     struct sign_parameters *parameters);
 
-/* Parameters of a cipher, and what of them is the application's. */
+/* The parsed parameters of an encryption, decryption, or MAC operation. */
 struct cipher_request {
 	struct cipher_parameters parameters;
-	unsigned char *iv;     /* GCM: where the HSM's goes; NULL: nowhere */
-	struct result refusal; /* what the call that has the data is to answer */
-	size_t overhead; /* the bytes that encryption adds to a message of the greatest length */
+	/* The application's buffer that receives the IV that the HSM generates for GCM, or NULL. */
+	unsigned char *iv;
+	/* An error to postpone until the application passes the data, or RESULT_OK. */
+	struct result refusal;
+	size_t overhead; /* Number of bytes that encryption adds to a maximum-length message. */
 };
 struct result parameter_cipher(const struct mechanism *mechanism, const CK_MECHANISM *given,
     bool encrypts, struct cipher_request *request);
+/*
+ * Parses the parameters for wrapping or unwrapping. Sets *iv to the application's buffer that
+ * receives the generated GCM IV, or to NULL if there is no such buffer.
+ */
 struct result parameter_wrap(const struct mechanism *mechanism, const CK_MECHANISM *given,
     bool wraps, struct wrap_parameters *parameters, unsigned char **iv);
 

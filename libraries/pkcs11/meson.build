@@ -1,4 +1,4 @@
-# The PKCS #11 library.
+# Builds the PKCS #11 library.
 
 sources = files(
   'attribute.c',
@@ -38,7 +38,7 @@ pkcs11_module = shared_module('cloudhsm_pkcs11', sources,
   kwargs: portable['library'],
   install: true)
 
-# The headers that the Client SDK has. The standard's are thin ones over a copy of p11-kit's.
+# Install the same headers as AWS's Client SDK. The standard headers are thin wrappers around p11-kit's header.
 foreach name : ['cloudhsm_pkcs11_vendor_defs.h', 'cryptoki.h', 'pkcs11.h', 'pkcs11f.h', 'pkcs11t.h']
   install_headers('../../include/pkcs11' / name, subdir: 'pkcs11')
 endforeach

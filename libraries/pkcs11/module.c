@@ -1,4 +1,4 @@
-/* What C_Initialize opens and C_Finalize closes. */
+/* This file opens and closes the library's global state for C_Initialize and C_Finalize. */
 #include "libraries/pkcs11/module.h"
 
 #include "libraries/pkcs11/handle.h"
@@ -20,7 +20,11 @@ static void on_refresh(void)
 	}
 }
 
-/* Sessions end as when a token is removed. Their keys are the parent's, or of a replaced estate. */
+/*
+ * Drops all sessions when the connections close, as if the token had been removed. Their session
+ * keys aren't destroyed, because those keys belong to the parent process or to a database that has
+ * been replaced.
+ */
 static void on_close(void)
 {
 	cache_clear();
@@ -50,8 +54,8 @@ void module_init(void)
 }
 
 /*
- * Most programs never call C_Finalize. A destructor runs after their exit handlers, which may still
- * make keys. It also runs at dlclose.
+ * Cleans up at exit or at dlclose(), because most programs never call C_Finalize. This is a
+ * destructor so that it runs after the application's exit handlers, which may still create keys.
  */
 __attribute__((destructor)) static void module_exit(void)
 {
@@ -62,7 +66,9 @@ struct result module_open(void)
 {
 	struct error err = ERROR_INIT;
 
-	/* A child may have another environment than its parent had. */
+	/*
+	 * Discard any state inherited through fork(), because the child's environment may differ.
+	 */
 	application_close(&module.application);
 	module.lost_logins = 0;
 	if (application_open(&module.application, &err) == 0) {
@@ -71,7 +77,7 @@ struct result module_open(void)
 		module.is_open = true;
 		return handles_open();
 	}
-	/* Whatever it was, the real library has one word for it. */
+	/* AWS's library returns CKR_GENERAL_ERROR for any initialization failure. */
 	return with_code(
 	    refuse_error(&err), err.code == ERR_MEMORY ? CKR_HOST_MEMORY : CKR_GENERAL_ERROR);
 }

@@ -1,7 +1,13 @@
 /*
- * The state of the module in its process: what C_Initialize opens, and the sessions over it.
+ * This header defines the global state of the PKCS #11 library, including its sessions.
  *
- * Each call of the application holds the mutex of application.h, except while a key is being used.
+ * C_Initialize calls module_open(), which connects to each configured cluster. Each cluster is one
+ * slot, and all sessions of a slot share one connection and one login. C_Finalize calls
+ * module_close(). Every exported function enters through call.h, and every failure is logged where
+ * it occurs (see result.h).
+ *
+ * The mutex in application.h protects this state. Each call holds the mutex, except while it
+ * computes a result with a key or waits for a key to become available.
  */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_MODULE_H
 #define LOCALHSM_LIBRARIES_PKCS11_MODULE_H
@@ -25,48 +31,62 @@
 struct connection;
 struct mechanism;
 
-/* The application's sessions, for all slots. */
+/* Maximum number of open sessions, across all slots. */
 #define SESSIONS_MAX 1024
 
-/* A message, and what is done to it; there can be one of each kind in a session. */
+/* The state of a cryptographic operation. A session can have one active operation of each type. */
 struct operation {
-	const struct mechanism *mechanism; /* NULL: none is active */
-	struct key_wanted wanted; /* its key, and the module's changes when it was opened */
-	uint64_t changes;
-	struct key_use *use;         /* it makes or checks signatures */
-	struct cipher *cipher;       /* it encrypts, decrypts, or makes codes */
-	struct digest *digest;       /* of a message that comes in pieces */
-	bool has_begun;              /* a piece has come */
-	unsigned char *iv;           /* the application's place for the HSM's IV; or NULL */
-	struct result refusal;       /* what the call that has the data answers */
-	struct error *refusal_cause; /* from cause_save, if there is a refusal */
-	struct error *deferred;      /* why its key could not be opened, or NULL */
-	size_t overhead; /* the bytes that encryption added: they do not count against the limit */
-	size_t taken;    /* the bytes of all pieces so far */
+	const struct mechanism *mechanism; /* NULL if the operation is not active. */
+	struct key_wanted wanted; /* Identifies the key and the purpose for which it is opened. */
+	uint64_t changes;         /* The cache generation when the key was opened. */
+	struct key_use *use;      /* The open key, for signing or verification. */
+	struct cipher *cipher;    /* The cipher state, for encryption, decryption, or a MAC. */
+	struct digest *digest;    /* The running hash of the message. */
+	bool has_begun;           /* True after the first call to an Update function. */
+	/* The application's buffer for the IV that the HSM generates, or NULL. */
+	unsigned char *iv;
+	/* An error to return when the application passes the data, or RESULT_OK. */
+	struct result refusal;
+	/* The saved message for the postponed error in 'refusal', or NULL. */
+	struct error *refusal_cause;
+	struct error *deferred; /* The postponed error from opening the key, or NULL. */
+	/*
+	 * Number of bytes that encryption added to the ciphertext. These bytes don't count toward
+	 * the mechanism's length limit.
+	 */
+	size_t overhead;
+	size_t taken; /* Total length of the data from all Update calls so far. */
 };
 
 struct session {
 	bool is_open, is_rw;
-	uint16_t turn; /* so that the handle of one that was closed is not that of the next */
+	/*
+	 * Incremented each time this array element is reused, so that a closed session's handle
+	 * doesn't match the new session.
+	 */
+	uint16_t turn;
 	size_t slot;
-	struct hash_link link; /* in module.open */
+	struct hash_link link; /* Link in the module.open hash table. */
 	struct operation sign, verify, digest, encrypt, decrypt;
-	/* Session keys that were made here, and end with it. */
+	/*
+	 * The session keys that were created in this session. They are destroyed when the session
+	 * closes.
+	 */
 	TAILQ_HEAD(owned_keys, owned_key) own;
-	/* C_FindObjects: what is still to be told. */
+	/* The state of an active search. C_FindObjects returns the object IDs in 'found'. */
 	bool is_finding;
 	uint64_t *found;
 	size_t n_found, n_returned;
 };
 
-/* A key as it was read last: applications ask for one attribute at a time. */
+/* Caches the most recently read key, because applications often read one attribute at a time. */
 struct known_key {
 	bool is_known;
 	size_t slot;
 	struct key_view view;
 };
 
-/* What a slot keeps of certificates: see certificate-store.c. */
+/* Caches the certificates of one slot for certificate-store.c. */
 struct known_certificates {
 	bool is_known;
 	size_t slot, count;
@@ -74,98 +94,120 @@ struct known_certificates {
 };
 
 struct module {
-	struct application application; /* each of its clusters is a slot */
+	struct application application; /* The connections to the clusters, one for each slot. */
 	bool is_open;
-	bool logs_all; /* the log is to have each call */
+	bool logs_all; /* True if successful calls are also logged. */
 	struct session sessions[SESSIONS_MAX];
-	size_t first_free;            /* all sessions before it are open */
-	struct hash_table open;       /* the open sessions, by slot */
-	struct hash_table owned_keys; /* of all sessions, by object */
+	size_t first_free;            /* Every session with a lower index is open. */
+	struct hash_table open;       /* The open sessions, indexed by slot. */
+	struct hash_table owned_keys; /* The session keys of all sessions, indexed by object ID. */
 	/*
-	 * Sessions that ended with a login when the estate was opened again, and a bit for each of
-	 * their slots. Until the application closes them, it may take new ones for logged in.
+	 * When the database is reopened, for example after a snapshot is loaded, all sessions and
+	 * logins are lost. 'n_lost' counts the lost sessions that were logged in, and 'lost_logins'
+	 * has a bit for each affected slot. Until the application closes those sessions, it may
+	 * wrongly assume that its new sessions are logged in.
 	 */
 	uint64_t n_lost, lost_logins;
 	struct known_key known;
 	struct known_certificates certificates;
-	uint64_t changes; /* how often all that was known was let go of */
+	uint64_t changes; /* Number of times that the caches have been cleared. */
 };
 extern struct module module;
 #define SLOT_BIT(slot) (UINT64_C(1) << (slot) % 64)
 
-/* module.c */
-
-/* Once, before any other use of the module. */
+/* Initializes the global state. Call this function once, before any other use of 'module'. */
 void module_init(void);
-/* Opens the configuration and connects to every cluster. After a failure, call module_close. */
+/* Reads the configuration and connects to every cluster. If this fails, call module_close(). */
 struct result module_open(void);
 void module_close(void);
 
-/* session.c */
+/* The following session functions are implemented in session.c. */
 
 struct result session_open(CK_SLOT_ID slot_id, CK_FLAGS flags, CK_SESSION_HANDLE *handle);
+/*
+ * Closes a session and destroys its session keys. Closing a slot's last session also logs the user
+ * out. Does nothing if the session is already closed.
+ */
 void session_close(struct session *session);
-/* The same without a word to the HSMs. The session must be open. */
+/* Frees an open session without contacting the HSMs. */
 void session_drop(struct session *session);
 void session_close_all(size_t slot);
 #define refuse_read_only()                                                                         \
 	refuse(CKR_SESSION_READ_ONLY,                                                              \
 	    "The session is read-only" FIX                                                         \
 	    "Open it with CKF_RW_SESSION. CloudHSM requires that even to create a session key")
-/* From now on the key ends with the session. */
+/*
+ * Records that the session owns a session key, so that the key is destroyed when the session
+ * closes.
+ */
 struct result session_own(struct session *session, uint64_t handle);
-/* After a key was destroyed, by this session or another. */
+/* Removes a destroyed key from the list of the session that owned it. */
 void session_disown(size_t slot, uint64_t handle);
-/* CKR_SESSION_HANDLE_INVALID */
+/*
+ * Looks up an open session. Returns CKR_SESSION_HANDLE_INVALID if there is none with this handle.
+ */
 struct result session_find(CK_SESSION_HANDLE handle, struct session **session);
 struct result session_info(const struct session *session, CK_SESSION_INFO *info);
-/* "user:password" */
+/* Implements C_Login. The PIN has the form "username:password". */
 struct result session_login(
     const struct session *session, CK_USER_TYPE type, const unsigned char *pin, CK_ULONG len);
 struct result session_logout(const struct session *session);
 struct connection *session_connection(const struct session *session);
+/* Frees an operation's resources and marks the operation as inactive. */
 void operation_end(struct operation *operation);
 
-/* operation.c */
+/* Returns CKR_OPERATION_ACTIVE if the operation is already active. */
 
 struct result operation_check_idle(const struct operation *operation);
+/*
+ * Returns 'code' if 'len' exceeds the mechanism's limit for one call. The operation must be active.
+ */
 struct result operation_check_length(const struct operation *operation, size_t len, CK_RV code);
 struct result operation_refuse_inactive(void);
-/* A single-part call after pieces, and a piece for a single-part mechanism. */
+/* Returns the error for a single-part call that follows an Update call. */
 struct result operation_refuse_whole(void);
+/* Returns 'code' as the error for an Update or Final call with a single-part mechanism. */
 struct result operation_refuse_pieces(const struct operation *operation, CK_RV code);
 
-/* cache.c */
-
 /*
- * Opens operation->wanted for an Init function. Free *use with key_use_free. *cause is the engine's
- * error, or ERR_OK. With --disable-validate-key-at-init it succeeds for a key that must not be
- * used: then *use stays NULL, and cache_recheck_key refuses.
+ * Opens the key in operation->wanted for a function such as C_SignInit. The caller frees *use with
+ * key_use_free(). *cause receives the internal error code, or ERR_OK.
+ *
+ * If the client is configured with --disable-validate-key-at-init, this function succeeds even for
+ * an unusable key. In that case, *use stays NULL, and cache_recheck_key() returns the error later.
  */
 struct result cache_open_key(const struct session *session, struct operation *operation,
     struct key_use **use, enum error_code *cause);
 /*
- * Before an operation goes on: whether its key may still be used, if anything has changed since. If
- * not, the operation ends.
+ * Checks that an operation's key may still be used, because the key could have changed since it was
+ * opened. Terminates the operation if the check fails.
  */
 struct result cache_recheck_key(const struct session *session, struct operation *operation);
-/* Reports operation->deferred, and ends the operation. */
+/* Returns the error that cache_open_key() postponed, and terminates the operation. */
 struct result cache_refuse_deferred(struct operation *operation);
-/* After what no other process can see: a login, a change to a session key. */
+/*
+ * Clears the cached keys and certificates. Call this function for changes that aren't detected
+ * automatically, such as a login or a change to a session key.
+ */
 void cache_clear(void);
 
-/* slot.c */
-
-/* CKR_SLOT_ID_INVALID */
+/* Converts a slot ID to an index. Returns CKR_SLOT_ID_INVALID if there is no such slot. */
 struct result slot_find(CK_SLOT_ID id, size_t *slot);
 struct result slot_info(CK_SLOT_INFO *info);
 struct result slot_token_info(size_t slot, CK_TOKEN_INFO *info);
-/* Text of a fixed length, padded with blanks. */
+/* Copies a string into a fixed-length PKCS #11 field, and pads it with spaces. */
 void fill_text(unsigned char *field, size_t size, const char *text);
 
-/* output.c: the convention for buffers. Sets *given; out NULL asks for the length alone. */
+/*
+ * Copies data to the application's buffer, following the PKCS #11 convention for output. *out_len
+ * is the buffer's size on input, and the data's length on return. If 'out' is NULL, only the length
+ * is returned.
+ */
 struct result give(const void *data, size_t len, unsigned char *out, CK_ULONG *given);
-/* The same without the data. needed counts bytes, or the elements of a list. */
+/*
+ * Sets *out_len to 'needed', which counts bytes or list elements. Returns CKR_BUFFER_TOO_SMALL if
+ * 'out' is not NULL and the original *out_len was less than 'needed'.
+ */
 struct result give_length(size_t needed, const void *out, CK_ULONG *given);
 
 #endif

@@ -1,4 +1,4 @@
-/* Names of attributes, mechanisms, return codes, and kinds of keys. */
+/* This file contains the names of PKCS #11 attributes, mechanisms, return codes, and key types. */
 #include "libraries/pkcs11/names.h"
 
 #include "base/attributes.h"
@@ -53,7 +53,9 @@ static const struct named mechanisms[] = {
     NAMED(CKM_SHA384_RSA_PKCS), NAMED(CKM_SHA384_RSA_PKCS_PSS), NAMED(CKM_SHA512),
     NAMED(CKM_SHA512_HMAC), NAMED(CKM_SHA512_RSA_PKCS), NAMED(CKM_SHA512_RSA_PKCS_PSS),
     NAMED(CKM_SHA_1), NAMED(CKM_SHA_1_HMAC),
-    /* Those that programs for other tokens often ask for. */
+    /*
+     * These mechanisms are unsupported, but programs written for other tokens often request them.
+     */
     NAMED(CKM_AES_CBC_ENCRYPT_DATA), NAMED(CKM_AES_CCM), NAMED(CKM_AES_CFB128),
     NAMED(CKM_AES_CMAC_GENERAL), NAMED(CKM_AES_ECB_ENCRYPT_DATA), NAMED(CKM_AES_GMAC),
     NAMED(CKM_AES_MAC), NAMED(CKM_AES_OFB), NAMED(CKM_DES_CBC), NAMED(CKM_DES_KEY_GEN),

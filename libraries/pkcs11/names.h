@@ -1,4 +1,7 @@
-/* The standard's names of numbers, for the log. A number without a name is written in hex. */
+/*
+ * This header declares functions that return the names of PKCS #11 constants for log messages. An
+ * unknown constant is formatted in hexadecimal.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_NAMES_H
 #define LOCALHSM_LIBRARIES_PKCS11_NAMES_H
 
@@ -12,7 +15,7 @@ struct name {
 struct name attribute_name(CK_ATTRIBUTE_TYPE type);
 struct name mechanism_name(CK_MECHANISM_TYPE type);
 struct name return_code_name(CK_RV code);
-/* Such as "AES key" or "EC private key". */
+/* Returns a description of a key's type and class, such as "AES key" or "EC private key". */
 struct name key_kind_name(enum key_type type, enum key_class class);
 
 #endif

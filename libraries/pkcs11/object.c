@@ -1,4 +1,4 @@
-/* Finding keys, reading their attributes, and deleting them. */
+/* This file implements the PKCS #11 functions that find, read, change, and delete objects. */
 #include "base/guess.h"
 #include "libraries/pkcs11/attribute.h"
 #include "libraries/pkcs11/certificate-store.h"
@@ -14,15 +14,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Reading */
-
 static bool is_certificate(const struct session *session, CK_OBJECT_HANDLE object)
 {
 	return object > FIRST_CERTIFICATE && object - FIRST_CERTIFICATE <= UINT32_MAX &&
 	       store_has(session);
 }
 
-/* Without a login there are no keys. A login that an outage has ended says nothing about them. */
+/*
+ * Returns true if a missing login should make keys invisible instead of causing an error. If the
+ * login was lost in an outage, we report the error, so that the application doesn't conclude that
+ * its keys are gone.
+ */
 static bool hides_keys(const struct session *session, enum error_code cause)
 {
 	return (cause == ERR_USER_REQUIRED || cause == ERR_CRYPTO_USER_REQUIRED) &&
@@ -38,8 +40,10 @@ static struct result refuse_object(
 		   : refuse_error(err);
 }
 
-/* The key as it is now, from the last call if nothing has changed since. Borrowed until the next
- * call. NULL after an error. */
+/*
+ * Returns a key's attributes, from the cache if possible, or NULL on error. The result is valid
+ * until the next call to this function or until the cache is cleared.
+ */
 static const struct key_view *load(
     const struct session *session, CK_OBJECT_HANDLE handle, struct error *err)
 {
@@ -48,7 +52,10 @@ static const struct key_view *load(
 
 	if (known->is_known && known->slot == session->slot && known->view.reference == handle)
 		return &known->view;
-	/* Not into known: other threads use that while this one waits for the key. */
+	/*
+	 * Read into a local variable, because other threads can use the cache while key_get() waits
+	 * for the key to become available.
+	 */
 	if (key_get(session_connection(session), KEY_HANDLE(handle), &view, err) != 0)
 		return NULL;
 	if (known->is_known)
@@ -91,14 +98,17 @@ bool object_exists(const struct session *session, uint64_t object, bool counts_c
 	return false;
 }
 
-/* Of any object; key is NULL for a certificate. */
+/* Reads an attribute of a key or certificate. 'key' is NULL for a certificate. */
 static struct result read_value(const struct session *session, CK_OBJECT_HANDLE object,
     const struct key_view *key, CK_ATTRIBUTE_TYPE type, struct bytes *value)
 {
 	return key ? attribute_read(key, type, value) : store_read(session, object, type, value);
 }
 
-/* One attribute of C_GetAttributeValue: what cannot be given has no length. */
+/*
+ * Fills in one attribute for C_GetAttributeValue. If the value can't be returned, its length is set
+ * to CK_UNAVAILABLE_INFORMATION.
+ */
 static struct result fill(const struct session *session, CK_OBJECT_HANDLE object,
     const struct key_view *key, CK_ATTRIBUTE *attribute)
 {
@@ -129,7 +139,10 @@ struct result object_read(
 		result = with_code(store_count(session, CERTIFICATE_READ), CKR_DEVICE_ERROR);
 	if (!is_ok(result))
 		return result;
-	/* All are filled that can be; any of the codes may be returned. */
+	/*
+	 * PKCS #11 requires us to fill in every attribute that we can. If several attributes fail,
+	 * we may return any one of the errors.
+	 */
 	for (CK_ULONG i = 0; i < count; i++) {
 		struct result one = fill(session, handle, key, &template[i]);
 
@@ -147,7 +160,10 @@ struct result object_create(
 		   : make_from_numbers(session, wanted, object);
 }
 
-/* What C_SetAttributeValue does to a key. If a template names one twice, the last value counts. */
+/*
+ * The changes that C_SetAttributeValue applies to a key. If the template repeats an attribute, the
+ * last value is used.
+ */
 struct change {
 	bool has_label;
 	char label[KEY_LABEL_SIZE];
@@ -209,7 +225,7 @@ static struct result apply_change(
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
 
-/* A read-only session may change session objects. */
+/* Checks that the session may modify the key. A read-only session may modify only session keys. */
 static struct result check_session(const struct session *session, CK_OBJECT_HANDLE handle)
 {
 	const struct key_view *key = NULL;
@@ -254,11 +270,9 @@ struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle)
 	return RESULT_OK;
 }
 
-/* Finding */
-
 /*
- * The engine searches by label, ID, and class. Other attributes are compared key by key. The fourth
- * condition is for explain_absence.
+ * A search passes up to three conditions to the HSM: label, ID, and class. The library compares all
+ * other attributes itself. explain_absence() may add a fourth condition.
  */
 #define CONDITIONS_MAX 4
 
@@ -267,8 +281,11 @@ struct search {
 	size_t count;
 	char label[KEY_LABEL_SIZE];
 	bool has_id, has_class;
-	bool is_for_keys; /* false if no key has the class */
-	/* The first key that met the conditions, but not the rest of the template. */
+	bool is_for_keys; /* False if the template asks for a class other than a key class. */
+	/*
+	 * The first key that matched the conditions but not the rest of the template. It is used to
+	 * explain an empty result.
+	 */
 	bool has_near_miss;
 	char near_miss_label[KEY_LABEL_SIZE];
 	CK_ATTRIBUTE_TYPE near_miss_difference;
@@ -288,7 +305,10 @@ static void add_class(struct search *search, const CK_ATTRIBUTE *wanted)
 		    .attribute = ATTR_CLASS, .text = key_class_name(class), .number = class};
 }
 
-/* False: no object can have such a value. */
+/*
+ * Adds a search condition for a label, ID, or class attribute. Returns false if no object could
+ * match the attribute's value.
+ */
 static bool add(struct search *search, const CK_ATTRIBUTE *wanted)
 {
 	if (wanted->type == CKA_LABEL && search->label[0] == '\0') {
@@ -300,7 +320,7 @@ static bool add(struct search *search, const CK_ATTRIBUTE *wanted)
 		search->conditions[search->count++] =
 		    (struct key_condition){.attribute = ATTR_LABEL, .text = search->label};
 	} else if (wanted->type == CKA_ID && wanted->ulValueLen > 0 && !search->has_id) {
-		/* The value is borrowed from the template. */
+		/* The condition points into the application's template, so it must not be freed. */
 		search->conditions[search->count++] = (struct key_condition){.attribute = ATTR_ID,
 		    .binary = {.data = wanted->pValue, .len = wanted->ulValueLen}};
 		search->has_id = true;
@@ -371,7 +391,7 @@ static struct result search_keys(
 		return refuse(CKR_USER_NOT_LOGGED_IN,
 		    "No user is logged in, and --guess PKCS11_SEARCH_BEFORE_LOGIN makes a search "
 		    "fail in that case" FIX "Call C_Login before you search");
-	/* Certificates need no login. */
+	/* A search for certificates doesn't require a login. */
 	if (hides_keys(session, (enum error_code)rc) ||
 	    (rc == ERR_USER_REQUIRED && template_is_certificate(&(struct wanted){template, count})))
 		return RESULT_OK;
@@ -381,13 +401,16 @@ static struct result search_keys(
 		session->n_found = n_candidates;
 		return RESULT_OK;
 	}
-	/* There can be more by then, which are left out. */
+	/*
+	 * Keys may have been created since the first search. Visit at most 'n_candidates' keys, so
+	 * that the results fit in session->found.
+	 */
 	if (rc == 0)
 		rc = key_search_each(connection, filter, n_candidates, take, &matches, &err);
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
 
-/* After the keys. */
+/* Appends the matching certificates to the search results, after the keys. */
 static struct result search_certificates(
     struct session *session, const CK_ATTRIBUTE *template, CK_ULONG count)
 {
@@ -413,8 +436,8 @@ static struct result search_certificates(
 }
 
 /*
- * Logs why a search has found nothing. The label or the id, with the class, says which key was
- * meant. Without those two, the class must be all that the template asks for.
+ * Logs the likely reason that a search found no keys. We can do this only if the template
+ * identifies a key by label or ID, or if it contains nothing but CKA_CLASS and CKA_TOKEN.
  */
 static void explain_absence(const struct session *session, struct search *search,
     const CK_ATTRIBUTE *template, CK_ULONG count)
@@ -442,7 +465,9 @@ static void explain_absence(const struct session *session, struct search *search
 		if (template[i].type != CKA_CLASS && template[i].type != CKA_TOKEN)
 			return;
 	}
-	/* A hidden token key doesn't explain a search for session keys, but a similar label does.
+	/*
+	 * If the application searched for session keys, don't suggest inaccessible token keys as
+	 * the reason for the empty result. A similar label is still worth reporting.
 	 */
 	if (token && token->ulValueLen > 0 && *(const CK_BBOOL *)token->pValue == CK_FALSE) {
 		if (!is_named)

@@ -1,4 +1,7 @@
-/* What every kind of operation refuses: calls in the wrong order, and too much data. */
+/*
+ * This file contains the checks that all cryptographic operations share. They detect calls in the
+ * wrong order and data that is too long.
+ */
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/names.h"
 

@@ -1,4 +1,7 @@
-/* Buffers of the application. */
+/*
+ * This file copies results to the application's buffers, following the PKCS #11 convention for
+ * variable-length output.
+ */
 #include "libraries/pkcs11/module.h"
 
 #include <string.h>

@@ -1,11 +1,11 @@
-/* Parameters of mechanisms, as applications give them. */
+/* This file validates and parses the mechanism parameters that applications pass. */
 #include "libraries/pkcs11/mechanism.h"
 
 #include "libraries/pkcs11/names.h"
 
 #include <string.h>
 
-#define GCM_TAG_MIN 64 /* bits */
+#define GCM_TAG_MIN 64 /* Tag lengths are in bits. */
 #define GCM_TAG_MAX 128
 #define CTR_BITS_MAX 128
 #define AES_BLOCK_LEN 16
@@ -37,7 +37,7 @@ static const struct {
     {CKM_SHA512, CKG_MGF1_SHA512, HASH_SHA512},
 };
 
-/* MGF1 uses the hash of the rest. */
+/* Looks up the hash function for OAEP or PSS. MGF1 must use the same hash function. */
 static struct result read_hash(
     CK_MECHANISM_TYPE hash, CK_RSA_PKCS_MGF_TYPE mgf, enum hash_function *function)
 {
@@ -70,7 +70,7 @@ static struct result read_pss(const struct mechanism *mechanism, const CK_MECHAN
 	return result;
 }
 
-/* PKCS #11 3.0's; with phFlag it is Ed25519ph. */
+/* This structure matches CK_EDDSA_PARAMS in PKCS #11 3.0. Setting 'ph_flag' selects Ed25519ph. */
 struct eddsa_parameters {
 	CK_BBOOL ph_flag;
 	CK_ULONG context_len;
@@ -106,7 +106,7 @@ static enum sign_data data_type(const struct mechanism *mechanism)
 struct result parameter_sign(const struct mechanism *mechanism, const CK_MECHANISM *given,
     struct sign_parameters *parameters)
 {
-	/* Wholly empty first: they are compared byte by byte. */
+	/* Zero the whole structure, including its padding, because it is compared byte by byte. */
 	memset(parameters, 0, sizeof(*parameters));
 	parameters->mechanism = mechanism->signs;
 	parameters->data_type = data_type(mechanism);
@@ -115,8 +115,6 @@ struct result parameter_sign(const struct mechanism *mechanism, const CK_MECHANI
 		return read_pss(mechanism, given, parameters);
 	return mechanism->signs == SIGN_ED25519 ? read_eddsa(given, parameters) : RESULT_OK;
 }
-
-/* Ciphers */
 
 static struct result read_ctr(const CK_MECHANISM *given, struct cipher_parameters *parameters)
 {
@@ -142,7 +140,10 @@ static bool is_zero(const unsigned char *data, size_t len)
 	return true;
 }
 
-/* CKM_AES_GCM has the IV at pIv. CloudHSM's own mechanism has it in the data. */
+/*
+ * Validates GCM parameters. CKM_AES_GCM passes the IV in pIv, whereas CKM_CLOUDHSM_AES_GCM prepends
+ * the IV to the ciphertext.
+ */
 static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 {
 	struct result result = parameter_copy(
@@ -169,7 +170,11 @@ static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 	return RESULT_OK;
 }
 
-/* To encrypt or wrap with CKM_AES_GCM. Go's bindings always fill ulIvBits. */
+/*
+ * Checks the IV buffer for encrypting or wrapping with CKM_AES_GCM. The buffer must contain zeros,
+ * because the HSM generates the IV. We accept a matching ulIvBits, because Go's bindings always set
+ * that field.
+ */
 static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 {
 	if (gcm->ulIvBits != 0 && gcm->ulIvBits != WRAP_IV_LEN * 8UL)
@@ -183,7 +188,10 @@ static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 	return RESULT_OK;
 }
 
-/* A wrong IV is refused by the call that has the data. */
+/*
+ * Parses the parameters for GCM encryption or decryption. If the application supplies its own IV
+ * for encryption, the error is postponed until it passes the data.
+ */
 static struct result read_gcm_cipher(
     const CK_MECHANISM *given, bool encrypts, struct cipher_request *request)
 {
@@ -266,8 +274,6 @@ struct result parameter_cipher(const struct mechanism *mechanism, const CK_MECHA
 	}
 }
 
-/* Wrapping */
-
 static struct result read_rsa_aes(const CK_MECHANISM *given, struct wrap_parameters *parameters)
 {
 	CK_RSA_AES_KEY_WRAP_PARAMS wrap = {0};
@@ -305,7 +311,10 @@ static struct result read_gcm_wrap(
 	return check_new_iv(&gcm);
 }
 
-/* AES key wrap always uses its default IV. That of RFC 3394 may be given, that of RFC 5649 not. */
+/*
+ * Checks the IV parameter for AES key wrap, which always uses the default IV. An application may
+ * pass the default IV of RFC 3394 explicitly. Any other IV is ignored, or rejected in strict mode.
+ */
 static struct result check_wrap_iv(const struct mechanism *mechanism, const CK_MECHANISM *given)
 {
 	static const unsigned char iv[] = {0xa6, 0xa6, 0xa6, 0xa6, 0xa6, 0xa6, 0xa6, 0xa6};

@@ -1,4 +1,4 @@
-/* Functions that the real library exports but doesn't support. */
+/* This file defines the PKCS #11 functions that AWS's library exports but doesn't support. */
 #include "libraries/pkcs11/call.h"
 
 #define REFUSE(name, code, advice, ...)                                                            \

@@ -1,4 +1,4 @@
-/* The log's lines for a refusal, and the return code and advice for each error of the engine. */
+/* This file logs failures, and maps each internal error to a PKCS #11 return code and advice. */
 #include "libraries/pkcs11/result.h"
 
 #include "localhsm/config.h"
@@ -20,13 +20,19 @@
 	"PKCS #11 can't submit a quorum approval. Use a key that doesn't require one, or use "     \
 	"cloudhsm-cli"
 
-/* The cause of this thread's latest failure. Its hint is the fix. */
+/*
+ * The cause of this thread's most recent failure. The error's hint contains the advice for the
+ * user.
+ */
 static _Thread_local struct {
 	struct error cause;
 	bool is_harmless;
 } latest;
 
-/* Other errors are CKR_FUNCTION_FAILED. The advice replaces the hint, which is for cloudhsm-cli. */
+/*
+ * Maps internal errors to PKCS #11 return codes. Unlisted errors map to CKR_FUNCTION_FAILED. If
+ * 'advice' is set, it replaces the default hint, which is written for cloudhsm-cli users.
+ */
 static const struct translation {
 	enum error_code error;
 	CK_RV code;
@@ -130,7 +136,10 @@ CK_RV code_of(const struct error *err)
 	return translate(err).code;
 }
 
-/* Without a log, only standard error can tell the user why a call failed. */
+/*
+ * Writes a line to the log. If no log is open, errors go to standard error instead, so that the
+ * user can still see why a call failed.
+ */
 static void write_line(const char *text, const char *joint, const char *fix)
 {
 	if (module.application.host.log)
@@ -159,7 +168,10 @@ static PRINTF_LIKE(2, 0) void format_cause(bool is_harmless, const char *format,
 		*fix++ = '\0';
 	error_raise(&cause, ERR_LAB, message);
 	error_set_hint(&cause, fix ? fix : "");
-	/* The configure tool may be unable to change the file that is in use. */
+	/*
+	 * Adjust hints that mention the configure tool, because that tool might not be able to edit
+	 * the configuration file that is in use.
+	 */
 	if (hint_names_tool(&cause))
 		application_fit_hint(&module.application, &cause);
 	record_cause(&cause, is_harmless);
@@ -209,7 +221,8 @@ void log_error(const struct error *err)
 	}
 	if (advice)
 		error_set_hint(&fitted, advice);
-	if (err->code == ERR_CREDENTIALS && err->hint[0] != '\0') { /* it names the cause */
+	/* Also keep the original hint, which explains why the login failed. */
+	if (err->code == ERR_CREDENTIALS && err->hint[0] != '\0') {
 		error_add_hint(&fitted, ". ");
 		error_add_hint_of(&fitted, err);
 	}
@@ -217,7 +230,10 @@ void log_error(const struct error *err)
 	record_cause(&fitted, false);
 }
 
-/* When a test fails before it cleans up, the tests that follow get these codes. */
+/*
+ * Returns true for errors that are usually a side effect of an earlier failure. For example, a test
+ * that fails before it cleans up causes these errors in later tests.
+ */
 static bool is_secondary(CK_RV code)
 {
 	return code == CKR_USER_ALREADY_LOGGED_IN || code == CKR_CRYPTOKI_ALREADY_INITIALIZED ||

@@ -1,8 +1,10 @@
 /*
- * What a function of this library returns: success, or a return code whose cause is in the log.
+ * This header defines struct result, which the library's internal functions return. A result is
+ * either success or a PKCS #11 error code whose cause has been logged.
  *
- * Only refuse() makes a failure, and it needs a text. The compiler rejects a bare CKR_ code, and
- * the member cannot be named outside this header.
+ * To guarantee that every failure is explained, only refuse() and its variants can create a failed
+ * result. The compiler rejects a bare CKR_ code, and the structure's field can't be used outside
+ * this header.
  */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_RESULT_H
 #define LOCALHSM_LIBRARIES_PKCS11_RESULT_H
@@ -15,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* With this, gcc also rejects (struct result){CKR_GENERAL_ERROR}. */
+/* The designated_init attribute makes GCC also reject (struct result){CKR_GENERAL_ERROR}. */
 #if __has_attribute(designated_init)
 #define NAMED_MEMBERS_ONLY __attribute__((designated_init))
 #pragma GCC diagnostic error "-Wdesignated-init"
@@ -32,26 +34,29 @@ struct NAMED_MEMBERS_ONLY result {
 #define LOG_MODULE "cloudhsm_pkcs11"
 
 /*
- * Logs the cause of a failure, and remembers it for log_return. The format states what is wrong,
- * followed by FIX and what the user can do about it. The fix is a hint template: it may contain
- * placeholders, but no text from the application. Never include a PIN, the application's data, or
- * key material. The caller holds the mutex.
+ * Logs the cause of a failure, saves it for log_return(), and evaluates to a failed result. The
+ * caller must hold the mutex.
+ *
+ * The format string describes the problem, followed by the FIX separator and advice for the user.
+ * The advice may contain placeholders such as {configure}, but no text from the application. Never
+ * log a PIN, application data, or key material.
  */
 #define refuse(code, ...) (log_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
 #define FIX "\n"
 void log_cause(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /*
- * Like refuse, for a failure that applications routinely cause and ignore, such as reading an
- * attribute that a key doesn't have. It is neither logged nor reported as an error.
+ * Like refuse(), but for a failure that applications routinely cause and ignore, such as reading an
+ * attribute that a key doesn't have. The failure is logged only at the info level.
  */
 #define refuse_harmless(code, ...)                                                                 \
 	(log_harmless_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
 void log_harmless_cause(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /*
- * For a failure that a later call returns. cause_save returns a copy of this thread's latest cause
- * for the caller to free, or NULL if memory runs out. cause_restore makes it the latest one again.
+ * These functions postpone an error until a later call. cause_save() returns a copy of this
+ * thread's most recent error, which the caller frees, or NULL if memory runs out. cause_restore()
+ * makes the copy the most recent error again.
  */
 struct error *cause_save(void);
 void cause_restore(const struct error *cause);
@@ -66,7 +71,7 @@ static inline bool is_ok(struct result result)
 	return result.logged_code == CKR_OK;
 }
 
-/* The same failure under another code. A success stays one. */
+/* Replaces the return code of a failed result. A successful result is returned unchanged. */
 static inline struct result with_code(struct result result, CK_RV code)
 {
 	return (struct result){.logged_code = is_ok(result) ? CKR_OK : code};
@@ -75,27 +80,39 @@ static inline struct result with_code(struct result result, CK_RV code)
 #define refuse_memory()                                                                            \
 	refuse(                                                                                    \
 	    CKR_HOST_MEMORY, "The process is out of memory" FIX "Free some memory, and try again")
-/* argument: its name in the standard. */
+/* Rejects a NULL pointer argument. 'argument' is the parameter's name in the PKCS #11 standard. */
 #define refuse_null(argument)                                                                      \
 	refuse(CKR_ARGUMENTS_BAD, "%s must not be NULL" FIX "Pass a valid pointer", (argument))
 
-/* The code for an error of the engine. It also notes a lost estate. */
+/*
+ * Returns the PKCS #11 return code for an internal error. If the error means that the database
+ * connection was lost, the next call reconnects.
+ */
 CK_RV code_of(const struct error *err);
-/* Logs the error, and what a user of this library can do about it. */
+/* Logs an internal error, along with advice for PKCS #11 users. */
 void log_error(const struct error *err);
 #define refuse_error(err) (log_error(err), (struct result){.logged_code = code_of(err)})
 
 #pragma GCC poison logged_code
 
-/* As refuse_error, for an error about one key. usage: the attribute that allows what was asked of
- * it. */
+/*
+ * Like refuse_error(), but the message identifies the key. 'usage' is the attribute that must be
+ * true for the operation, such as CKA_SIGN.
+ */
 struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_TYPE usage);
+/* Logs that the user can't see an object with this handle, and returns 'code'. */
 struct result refuse_handle(CK_RV code, uint64_t handle);
 
-/* A leniency of leniencies.def: success by default, and the code under strict. */
+/*
+ * Handles a request that localhsm accepts but AWS might reject (see leniencies.def). Returns 'code'
+ * in strict mode, and success otherwise.
+ */
 struct result tolerate(enum leniency_id leniency, CK_RV code);
 
-/* Logs the last line of a call in the real library's format, and reports a failed call. */
+/*
+ * Logs a call's return code in the format that AWS's library uses. A failure is also reported to
+ * 'localhsm run' and recorded in the command history.
+ */
 void log_return(const char *name, struct result result);
 
 #endif

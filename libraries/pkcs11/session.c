@@ -1,4 +1,4 @@
-/* Sessions, and the login that all sessions of a slot share. */
+/* This file manages PKCS #11 sessions, and the login that all sessions of a slot share. */
 #include "libraries/pkcs11/module.h"
 
 #include "base/secret.h"
@@ -9,11 +9,14 @@
 #include <stdlib.h>
 
 #define TURN_SHIFT 16
-/* So many keys end in one transaction, during which other writers wait. */
+/*
+ * Maximum number of session keys to delete in one transaction. The limit keeps other writers from
+ * being blocked for long.
+ */
 #define ENDING_MAX 256
 
 struct owned_key {
-	struct hash_link link; /* its hash is the object */
+	struct hash_link link; /* The hash value is the key's object ID. */
 	TAILQ_ENTRY(owned_key) in_session;
 	struct session *session;
 };
@@ -112,7 +115,10 @@ struct result session_own(struct session *session, uint64_t handle)
 
 	if (!key)
 		return refuse_memory();
-	/* A key that has gone with its HSM may have had this handle. */
+	/*
+	 * Remove any stale entry, because a session key that was lost with its HSM may have had the
+	 * same ID.
+	 */
 	session_disown(session->slot, handle);
 	key->session = session;
 	hash_table_add(&module.owned_keys, &key->link, handle);
@@ -120,7 +126,10 @@ struct result session_own(struct session *session, uint64_t handle)
 	return RESULT_OK;
 }
 
-/* Forgets the oldest keys of the session, and gives their handles. Returns how many. */
+/*
+ * Removes a batch of the oldest keys from the session's list, and stores their IDs in 'handles'.
+ * Returns the number of keys removed.
+ */
 static size_t take_keys(struct session *session, uint64_t handles[ENDING_MAX])
 {
 	struct owned_key *key = TAILQ_FIRST(&session->own), *next;
@@ -175,7 +184,7 @@ void session_drop(struct session *session)
 		module.first_free = number;
 }
 
-/* The last session of a slot ends its login. */
+/* Closing the last session of a slot also logs the user out. */
 void session_close(struct session *session)
 {
 	struct error ignored = ERROR_INIT;
@@ -258,7 +267,7 @@ struct result session_logout(const struct session *session)
 		    "No user is logged in" FIX
 		    "Call C_Logout only once, because it logs out all sessions of the slot");
 	cache_clear();
-	/* Session keys end with the login. */
+	/* Logging out destroys all session keys of the slot, so stop tracking them. */
 	for (size_t i = 0; i < SESSIONS_MAX; i++) {
 		if (module.sessions[i].slot == session->slot)
 			forget_keys(&module.sessions[i]);

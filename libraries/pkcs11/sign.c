@@ -1,6 +1,6 @@
 /*
- * Signing, verifying and hashing. A message is hashed here, and the key is used without the
- * module's lock, so that threads do not wait for each other.
+ * This file implements signing, verification, and hashing. The library hashes messages itself. It
+ * releases the mutex while it signs or verifies, so that threads can work in parallel.
  */
 #include "libraries/pkcs11/sign.h"
 
@@ -9,7 +9,7 @@
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/names.h"
 
-/* Codes, and RSA without padding, are made as ciphers are. */
+/* Returns true for MACs and raw RSA, which are implemented through the cipher interface. */
 static bool is_cipher(const struct mechanism *mechanism)
 {
 	return mechanism->signs == NO_SIGNATURE;
@@ -82,7 +82,7 @@ static int add_to_digest(
 	return rc == 0 && len > 0 ? digest_add(operation->digest, data, len, err) : rc;
 }
 
-/* A MAC has no output before C_SignFinal. */
+/* Adds data to a MAC. The output is discarded, because a MAC produces none before C_SignFinal. */
 static int add_to_cipher(
     struct operation *operation, const void *data, size_t len, struct error *err)
 {
@@ -93,7 +93,10 @@ static int add_to_cipher(
 	return rc;
 }
 
-/* An HMAC is made in the HSM, so its limit may be that of the whole message. */
+/*
+ * Checks the length of one part of a message. The HSM computes HMACs, so on AWS the length limit
+ * might apply to the whole message. Strict mode enforces the limit that way.
+ */
 static struct result check_piece(struct operation *operation, size_t len)
 {
 	struct result result = operation_check_length(operation, len, CKR_DATA_LEN_RANGE);
@@ -105,7 +108,7 @@ static struct result check_piece(struct operation *operation, size_t len)
 	return result;
 }
 
-/* An error ends the operation. */
+/* Adds data to the operation's hash or MAC. A failure terminates the operation. */
 static struct result add(struct operation *operation, const void *data, size_t len)
 {
 	struct error err = ERROR_INIT;
@@ -125,7 +128,7 @@ static bool takes_pieces(const struct operation *operation)
 				 : operation->mechanism->hashes;
 }
 
-/* Whether the operation is active, and takes a whole message or a piece of one now. */
+/* Checks that the operation is active, and that a single-part or multi-part call is allowed now. */
 static struct result check_order(struct operation *operation, bool is_whole)
 {
 	struct result result;
@@ -145,7 +148,10 @@ struct result operation_update(struct operation *operation, const void *data, si
 {
 	struct result result;
 
-	/* The pieces of a MAC go to the HSM. Others are hashed here, and need no key. */
+	/*
+	 * MAC data is sent to the HSM, so report a postponed key error now. Other data is hashed
+	 * locally, which doesn't require the key.
+	 */
 	if (operation->deferred && is_cipher(operation->mechanism))
 		return cache_refuse_deferred(operation);
 	result = check_order(operation, false);
@@ -155,7 +161,10 @@ struct result operation_update(struct operation *operation, const void *data, si
 	return add(operation, data, len);
 }
 
-/* The hash of the message, if the mechanism makes one; otherwise the data itself. */
+/*
+ * If the mechanism hashes the message, completes the hash and points *data and *len at the digest.
+ * Otherwise, only checks the length of the data.
+ */
 static struct result finish_message(struct operation *operation, const void **data, size_t *len,
     bool is_whole, unsigned char value[DIGEST_MAX])
 {
@@ -202,7 +211,10 @@ static size_t signature_length(const struct operation *operation)
 				 : key_use_length(operation->use);
 }
 
-/* Takes what the operation has, and ends it: nobody else can get at it then. */
+/*
+ * Moves the operation's state out of the session, so that no other thread can access the state
+ * after the mutex is released.
+ */
 static struct operation detach(struct operation *operation)
 {
 	struct operation taken = *operation;
@@ -211,7 +223,7 @@ static struct operation detach(struct operation *operation)
 	return taken;
 }
 
-/* Without the lock. The whole message, or the end of one that came in pieces. */
+/* Computes a signature or MAC. The mutex isn't held during this call. */
 static int make(const struct operation *operation, const void *data, size_t len, bool is_whole,
     struct bytes *signature, struct error *err)
 {
@@ -221,7 +233,10 @@ static int make(const struct operation *operation, const void *data, size_t len,
 			: cipher_end(operation->cipher, signature, err);
 }
 
-/* RSA without padding is a cipher to the engine, and there is nothing encrypted here. */
+/*
+ * Translates a signing error. Raw RSA signing is implemented as decryption, but a message about
+ * decryption would confuse the user.
+ */
 static struct result refuse_signing(const struct error *err)
 {
 	if (err->code == ERR_DECRYPTION)
@@ -261,7 +276,10 @@ struct result operation_sign(struct session *session, const void *data, size_t l
 	return result;
 }
 
-/* RSA without padding gives the message back; codes are made again. */
+/*
+ * Verifies a MAC or a raw RSA signature. For a MAC, we recompute the MAC and compare it. For raw
+ * RSA, we recover the message from the signature and compare that.
+ */
 static int compare(const struct operation *operation, const void *data, size_t len, bool is_whole,
     const void *signature, size_t signature_len, struct error *err)
 {

@@ -1,4 +1,7 @@
-/* Converts between the index of a slot and its id, which has 32 or 64 bits. */
+/*
+ * This header converts between slot indexes and slot IDs. An ID has 32 or 64 bits, depending on the
+ * platform.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_SLOT_ID_H
 #define LOCALHSM_LIBRARIES_PKCS11_SLOT_ID_H
 
@@ -7,13 +10,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* As in logs of the real library. Applications should not rely on it. */
+/* These slot IDs match the ones in logs from AWS's library. Applications shouldn't rely on them. */
 static inline CK_SLOT_ID slot_id(size_t index)
 {
 	return (CK_SLOT_ID)(UINT64_C(0x2000000000000001) + index);
 }
 
-/* An id below the first wraps around to an index that no slot has. */
+/* If the ID is below the first slot's ID, the subtraction wraps around to an invalid index. */
 static inline size_t slot_index(CK_SLOT_ID id)
 {
 	return id - slot_id(0);

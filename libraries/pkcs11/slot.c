@@ -1,4 +1,6 @@
-/* Slots and tokens: each cluster of the configuration is one. */
+/*
+ * This file describes slots and tokens. Each configured cluster appears as one slot with one token.
+ */
 #include "libraries/pkcs11/module.h"
 
 #include "base/guess.h"
@@ -9,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The label of the token, whatever the type of the HSMs. */
+/* The default token label, which is the same for all HSM types. */
 #define TOKEN_LABEL "hsm1"
 #define PIN_MIN 8
 #define PIN_MAX 32
@@ -42,11 +44,14 @@ struct result slot_info(CK_SLOT_INFO *info)
 	return RESULT_OK;
 }
 
-/* What applications see of a model that cluster hsm-info calls "LIQUIDSECURITY2 LS2-G-AXI-M". */
+/*
+ * For the model that 'cluster hsm-info' calls "LIQUIDSECURITY2 LS2-G-AXI-M", PKCS #11 applications
+ * see the short name "LS2".
+ */
 #define HSM2_INFO "LIQUIDSECURITY2"
 #define HSM2_MODEL "LS2"
 
-/* What the first HSM that answers says of itself. */
+/* Copies an HSM's vendor, model, serial number, and versions into the token information. */
 static void describe(const struct hsm_info *hsm, CK_TOKEN_INFO *info)
 {
 	fill_text(info->manufacturerID, sizeof(info->manufacturerID), hsm->vendor);
@@ -59,7 +64,10 @@ static void describe(const struct hsm_info *hsm, CK_TOKEN_INFO *info)
 	info->firmwareVersion.minor = (unsigned char)strtoul(hsm->firmware_version_minor, NULL, 10);
 }
 
-/* A configuration that was written with -a has no cluster ID. */
+/*
+ * Returns the token's label. If the client was configured with an IP address (-a), there is no
+ * cluster ID, so the default label is always used.
+ */
 static const char *token_label(size_t slot)
 {
 	const char *cluster_id = config_cluster_id(module.application.host.config, slot);

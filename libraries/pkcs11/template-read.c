@@ -1,6 +1,7 @@
 /*
- * Templates of wrapping keys, as applications read them: an array of attributes within an
- * attribute. The application gives the array first, and then the places that its elements point to.
+ * This file returns CKA_WRAP_TEMPLATE and CKA_UNWRAP_TEMPLATE to applications. The value of each is
+ * an array of attributes. An application first passes an array to get the types and lengths, and
+ * then calls again with a buffer for each element.
  */
 #include "libraries/pkcs11/template.h"
 

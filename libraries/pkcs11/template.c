@@ -1,4 +1,4 @@
-/* Reads templates of new keys. */
+/* This file validates and parses the templates for new keys. */
 #include "libraries/pkcs11/template.h"
 
 #include "base/bytes.h"
@@ -111,7 +111,7 @@ static struct result read_label(const CK_ATTRIBUTE *attribute, struct template *
 	return result;
 }
 
-/* Big endian, without a sign. */
+/* Reads the RSA public exponent, which is an unsigned big-endian integer. */
 static struct result read_exponent(const CK_ATTRIBUTE *attribute, struct template *template)
 {
 	const unsigned char *bytes = attribute->pValue;
@@ -149,7 +149,10 @@ static struct result take_number(const CK_ATTRIBUTE *attribute, struct key_numbe
 	return RESULT_OK;
 }
 
-/* One for the engine's list, which refuses what is given twice. */
+/*
+ * Adds an entry to the template's attribute list. Returns NULL if the attribute is already in the
+ * list or the list is full.
+ */
 static struct attribute_value *next_value(struct template *template, enum key_attribute attribute)
 {
 	struct attribute_value *value = &template->values[template->list.count];
@@ -213,7 +216,7 @@ static struct result take_flag(
 	return RESULT_OK;
 }
 
-/* Every key is private: another value than the default is refused. */
+/* Checks that CKA_PRIVATE is true, because every key on CloudHSM is a private object. */
 static struct result check_private(const CK_ATTRIBUTE *attribute)
 {
 	bool is_private = false;
@@ -226,7 +229,7 @@ static struct result check_private(const CK_ATTRIBUTE *attribute)
 	    "public key" FIX "Set CKA_PRIVATE to true, or omit it. For pkcs11-tool, add --private");
 }
 
-/* One attribute of a template in the template, as the engine compares it. */
+/* Converts one attribute of a wrap or unwrap template to a filter condition. */
 static struct result read_condition(
     const CK_ATTRIBUTE *attribute, struct conditions *conditions, struct key_condition *condition)
 {
@@ -301,14 +304,17 @@ static void conditions_done(struct conditions *conditions)
 		bytes_done(&conditions->conditions[i].binary);
 }
 
-/* The private half of a new pair is sensitive, whatever the template says. */
+/*
+ * Returns true if the template sets CKA_SENSITIVE to false for a generated private key. Such keys
+ * must always be sensitive.
+ */
 static bool is_open_pair(const CK_ATTRIBUTE *sensitive, enum making making, enum key_class class)
 {
 	return making == MADE_GENERATED && class == KEY_CLASS_PRIVATE &&
 	       *(const CK_BBOOL *)sensitive->pValue == CK_FALSE;
 }
 
-/* What makes the key, and is no attribute to the engine. */
+/* Reads an attribute that contains key material or a key generation parameter. */
 static struct result take_material(
     const CK_ATTRIBUTE *attribute, enum making making, struct template *template)
 {
@@ -341,7 +347,7 @@ static struct result take_material(
 	case CKA_EXPONENT_1:
 	case CKA_EXPONENT_2:
 	case CKA_COEFFICIENT:
-		return RESULT_OK; /* they follow from the others */
+		return RESULT_OK; /* These values are computed from the other RSA components. */
 	default:
 		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
 		    "%s is not allowed in a template" FIX "Remove the attribute from the template",
@@ -386,7 +392,7 @@ static struct result take(const CK_ATTRIBUTE *attribute, enum making making, enu
 	}
 }
 
-/* An attribute may be repeated, but not with another value. */
+/* Returns false if an earlier attribute in the template has the same type but a different value. */
 static bool is_consistent(const struct wanted *wanted, CK_ULONG index)
 {
 	const CK_ATTRIBUTE *one = &wanted->attributes[index];
@@ -438,7 +444,7 @@ const CK_ATTRIBUTE *template_find(const struct wanted *wanted, CK_ATTRIBUTE_TYPE
 	return NULL;
 }
 
-/* otherwise: the class of a template that names none. */
+/* Returns the template's CKA_CLASS, or 'otherwise' if that attribute is missing or malformed. */
 static CK_OBJECT_CLASS class_of(const struct wanted *wanted, CK_OBJECT_CLASS otherwise)
 {
 	const CK_ATTRIBUTE *class = template_find(wanted, CKA_CLASS);
@@ -454,7 +460,7 @@ struct result template_kind(const struct wanted *wanted, enum key_type *type, en
 	const CK_ATTRIBUTE *given = template_find(wanted, CKA_CLASS);
 	struct result result;
 
-	/* The codes are as measured on the real service. */
+	/* These return codes were observed on AWS. */
 	if (class_of(wanted, CKO_SECRET_KEY) == CKO_DATA)
 		return refuse(CKR_TEMPLATE_INCOMPLETE,
 		    "CloudHSM does not support CKO_DATA objects, only keys and certificates" FIX

@@ -1,4 +1,7 @@
-/* Templates of new keys: what the application wants, as the engine takes it. */
+/*
+ * This header declares the parser for key templates, and the functions that create, wrap, unwrap,
+ * and derive keys.
+ */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_TEMPLATE_H
 #define LOCALHSM_LIBRARIES_PKCS11_TEMPLATE_H
 
@@ -7,7 +10,7 @@
 #include "libraries/pkcs11/names.h"
 #include "localhsm/key-numbers.h"
 
-/* Room for each attribute of a key. */
+/* Maximum number of attributes in a parsed template. */
 #define TEMPLATE_FLAGS_MAX 32
 _Static_assert(TEMPLATE_FLAGS_MAX >= ATTR_COUNT, "a template cannot hold all attributes");
 
@@ -18,27 +21,30 @@ _Static_assert(TEMPLATE_FLAGS_MAX >= ATTR_COUNT, "a template cannot hold all att
 	    "Add the attribute to the template",                                                   \
 	    attribute_name(type).text)
 
-/* What the application gives. */
+/* An unparsed template, as the application passed it. */
 struct wanted {
 	const CK_ATTRIBUTE *attributes;
 	CK_ULONG count;
 };
 
+/* A template that template_read() has validated and parsed. */
 struct template
 {
-	struct key_template engine; /* borrows from the rest */
+	/* The template to pass to the HSM. It points into the other fields of this structure. */
+	struct key_template engine;
 	enum key_type type;
 	enum key_class class;
 	char label[KEY_LABEL_SIZE];
 	struct attribute_list list;
 	struct attribute_value values[TEMPLATE_FLAGS_MAX];
-	/* What decides how the key is made; 0 if it was not given. */
+	/* Parameters for generating the key. Each is 0 if the template doesn't specify it. */
 	CK_ULONG value_len, modulus_bits;
 	uint64_t public_exponent;
 	bool has_exponent;
 	CK_ULONG parameter_set;
-	struct key_numbers numbers; /* borrowed from the application */
-	/* Templates of a wrapping key. */
+	/* The key material to import. It points into the application's template. */
+	struct key_numbers numbers;
+	/* The parsed values of CKA_WRAP_TEMPLATE and CKA_UNWRAP_TEMPLATE. */
 	struct conditions {
 		struct key_filter filter;
 		struct key_condition conditions[TEMPLATE_FLAGS_MAX];
@@ -47,33 +53,42 @@ struct template
 };
 
 /*
- * Fills template, which must stay where it is, from the attributes for a key of that type and
- * class. template_done frees it in any case.
+ * Parses the application's attributes for a new key of the given type and class. Don't copy or move
+ * the result, because it contains pointers to itself. Call template_done() even if parsing fails.
  */
 struct result template_read(const struct wanted *wanted, enum making making, enum key_type type,
     enum key_class class, struct template *template);
 void template_done(struct template *template);
-/* Which key it is about, for what is not told by a mechanism. CKR_TEMPLATE_INCOMPLETE,
- * CKR_ATTRIBUTE_VALUE_INVALID. */
+/*
+ * Reads CKA_KEY_TYPE and CKA_CLASS from a template, for operations whose mechanism doesn't imply
+ * them. Fails if either attribute is missing or invalid.
+ */
 struct result template_kind(
     const struct wanted *wanted, enum key_type *type, enum key_class *class);
-/* Whether the value is there, and has at most that many bytes. */
+/*
+ * Checks that an attribute's value has at most 'max_len' bytes, and that its pointer isn't NULL
+ * unless the value is empty.
+ */
 struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG most);
 struct result template_copy_label(const CK_ATTRIBUTE *attribute, char label[KEY_LABEL_SIZE]);
+/* Returns the template's first attribute of the given type, or NULL if there is none. */
 const CK_ATTRIBUTE *template_find(const struct wanted *wanted, CK_ATTRIBUTE_TYPE type);
 bool template_is_certificate(const struct wanted *wanted);
-bool template_may_be_certificate(const struct wanted *wanted); /* it names no other class */
+/* Returns true if the template's class is CKO_CERTIFICATE or is unspecified. */
+bool template_may_be_certificate(const struct wanted *wanted);
 
-/* template-read.c: CKA_WRAP_TEMPLATE and CKA_UNWRAP_TEMPLATE, for C_GetAttributeValue */
+/* Returns true if the attribute type is CKA_WRAP_TEMPLATE or CKA_UNWRAP_TEMPLATE. */
 bool template_is_one(CK_ATTRIBUTE_TYPE type);
+/* Fills in a key's CKA_WRAP_TEMPLATE or CKA_UNWRAP_TEMPLATE for C_GetAttributeValue. */
 struct result template_fill(
     const struct session *session, CK_OBJECT_HANDLE key, CK_ATTRIBUTE *attribute);
 
-/* make.c */
-
-/* Whether keys can be made in the session. */
+/* Checks that the session can create keys. The session must be read-write and logged in. */
 struct result make_check_session(const struct session *session);
-/* After the engine has answered rc: the key's handle, or what the application is told. */
+/*
+ * Completes a key creation whose internal result is 'rc'. If 'rc' is 0, this function sets *key to
+ * the new key's handle and frees 'view'. Otherwise, it converts 'err' to a PKCS #11 error.
+ */
 struct result make_answer(struct session *session, const struct template *template, int rc,
     struct key_view *view, const struct error *err, CK_OBJECT_HANDLE *key);
 struct result make_key(struct session *session, const CK_MECHANISM *mechanism,
@@ -81,15 +96,16 @@ struct result make_key(struct session *session, const CK_MECHANISM *mechanism,
 struct result make_pair(struct session *session, const CK_MECHANISM *mechanism,
     const struct wanted *public_wanted, const struct wanted *private_wanted,
     CK_OBJECT_HANDLE *public_key, CK_OBJECT_HANDLE *private_key);
+/* Imports a key from the plaintext key material in the template. */
 struct result make_from_numbers(
     struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *key);
 
-/* object.c: a key in clear, or a certificate */
+/* Implements C_CreateObject, which imports a plaintext key or stores a certificate. */
 
 struct result object_create(
     struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *object);
 
-/* wrap.c */
+/* These two functions implement C_WrapKey and C_UnwrapKey. */
 
 struct result wrap_key(struct session *session, const CK_MECHANISM *given,
     CK_OBJECT_HANDLE wrapping, CK_OBJECT_HANDLE key, unsigned char *out, CK_ULONG *out_len);
@@ -97,7 +113,7 @@ struct result unwrap_key(struct session *session, const CK_MECHANISM *given,
     CK_OBJECT_HANDLE unwrapping, const unsigned char *wrapped, CK_ULONG wrapped_len,
     const struct wanted *wanted, CK_OBJECT_HANDLE *key);
 
-/* derive-key.c */
+/* Implements C_DeriveKey. */
 
 struct result derive_key(struct session *session, const CK_MECHANISM *mechanism,
     CK_OBJECT_HANDLE base, const struct wanted *wanted, CK_OBJECT_HANDLE *key);

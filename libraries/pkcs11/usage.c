@@ -1,4 +1,4 @@
-/* Warns about keys whose usage attributes permit no operation. */
+/* This file warns about keys whose usage attributes don't permit any operation. */
 #include "libraries/pkcs11/usage.h"
 
 #include "libraries/pkcs11/attribute.h"
@@ -23,7 +23,10 @@ static bool permits(const struct key_view *key, CK_ATTRIBUTE_TYPE usage)
 	return attribute_is_of(key, usage) && key_view_flag(key, key_attribute_from_pkcs11(usage));
 }
 
-/* AES and 3DES keys can sign and verify by default, but that is rarely what they are for. */
+/*
+ * Returns true if the key permits a useful operation. Signing and verification don't count for AES
+ * and 3DES keys, because those are enabled by default but rarely intended.
+ */
 static bool has_intended_usage(const struct key_view *key)
 {
 	const bool is_cipher_key = key->type == KEY_AES || key->type == KEY_DES3;
@@ -65,7 +68,10 @@ static void warn_if_unusable(const struct key_view *key)
 
 void usage_check_new_key(const struct key_view *key, const struct template *template)
 {
-	/* The public key of a new pair is often only exported, which needs no usage attribute. */
+	/*
+	 * Don't warn about a generated public key. Applications often only export it, which doesn't
+	 * require a usage attribute.
+	 */
 	if (key->class == KEY_CLASS_PUBLIC && key_view_flag(key, ATTR_LOCAL))
 		return;
 	for (size_t i = 0; i < template->list.count; i++) {

@@ -11,9 +11,12 @@
 struct key_view;
 struct template;
 
-/* Call it after the application has created a key from the template. */
+/* Warns if a new key can't be used. Call this function after creating a key from the template. */
 void usage_check_new_key(const struct key_view *key, const struct template *template);
-/* Call it when the application reads any attribute of a key. */
+/*
+ * Warns if the application reads a usage attribute of a key that can't be used. Call this function
+ * for every attribute that the application reads.
+ */
 void usage_check_read(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
 
 #endif

@@ -1,4 +1,4 @@
-/* Keys leave the HSM under a wrapping key, and come in by unwrapping. */
+/* This file implements C_WrapKey and C_UnwrapKey. */
 #include "libraries/pkcs11/template.h"
 
 #include "libraries/pkcs11/mechanism.h"
@@ -6,7 +6,10 @@
 
 #include <string.h>
 
-/* Where the wrapped key goes: what does not fit has not left the HSM. */
+/*
+ * The application's buffers for a wrapped key and its IV. If the wrapped key doesn't fit, the
+ * export is canceled and isn't recorded.
+ */
 struct room {
 	unsigned char *out, *iv;
 	CK_ULONG *out_len;
@@ -25,7 +28,10 @@ static int keep(void *context, const struct wrapped_key *wrapped, struct error *
 	return 0;
 }
 
-/* The engine names the error and not the key, of which there are two. */
+/*
+ * Translates a wrapping error. The internal error doesn't say whether it applies to the wrapping
+ * key or to the key being wrapped, so we look the keys up to find out.
+ */
 static struct result refuse_wrapping(const struct session *session, CK_OBJECT_HANDLE wrapping,
     CK_OBJECT_HANDLE key, const struct error *err)
 {
@@ -47,7 +53,10 @@ static struct result refuse_wrapping(const struct session *session, CK_OBJECT_HA
 	}
 }
 
-/* The standard's mechanism is what the configuration says: the HSM has three ways to pad. */
+/*
+ * Looks up a wrapping mechanism. The client configuration can map the standard CKM_AES_KEY_WRAP to
+ * one of CloudHSM's three padding variants.
+ */
 static const struct mechanism *find_wrapping(const struct session *session, CK_MECHANISM_TYPE type)
 {
 	static const CK_MECHANISM_TYPE mapped[] = {

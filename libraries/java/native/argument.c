@@ -1,4 +1,4 @@
-/* Reads the arguments of a call. */
+/* This file reads the arguments of a call from Java. */
 #include "libraries/java/native/call.h"
 
 #include <string.h>
@@ -107,7 +107,9 @@ int call_check(struct call *call)
 {
 	if (bytes_reader_at_end(&call->request))
 		return 0;
-	/* That is the only way in which an application can get here. */
+	/*
+	 * An application can cause a malformed request only by passing a string that contains NUL.
+	 */
 	return error_raise(&call->err, ERR_USAGE,
 	    "Invalid argument: names, labels and paths must not contain the character U+0000");
 }

@@ -1,4 +1,7 @@
-/* The table of operations, and what goes before and after each. */
+/*
+ * This file dispatches each call from Java to its operation, and takes the locks that the operation
+ * needs.
+ */
 #include "libraries/java/native/call.h"
 
 #include "base/hints.h"
@@ -9,18 +12,27 @@
 #include <string.h>
 #include <time.h>
 
-/* How long the end of the process waits for calls of other threads. */
+/* How long to wait at process exit for other threads to finish their calls. */
 #define END_WAIT_SECONDS 5
 
 enum need {
 	NEEDS_NOTHING,
-	NEEDS_SOLITUDE, /* no other call runs: it changes the list of sessions or of directories */
+	/*
+	 * No other call may run concurrently, because the operation changes the list of sessions or
+	 * temporary directories.
+	 */
+	NEEDS_SOLITUDE,
 	NEEDS_SESSION,
-	NEEDS_CONNECTION, /* the session, entered */
-	NEEDS_REQUEST,    /* the same, and it is a request to an HSM, which faults count */
+	/* The operation needs a connected session, and runs with the session's mutex held. */
+	NEEDS_CONNECTION,
+	/*
+	 * Like NEEDS_CONNECTION, but the call also counts as an HSM request, so injected faults
+	 * apply.
+	 */
+	NEEDS_REQUEST,
 };
 
-/* Those that are called most come first. */
+/* The table is searched linearly, so the most frequently used operations come first. */
 static const struct operation {
 	const char *name;
 	enum need need;
@@ -32,7 +44,10 @@ static const struct operation {
     {"random", NEEDS_REQUEST, run_random},
     {"labels", NEEDS_REQUEST, run_labels},
     {"delete", NEEDS_REQUEST, run_delete},
-    /* Deletes a key that the provider has made for itself. No fault may leave it behind. */
+    /*
+     * Deletes a temporary key that the provider created. This doesn't count as an HSM request, so
+     * that throttling can't leave the key behind.
+     */
     {"discard", NEEDS_CONNECTION, run_delete},
     {"persist", NEEDS_REQUEST, run_persist},
     {"extract", NEEDS_REQUEST, run_extract},
@@ -67,7 +82,10 @@ static const struct operation {
 
 static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 
-/* Key.getEncoded() returns null in these cases, and the JDK routinely calls it for any key. */
+/*
+ * Returns true if the error only makes Key.getEncoded() return null. Such errors aren't reported,
+ * because the JDK routinely calls that method on any key.
+ */
 static bool is_harmless_read(const struct operation *operation, int rc)
 {
 	return operation->run == run_extract &&
@@ -95,7 +113,10 @@ static int run_in_session(const struct operation *operation, struct call *call)
 	}
 	if (rc != 0) {
 		application_lock(application);
-		/* The text for a failed login is known from the JCE provider. */
+		/*
+		 * The JCE provider's messages for failed logins are confirmed, so never reword
+		 * them.
+		 */
 		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
 			reword_refusal(&call->err);
 		if (is_harmless_read(operation, rc))

@@ -1,4 +1,7 @@
-/* The one native method. It calls the JVM only while it holds no lock. */
+/*
+ * This file implements the provider's only JNI method. It never calls into the JVM while it holds a
+ * lock.
+ */
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
@@ -11,8 +14,9 @@ JNIEXPORT jbyteArray JNICALL Java_localhsm_internal_Native_run(
     JNIEnv *env, jclass class, jbyteArray given);
 
 /*
- * A shutdown hook of Java would run beside those of the application, which may still use keys.
- * atexit comes after all of them, also after Runtime.halt, and before OpenSSL's own cleanup.
+ * Cleanup is registered with atexit(), because a Java shutdown hook would run concurrently with the
+ * application's hooks, which may still use keys. The atexit() handler runs after all hooks, even
+ * after Runtime.halt(), and before OpenSSL's own cleanup.
  */
 JNIEXPORT jint JNICALL JNI_OnLoad(JavaVM *vm UNUSED, void *reserved UNUSED)
 {
@@ -20,7 +24,7 @@ JNIEXPORT jint JNICALL JNI_OnLoad(JavaVM *vm UNUSED, void *reserved UNUSED)
 									    : JNI_ERR;
 }
 
-/* Returns null when memory runs out. */
+/* Runs a request and returns the response, or null if memory runs out. */
 JNIEXPORT jbyteArray JNICALL Java_localhsm_internal_Native_run(
     JNIEnv *env, jclass class UNUSED, jbyteArray given)
 {

@@ -1,4 +1,4 @@
-/* Adds advice for Java developers to an error, and logs and reports it. */
+/* This file adds advice for Java developers to errors, and logs and reports the errors. */
 #include "libraries/java/native/call.h"
 
 #include "base/hints.h"
@@ -9,7 +9,7 @@
 #define CHOOSE_CLUSTER                                                                             \
 	"Run {configure} --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig."
 
-/* This advice replaces the engine's hint, which is written for users of cloudhsm-cli. */
+/* This advice replaces an error's default hint, which is written for cloudhsm-cli users. */
 static const struct advice {
 	enum error_code code;
 	const char *text;
@@ -67,7 +67,10 @@ void failure_advise(struct error *err)
 		if (original.hint[0] != '\0')
 			error_add_hint_of(err, &original);
 	}
-	/* hint_fit would add the default hint, which is written for users of cloudhsm-cli. */
+	/*
+	 * If the error has no hint, hint_fit() adds a default one that is written for cloudhsm-cli
+	 * users, so we remove that hint afterward.
+	 */
 	has_hint = err->hint[0] != '\0';
 	hint_fit(err, &(struct hint_reader){.component = CONFIG_JCE});
 	if (!has_hint)

@@ -1,4 +1,4 @@
-/* Finds keys, and reads, keeps or deletes them. */
+/* This file implements the operations that find, read, persist, and delete keys. */
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
@@ -14,7 +14,7 @@ static const char *parameter_of(const struct key_view *key)
 	return key->type == KEY_EC ? key_curve_name(key->curve) : "";
 }
 
-/* The provider has no class for the DSA keys of Client SDK 3, and does not see them. */
+/* The DSA keys of Client SDK 3 are hidden, because the provider has no Java class for them. */
 static bool is_visible(const struct key_view *key)
 {
 	return key->type != KEY_DSA;
@@ -44,7 +44,10 @@ int give_key(struct call *call, uint64_t handle)
 	return rc;
 }
 
-/* Takes a filter in the words of cloudhsm-cli. Gives the keys. */
+/*
+ * Returns the keys that match a filter. The argument is a list of conditions in cloudhsm-cli's
+ * filter syntax.
+ */
 int run_find(struct call *call)
 {
 	struct key_filter filter = KEY_FILTER_INIT;
@@ -64,7 +67,7 @@ int run_find(struct call *call)
 		    call->application, call->application->connection, &filter);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		rc = give_key(call, handles[i]);
-		/* Another process has deleted it meanwhile. */
+		/* Skip a key that is hidden, or that another process deleted after the search. */
 		if (rc == ERR_KEY_NOT_SINGLE)
 			rc = 0;
 	}
@@ -79,7 +82,7 @@ static void give_label(void *call, const struct key_view *key)
 		give_text(call, key->label);
 }
 
-/* Gives the labels of all keys. */
+/* Returns the labels of all keys that have one. */
 int run_labels(struct call *call)
 {
 	const struct key_filter all = KEY_FILTER_INIT;
@@ -89,7 +92,7 @@ int run_labels(struct call *call)
 	    &page, &call->err);
 }
 
-/* This and the next two take a reference. */
+/* Deletes a key. The only argument is the key reference. */
 int run_delete(struct call *call)
 {
 	uint64_t handle = take_number(call);
@@ -98,7 +101,7 @@ int run_delete(struct call *call)
 	return key_delete(call->application->connection, KEY_HANDLE(handle), &call->err);
 }
 
-/* Makes a token key of a session key. */
+/* Converts a session key to a token key. The only argument is the key reference. */
 int run_persist(struct call *call)
 {
 	static const struct attribute_value token = {.attribute = ATTR_TOKEN, .flag = true};
@@ -115,7 +118,7 @@ int run_persist(struct call *call)
 	return rc;
 }
 
-/* Gives the key in clear. */
+/* Returns a key's plaintext material. The only argument is the key reference. */
 int run_extract(struct call *call)
 {
 	struct secret material = SECRET_INIT;

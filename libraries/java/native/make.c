@@ -1,4 +1,7 @@
-/* Makes keys, and wraps them. Operations that make one take its template last, and give the key. */
+/*
+ * This file implements the operations that create and wrap keys. An operation that creates a key
+ * receives the template as its last argument, and returns a description of the new key.
+ */
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
@@ -14,7 +17,10 @@ struct new_key {
 	struct key_view view;
 };
 
-/* A label or "", whether it is a token key, and attributes in the words of cloudhsm-cli. */
+/*
+ * Reads a template. It consists of a label (or ""), a flag that is set for a token key, and a list
+ * of attributes in cloudhsm-cli syntax.
+ */
 static void take_template(struct call *call, struct new_key *key)
 {
 	const char *label = take_text(call);
@@ -32,7 +38,10 @@ static int read_attributes(struct call *call, struct new_key *key)
 	    key->words.words, key->words.count, &key->attributes, &call->err);
 }
 
-/* Takes the last argument. The caller calls finish in any case. */
+/*
+ * Reads and parses the template, which is the last argument. The caller must call finish() even if
+ * this function fails.
+ */
 static int begin(struct call *call, struct new_key *key)
 {
 	int rc;
@@ -51,7 +60,10 @@ static int finish(struct call *call, struct new_key *key, int rc)
 	return rc;
 }
 
-/* Takes a type, and bytes of a secret or bits of a modulus. Gives whether HSMs have such keys. */
+/*
+ * Returns whether CloudHSM supports a key size. The arguments are the key type and the size, which
+ * is in bytes for secret keys and in bits for RSA keys.
+ */
 int run_has_size(struct call *call)
 {
 	const struct hsm_limits *limits = hsm_limits(HSM_TYPE_HSM2M_MEDIUM);
@@ -67,7 +79,7 @@ int run_has_size(struct call *call)
 	return call_check(call);
 }
 
-/* Takes the type and the bytes of a secret key. */
+/* Generates a secret key. The arguments are the key type, the length in bytes, and the template. */
 int run_generate(struct call *call)
 {
 	struct connection *connection = call->application->connection;
@@ -83,7 +95,9 @@ int run_generate(struct call *call)
 	return finish(call, &key, rc);
 }
 
-/* Takes a curve, a parameter set of ML-DSA, or ""; bits and exponent of RSA; the public template.
+/*
+ * Generates a key pair. The first argument is the curve or ML-DSA parameter set, or "" for RSA. The
+ * RSA modulus size and exponent follow, and then the public and private key templates.
  */
 int run_generate_pair(struct call *call)
 {
@@ -113,7 +127,10 @@ int run_generate_pair(struct call *call)
 	return finish(call, &private, finish(call, &public, rc));
 }
 
-/* Takes type, class and curve, and the numbers in the order below. */
+/*
+ * Imports a key. The arguments are the key type, class, and curve, the key components in the order
+ * that is listed below, and the template.
+ */
 int run_import(struct call *call)
 {
 	enum key_type type = take_type(call);
@@ -134,7 +151,10 @@ int run_import(struct call *call)
 	return finish(call, &key, rc);
 }
 
-/* Takes the base key, and type and bytes of the new one. */
+/*
+ * Derives a key. The remaining arguments are the base key, the new key's type and length in bytes,
+ * and the template.
+ */
 static int derive(struct call *call, const struct derive_parameters *parameters)
 {
 	uint64_t base = take_number(call);
@@ -150,8 +170,8 @@ static int derive(struct call *call, const struct derive_parameters *parameters)
 }
 
 /*
- * Takes whether there is a derivation function, its hash, the other side's point and the shared
- * information; then as derive.
+ * Derives a key with ECDH. The arguments are a flag that enables the KDF, the KDF's hash function,
+ * the peer's public point, and the shared info. derive() reads the remaining arguments.
  */
 int run_agree(struct call *call)
 {
@@ -170,7 +190,10 @@ int run_agree(struct call *call)
 	return derive(call, &parameters);
 }
 
-/* Takes the other side's point, the private key and the bytes of the secret. Gives the secret. */
+/*
+ * Performs ECDH and returns the plaintext shared secret. The arguments are the peer's public point,
+ * the private key, and the secret's length in bytes.
+ */
 int run_agree_in_clear(struct call *call)
 {
 	struct key_number point = take_blob(call);
@@ -189,7 +212,10 @@ int run_agree_in_clear(struct call *call)
 	return rc;
 }
 
-/* Takes the bits of the counter, and what stands before and after it; then as derive. */
+/*
+ * Derives a key with the AES-CMAC counter KDF. The arguments are the counter's width in bits, and
+ * the input before and after the counter. derive() reads the remaining arguments.
+ */
 int run_derive(struct call *call)
 {
 	uint64_t bits = take_number(call);
@@ -209,7 +235,10 @@ int run_derive(struct call *call)
 	return derive(call, &parameters);
 }
 
-/* The mechanism, its hash, its IV and its additional data. iv is the caller's room for that. */
+/*
+ * Reads the wrapping mechanism, hash function, IV, and additional authenticated data. The IV is
+ * copied to the caller's buffer 'iv', which the result points to.
+ */
 static struct wrap_parameters take_wrapping(struct call *call, unsigned char iv[CIPHER_IV_MAX])
 {
 	static const char *const mechanisms[] = {
@@ -235,7 +264,10 @@ static struct wrap_parameters take_wrapping(struct call *call, unsigned char iv[
 	    .iv = iv};
 }
 
-/* Takes the wrapping, the wrapping key and the payload. Gives the wrapped key and the IV. */
+/*
+ * Wraps a key, and returns the wrapped key and the IV. The arguments are the wrapping parameters,
+ * the wrapping key, and the key to wrap.
+ */
 int run_wrap(struct call *call)
 {
 	unsigned char iv[CIPHER_IV_MAX];
@@ -254,7 +286,10 @@ int run_wrap(struct call *call)
 	return rc;
 }
 
-/* Takes the wrapping, the unwrapping key, the wrapped key, and its type and class. */
+/*
+ * Unwraps a key. The arguments are the wrapping parameters, the unwrapping key, the wrapped data,
+ * and the new key's type, class, and template.
+ */
 int run_unwrap(struct call *call)
 {
 	unsigned char iv[CIPHER_IV_MAX];

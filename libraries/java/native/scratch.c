@@ -1,4 +1,7 @@
-/* The directories of throw-away estates, which end with the process. */
+/*
+ * This file manages the directories of temporary estates (simulated accounts). They are removed
+ * when the process exits.
+ */
 #include "libraries/java/native/call.h"
 
 #include "base/scratch.h"
@@ -18,7 +21,7 @@ static struct entry {
 	struct entry *next;
 } * entries;
 
-/* Takes the directory for temporary files. Gives a new one in it. */
+/* Creates a temporary directory and returns its path. The argument is the parent directory. */
 int run_make_scratch(struct call *call)
 {
 	const char *parent = take_text(call);
@@ -53,7 +56,7 @@ static void remove_at(struct entry **place)
 	free(entry);
 }
 
-/* Takes what run_make_scratch gave. */
+/* Removes a temporary directory. The argument is a path that run_make_scratch() returned. */
 int run_remove_scratch(struct call *call)
 {
 	const char *path = take_text(call);

@@ -1,4 +1,7 @@
-/* Sessions: one connection and one login for each provider object. */
+/*
+ * This file manages sessions. Each Java provider object has one session, with its own connection
+ * and login.
+ */
 #include "libraries/java/native/call.h"
 
 #include "base/leniency.h"
@@ -14,13 +17,20 @@ static struct session {
 	struct session *next;
 } * sessions;
 
-/* The library is unpacked from a jar that can be anywhere. AWS's own package has no localhsm. */
+/*
+ * Returns the installation prefix. We can't derive it from the library's path, because the library
+ * is unpacked from a JAR file. The check for bin/localhsm rules out an installation of AWS's own
+ * package.
+ */
 static char *find_prefix(void)
 {
 	return file_exists(JAVA_PREFIX "/bin/localhsm") ? strdup(JAVA_PREFIX) : NULL;
 }
 
-/* Gives whether the client host has a cloudhsm-jce.cfg that did not outlive its estate. */
+/*
+ * Returns whether the client has a cloudhsm-jce.cfg file. A leftover file whose database has been
+ * deleted doesn't count.
+ */
 int run_is_configured(struct call *call)
 {
 	struct host host;
@@ -34,11 +44,15 @@ int run_is_configured(struct call *call)
 	return 0;
 }
 
-/* What an application configures in code. */
+/* The settings that an application passes in a CloudHsmProviderConfig. */
 struct settings {
-	struct list servers; /* none: the rest changes what the client host's file says */
+	/*
+	 * The HSM addresses. If this list is empty, the other settings override those in the
+	 * configuration file.
+	 */
+	struct list servers;
 	const char *ca_file;
-	struct list options, logging; /* a name, its value, and so on */
+	struct list options, logging; /* Each list contains alternating names and values. */
 };
 
 static int set_option(struct config *config, const char *name, const char *value, struct error *err)
@@ -84,7 +98,10 @@ static int configure(struct host *host, const struct settings *settings, struct 
 	return rc;
 }
 
-/* Releases took the value false of KEY_AVAILABILITY_CHECK to mean that there is no check. */
+/*
+ * Earlier localhsm releases disabled the key availability check if KEY_AVAILABILITY_CHECK was
+ * false. For compatibility, we still do that outside strict mode.
+ */
 static int read_availability_option(
     struct application *application, const struct list *options, struct error *err)
 {
@@ -134,8 +151,9 @@ static void give_options(struct call *call, const struct config *config)
 }
 
 /*
- * Takes the directory of the estate ("": that of the environment), and struct settings. Gives the
- * options that Java acts on.
+ * Opens a session, and returns the configuration options that the Java code needs. The first
+ * argument is the data directory, or "" to use the one that the environment specifies. The fields
+ * of struct settings follow.
  */
 int run_open(struct call *call)
 {
@@ -206,7 +224,7 @@ void session_close_all(void)
 		close_at(&sessions);
 }
 
-/* Takes the name of a crypto user, and the password. */
+/* Logs in as a crypto user. The arguments are the username and the password. */
 int run_login(struct call *call)
 {
 	const char *user = take_text(call);
@@ -231,7 +249,10 @@ int run_logout(struct call *call)
 	return connection_role(connection) == ROLE_NONE ? 0 : client_logout(connection, &call->err);
 }
 
-/* Takes the name of a leniency that only Java can notice. */
+/*
+ * Fails in strict mode. The Java code calls this operation when it detects behavior that localhsm
+ * accepts but AWS might reject. The argument names the behavior.
+ */
 int run_check_leniency(struct call *call)
 {
 	static const char *const names[] = {[LENIENCY_JCE_SECOND_PROVIDER] = "second-provider",
@@ -242,7 +263,10 @@ int run_check_leniency(struct call *call)
 	return rc == 0 ? leniency_check(leniency, &call->err) : rc;
 }
 
-/* Takes a line for the client's log. It needs no HSM, and a closed session drops the line. */
+/*
+ * Writes its argument to the client log, without contacting an HSM. If the session is closed, the
+ * message is discarded.
+ */
 int run_log(struct call *call)
 {
 	struct application *application = session_find(call->session);
@@ -258,8 +282,9 @@ int run_log(struct call *call)
 }
 
 /*
- * Reports an exception of the Java code. The arguments are the method's name, the cause, and the
- * fix. Many checks don't belong to a provider, so the newest session's log and journal are used.
+ * Reports an exception that the Java code threw. The arguments are the method name, the error
+ * message, and advice for the user. Many checks aren't tied to a provider object, so the error is
+ * logged through the newest session.
  */
 int run_report(struct call *call)
 {

@@ -1,4 +1,7 @@
-/* Makes and changes the estate of a unit test. Each operation takes its directory first. */
+/*
+ * This file creates and modifies the estate (simulated account) for a Java unit test. The first
+ * argument of each operation is the estate's directory.
+ */
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
@@ -15,10 +18,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* docs/java.md names it, for users who look at such an estate with cloudhsm-cli. */
+/* This password is documented in docs/java.md, so that users can log in with cloudhsm-cli. */
 #define ADMIN_PASSWORD "Adm1n-pass!"
 
-/* An empty directory that tells every JVM that the next login makes its user. */
+/*
+ * The path of a marker directory. While the marker exists, the next login from any JVM creates its
+ * crypto user.
+ */
 struct mark {
 	char path[PATH_MAX];
 };
@@ -32,7 +38,10 @@ static struct mark mark_of(const char *directory)
 	return mark;
 }
 
-/* The caller closes host in any case. */
+/*
+ * Checks the arguments, and initializes 'host' for the directory. The caller must close 'host' even
+ * if this function fails.
+ */
 static int begin(struct call *call, const char *directory, struct host *host)
 {
 	int rc = call_check(call);
@@ -63,7 +72,10 @@ static int enter_first(void *taker, const struct cluster_view *cluster, struct e
 	return rc;
 }
 
-/* Configures a client host that has no configuration for the first cluster, if there is one. */
+/*
+ * If the client is not configured yet, configures it for the first initialized cluster that has an
+ * HSM.
+ */
 static int enter_first_cluster(const struct lab *lab, struct error *err)
 {
 	struct lab regional = *lab;
@@ -101,7 +113,10 @@ static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, 
 	return rc == 0 ? config_save(lab->config, NULL, err) : rc;
 }
 
-/* Takes the mode and the number of HSMs. Makes a cluster unless there is one. */
+/*
+ * Creates a cluster, unless a usable one already exists. The arguments are the directory, the
+ * cluster's mode, and the number of HSMs.
+ */
 int run_make_estate(struct call *call)
 {
 	const char *directory = take_text(call);
@@ -127,7 +142,10 @@ int run_make_estate(struct call *call)
 	return rc;
 }
 
-/* Takes the path of a snapshot. Configures the client host for its first cluster. */
+/*
+ * Loads a snapshot, and configures the client for the snapshot's first cluster. The arguments are
+ * the destination directory and the snapshot's path.
+ */
 int run_load_estate(struct call *call)
 {
 	const char *directory = take_text(call);
@@ -154,7 +172,7 @@ int run_load_estate(struct call *call)
 	return rc;
 }
 
-/* Gives whether the next login makes its user. */
+/* Returns true to Java if the next login should create its crypto user. */
 int run_lacks_user(struct call *call)
 {
 	const struct mark mark = mark_of(take_text(call));
@@ -193,13 +211,16 @@ static int add_user(struct call *call, const char *directory)
 	return rc;
 }
 
-/* Takes the name and the password of a new crypto user. */
+/* Creates a crypto user. The arguments are the directory, the username, and the password. */
 int run_add_user(struct call *call)
 {
 	return add_user(call, take_text(call));
 }
 
-/* The same, unless another JVM was first. They take turns by the lock of the configuration. */
+/*
+ * Creates the first crypto user, unless another JVM has already done so. The lock on the client
+ * configuration serializes concurrent attempts.
+ */
 int run_add_first_user(struct call *call)
 {
 	const char *directory = take_text(call);
@@ -213,7 +234,9 @@ int run_add_first_user(struct call *call)
 		rc = host_edit_config(&host, &call->err);
 	if (rc == 0 && access(mark.path, F_OK) == 0) {
 		rc = add_user(call, directory);
-		/* If the user has set the estate up with cloudhsm-cli meanwhile, the login decides.
+		/*
+		 * Someone may have created the user or changed the admin password with
+		 * cloudhsm-cli. Ignore these errors, and let the login succeed or fail on its own.
 		 */
 		if (rc == ERR_USER_EXISTS || rc == ERR_CREDENTIALS) {
 			(void)rmdir(mark.path);
@@ -236,7 +259,10 @@ static int set_fault(void *taker, const struct cluster_view *cluster, struct err
 	struct fault_request request = fault->request;
 	int rc = 0;
 
-	/* In one step, because other threads may be using up its count. */
+	/*
+	 * Set the fault on all HSMs in a single step, because other threads may already be
+	 * consuming the fault's request count.
+	 */
 	if (fault->hsms >= cluster->n_hsms)
 		return estate_fault_add(fault->estate, &request, err);
 	for (size_t i = 0; rc == 0 && i < fault->hsms; i++) {
@@ -246,7 +272,10 @@ static int set_fault(void *taker, const struct cluster_view *cluster, struct err
 	return rc;
 }
 
-/* Takes the kind of fault, its amount, and how many HSMs get it. */
+/*
+ * Injects a fault. The arguments are the directory, the fault type, the request count or delay, and
+ * the number of HSMs to affect.
+ */
 int run_set_fault(struct call *call)
 {
 	static const char *const kinds[] = {[FAULT_UNREACHABLE] = "UNREACHABLE",
@@ -285,7 +314,7 @@ int run_clear_faults(struct call *call)
 	return rc;
 }
 
-/* Takes "on" or "off". */
+/* Turns strict mode on or off. The arguments are the directory and either "on" or "off". */
 int run_set_strict(struct call *call)
 {
 	const char *directory = take_text(call);

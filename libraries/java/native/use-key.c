@@ -1,6 +1,7 @@
 /*
- * Uses keys on whole messages, without the lock of the session. A request that ends after the key
- * only asks whether the key may be used so.
+ * This file signs, verifies, encrypts, and decrypts whole messages, without holding the session's
+ * mutex during the computation. A request without data only checks that the key may be used for the
+ * operation.
  */
 #include "libraries/java/native/call.h"
 
@@ -31,7 +32,7 @@ static int open_key(struct call *call, struct key_wanted *wanted, struct key_use
 	return rc == 0 && !bytes_reader_at_end(&call->request) ? send_request(call) : rc;
 }
 
-/* Takes the data. Gives the signature. */
+/* Reads the data to sign from the request, and appends the signature to the response. */
 static int sign(struct call *call, const struct key_use *use)
 {
 	struct key_number data = take_blob(call);
@@ -43,7 +44,10 @@ static int sign(struct call *call, const struct key_use *use)
 	return rc;
 }
 
-/* Takes the data and the signature. Gives whether it holds. */
+/*
+ * Reads the data and the signature from the request, and responds with whether the signature is
+ * valid.
+ */
 static int verify(struct call *call, const struct key_use *use)
 {
 	struct key_number data = take_blob(call);
@@ -55,7 +59,10 @@ static int verify(struct call *call, const struct key_use *use)
 	return rc == ERR_SIGNATURE ? 0 : rc;
 }
 
-/* Takes mechanism, kind of data, hash, bytes of salt, purpose and key; then as sign or verify. */
+/*
+ * Signs or verifies data. The arguments are the mechanism, data type, hash function, salt length,
+ * purpose, and key. sign() or verify() reads the remaining arguments.
+ */
 int run_signature(struct call *call)
 {
 	static const char *const mechanisms[] = {
@@ -85,7 +92,10 @@ int run_signature(struct call *call)
 	return rc;
 }
 
-/* Takes the data. Gives the result, and the IV that GCM has made. */
+/*
+ * Reads the input data from the request. The response contains the output and the IV that was
+ * generated for GCM.
+ */
 static int transform(
     struct call *call, struct key_use *use, const struct cipher_parameters *parameters)
 {
@@ -105,7 +115,10 @@ static int transform(
 	return rc;
 }
 
-/* Takes mechanism, its parameters, purpose and key; then as transform. */
+/*
+ * Encrypts or decrypts data, or computes a MAC. The arguments are the mechanism, its parameters,
+ * the purpose, the key, and the data.
+ */
 int run_cipher(struct call *call)
 {
 	static const char *const mechanisms[] = {
@@ -132,7 +145,7 @@ int run_cipher(struct call *call)
 	return rc;
 }
 
-/* Takes a number of bytes, and gives them. */
+/* Returns random bytes. The argument is the number of bytes. */
 int run_random(struct call *call)
 {
 	struct secret data = SECRET_INIT;

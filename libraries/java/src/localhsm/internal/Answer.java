@@ -4,7 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** The results of a native operation, to be read in their order. What has been read is wiped. */
+/**
+ * The response from a native operation. Read the values in order. Each blob is zeroed in the response once it is read.
+ */
 public final class Answer {
     private final ByteBuffer data;
 

@@ -2,7 +2,7 @@ package localhsm.internal;
 
 import java.util.Arrays;
 
-/** Bytes that grow, and leave no copy behind. */
+/** A growable byte buffer that zeroes its old storage, so that no copies of secret data are left behind. */
 public final class Buffer {
     private byte[] data = new byte[128];
     private int length;
@@ -19,7 +19,7 @@ public final class Buffer {
         return add(bytes, 0, bytes.length);
     }
 
-    /** The array may be null if the count is 0. */
+    /** Appends bytes from an array. The array may be null if {@code count} is 0. */
     public Buffer add(byte[] bytes, int offset, int count) {
         if (count > 0) {
             reserve(count);
@@ -29,7 +29,7 @@ public final class Buffer {
         return this;
     }
 
-    /** Adds so many bytes, the most significant first. */
+    /** Appends a number as {@code width} bytes in big-endian order. */
     public Buffer addNumber(long number, int width) {
         reserve(width);
         for (int i = width - 1; i >= 0; i--) {
@@ -42,7 +42,7 @@ public final class Buffer {
         return length;
     }
 
-    /** The contents and more bytes after them. The buffer stays as it is. */
+    /** Returns the buffer's contents followed by the given bytes, without modifying the buffer. */
     public byte[] with(byte[] bytes, int offset, int count) {
         byte[] all = Arrays.copyOf(data, Math.addExact(length, count));
         if (count > 0) {
@@ -55,7 +55,7 @@ public final class Buffer {
         return Arrays.copyOf(data, length);
     }
 
-    /** Returns the contents, and empties the buffer. */
+    /** Returns the contents and clears the buffer. */
     public byte[] take() {
         byte[] all = copy();
         clear();

@@ -6,19 +6,22 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The estate that a provider connects to: here a lasting one. */
+/**
+ * The simulated account (estate) that a provider connects to. This class represents a persistent estate, and {@link
+ * ThrowAwayEstate} represents a temporary one.
+ */
 public class Estate {
     static final String PROPERTY = "localhsm.jce.estate";
     private static final Set<String> WITH_DEFAULT_PROVIDER = ConcurrentHashMap.newKeySet();
 
-    /** "": the one that the environment names. */
+    /** The estate's directory, or an empty string to use the directory that the environment specifies. */
     String directory;
 
     Estate(String directory) {
         this.directory = directory;
     }
 
-    /** docs/java.md has these rules as a table. */
+    /** Selects the simulated account that a new provider connects to. The rules are documented in docs/java.md. */
     public static Estate select(Settings settings) {
         String named = System.getProperty(PROPERTY, "");
         Estate started = ThrowAwayEstate.started();
@@ -35,7 +38,7 @@ public class Estate {
             return ThrowAwayEstate.shared(settings.servers(), named);
         }
         Estate kept = new Estate(named);
-        // Another JVM may be making it: make() waits for that.
+        // Another JVM may be setting up this directory. In that case, make() waits for it to finish.
         boolean isReady = Files.exists(Path.of(named, "client", "etc", "cloudhsm-cli.cfg")) && !kept.lacksUser();
         if (!isReady && settings.servers().isEmpty()) {
             kept.make();
@@ -69,7 +72,9 @@ public class Estate {
         Native.callAlone("make-estate", directory, mode, Integer.parseInt(hsms));
     }
 
-    /** Whether a provider has made the estate, in any JVM, and the next login makes its user. */
+    /**
+     * Returns true if a provider created the cluster and no crypto user exists yet. The next login creates that user.
+     */
     final boolean lacksUser() {
         return !directory.isEmpty() && Native.callAlone("lacks-user", directory).flag();
     }
@@ -78,12 +83,18 @@ public class Estate {
         session.open(directory, false);
     }
 
-    /** Counts a provider without a CloudHsmProviderConfig. Returns whether it is the first in this JVM. */
+    /**
+     * Registers a provider that has no CloudHsmProviderConfig. Returns true if it is the first such provider for this
+     * directory in the JVM.
+     */
     public boolean addDefaultProvider() {
         return WITH_DEFAULT_PROVIDER.add(directory);
     }
 
-    /** Before each login. */
+    /**
+     * Creates the crypto user if this is the first login to an automatically created cluster. Call this method before
+     * each login.
+     */
     public void welcome(String name, char[] password) {
         if (lacksUser()) {
             Native.callAlone("add-first-user", directory, name, password);

@@ -6,18 +6,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/** Calls the native library. Its file call.h describes requests and answers. */
+/** Calls the native library. The format of requests and responses is described in native/call.h. */
 public final class Native {
     private Native() {}
 
     private static native byte[] run(byte[] request);
 
-    /** Runs an operation that needs no session. */
+    /** Runs a native operation that doesn't need a session. */
     public static Answer callAlone(String operation, Object... arguments) {
         return call(operation, 0, arguments);
     }
 
-    /** Runs an operation. A refusal is thrown as an unchecked exception whose cause is a {@link Refusal}. */
+    /** Runs a native operation. On failure, throws an unchecked exception whose cause is a {@link Refusal}. */
     public static Answer call(String operation, long session, Object... arguments) {
         NativeLibrary.require();
         Buffer buffer = new Buffer();
@@ -36,7 +36,7 @@ public final class Native {
         return answer;
     }
 
-    /** An array of objects stands for its elements, and null for an empty blob. */
+    /** Serializes an argument. An Object array is flattened into its elements, and null is written as an empty blob. */
     private static void write(Buffer buffer, Object value) {
         if (value == null) {
             buffer.addNumber(0, Integer.BYTES);

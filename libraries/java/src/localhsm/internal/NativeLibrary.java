@@ -13,13 +13,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 
-/** Loads the native library: the copy in the jar, or else the installed one. Says why if neither runs here. */
+/**
+ * Loads the native library from the JAR file, or falls back to an installed copy. If neither works, the error message
+ * explains why.
+ */
 final class NativeLibrary {
     private static final String NAME = "libcloudhsm_jce.so";
     private static final String USE_A_CONTAINER = "Run the JVM in a Linux container that has these: see"
             + " docs/containers.md in the manual of localhsm";
 
-    /** Null once the library is loaded. An exception of the initializer would reach only the first caller. */
+    /**
+     * The reason that loading failed, or null on success. We save the message because only the first caller would see
+     * an exception from the static initializer.
+     */
     private static final String FAILURE = load();
 
     private NativeLibrary() {}
@@ -30,7 +36,10 @@ final class NativeLibrary {
         }
     }
 
-    /** What make-jar.sh has read from the libraries. glibc is empty if they were built with another C library. */
+    /**
+     * The native library's system requirements, as recorded by make-jar.sh. {@code glibc} is empty if the library was
+     * built with a different C library.
+     */
     private record Needs(String beside, String glibc, String libraries) {
         static Needs read() throws IOException {
             Properties all = new Properties();
@@ -66,7 +75,10 @@ final class NativeLibrary {
         }
     }
 
-    /** Asked first, because the JVM reports a foreign library as a missing file. */
+    /**
+     * Describes this system if the native library can't run on it, or returns null. We check before loading, because
+     * the JVM reports an incompatible library as a missing file.
+     */
     private static String otherSystem(Needs needs) {
         String name = System.getProperty("os.name");
         String architecture = System.getProperty("os.arch");
@@ -117,8 +129,8 @@ final class NativeLibrary {
     }
 
     /**
-     * The files are not needed once they are loaded. The library has no run path to find the one beside it: that would
-     * name a directory that any user can create again.
+     * Extracts the libraries to a temporary directory, loads them, and deletes the files. We load the bundled
+     * dependency explicitly instead of using an rpath, because any user could re-create the deleted directory.
      */
     private static void loadFromJar(Needs needs) throws IOException {
         Path directory = Files.createTempDirectory("CloudHsmNativeLibraryTemporaryDir");
@@ -138,7 +150,10 @@ final class NativeLibrary {
         }
     }
 
-    /** Tries the prefix that the jar is in, and then that of the build. */
+    /**
+     * Tries to load an installed native library. Looks first in the installation that contains the JAR file, and then
+     * in the library directory that was configured at build time.
+     */
     private static boolean loadInstalled() {
         List<Path> files = new ArrayList<>();
         Path jar = findJar();
@@ -151,13 +166,13 @@ final class NativeLibrary {
                 load(file);
                 return true;
             } catch (UnsatisfiedLinkError e) {
-                // The caller reports why the copy in the jar failed.
+                // Ignore this error, because the caller reports why the bundled library failed to load.
             }
         }
         return false;
     }
 
-    /** Null unless the class came from a file. */
+    /** Returns the path of the JAR file that contains this class, or null if the class wasn't loaded from a file. */
     private static Path findJar() {
         CodeSource source = NativeLibrary.class.getProtectionDomain().getCodeSource();
         if (source == null || source.getLocation() == null) {

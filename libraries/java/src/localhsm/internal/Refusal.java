@@ -14,18 +14,18 @@ import java.util.function.Function;
 import javax.security.auth.login.LoginException;
 
 /**
- * An error of the engine, and which exception and text the service's provider has for it. The exception keeps the
- * service's text; this, its cause, adds what to do.
+ * An error from the native library. This class maps each error to the exception and message that AWS's provider would
+ * throw. The Refusal becomes that exception's cause, and adds advice for the user.
  */
 public final class Refusal extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** Errors that say that a key does not fit its use. */
+    /** The error codes which mean that a key is unsuitable for the operation. */
     public static final Set<String> KEY = Set.of("KEY_NOT_SINGLE", "KEY_NOT_PERMITTED", "KEY_TYPE_MISMATCH",
             "KEY_NOT_EXTRACTABLE", "KEY_NOT_OWNER", "WRAP_TRUSTED", "WRAP_TEMPLATE", "UNWRAP_TEMPLATE",
             "UNWRAP_FAILED", "KEY_NUMBERS", "KEY_SIZE", "KEY_LABEL", "PUBLIC_EXPONENT", "ATTRIBUTE_VALUE", "DERIVE",
             "MECHANISM", "USAGE");
-    /** Errors that say that data is too long or too short. */
+    /** The error codes which mean that the data is too long or too short. */
     public static final Set<String> LENGTH =
             Set.of("DATA_LENGTH", "SALT_LENGTH", "WRAP_TOO_LARGE", "WRAP_LENGTH", "WRAP_SHORT");
 
@@ -36,7 +36,7 @@ public final class Refusal extends Exception {
     private final String code;
     private final String text;
 
-    /** namesTool: the text or the hint sends the user to configure-jce. */
+    /** {@code namesTool} is true if the message or hint tells the user to run configure-jce. */
     Refusal(String code, String text, String hint, boolean namesTool) {
         super((text + (text.endsWith(".") ? " " : ". ") + hint).strip() + (namesTool ? aboutConfigFile() : ""),
                 null, false, false);
@@ -44,7 +44,10 @@ public final class Refusal extends Exception {
         this.text = text;
     }
 
-    /** configure-jce edits only its own file. */
+    /**
+     * Returns a warning if the provider uses a custom configuration file, because configure-jce edits only the default
+     * file.
+     */
     private static String aboutConfigFile() {
         String file = System.getenv().getOrDefault("CLOUDHSM_CONFIG_FILENAME", "");
         if (file.isEmpty() || file.endsWith("/etc/cloudhsm-jce.cfg")) {
@@ -60,7 +63,7 @@ public final class Refusal extends Exception {
         throw thrown;
     }
 
-    /** Throws the checked exception that the JCA has for these errors, if it is one of them. */
+    /** If the native error is one of {@code codes}, rethrows it as the checked exception that the JCA specifies. */
     public static <E extends Exception> void rethrow(
             RuntimeException thrown, Set<String> codes, Function<String, E> exception) throws E {
         if (of(thrown).isOneOf(codes)) {
@@ -96,7 +99,7 @@ public final class Refusal extends Exception {
         });
     }
 
-    /** What a key store throws when nobody is logged in. */
+    /** Returns the exception that a key store throws if no user is logged in. */
     public ProviderException asLostConnection() {
         return asCauseOf(new ProviderException(LOST));
     }
@@ -112,7 +115,7 @@ public final class Refusal extends Exception {
             case "CREDENTIALS", "NOT_ACTIVATED" ->
                 new FailedLoginException("Incorrect credentials are passed for this operation: " + text + ".");
             case "PASSWORD_LENGTH", "PASSWORD_COLON", "MFA_REQUIRED" -> new FailedLoginException(text);
-            // The credentials may be right.
+            // Don't throw FailedLoginException for other errors, because the credentials may be correct.
             default -> new LoginException(text);
         });
     }

@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Reports the exceptions that the provider throws without calling an HSM, such as for an unsupported key size. They
- * then appear in the log, in the summary of localhsm run, and in the journal.
+ * then appear in the log, in the summary that 'localhsm run' prints, and in the command history.
  *
  * <p>Report an exception once, where it is created. Don't report one that has a {@link Refusal} as its cause, because
  * the native library has already reported that error. The exception's message must not contain a secret.
@@ -13,7 +13,10 @@ public final class Rejection {
     private static final List<String> API_PACKAGES =
             List.of("com.amazonaws.cloudhsm.jce.", "java.security.", "javax.crypto.");
 
-    /** Applications can build attribute maps without a provider, and that must not load the native library. */
+    /**
+     * False until a provider exists. Applications can build attribute maps without a provider, and reporting an error
+     * from those maps must not load the native library.
+     */
     private static volatile boolean isEnabled;
 
     private Rejection() {}
@@ -31,7 +34,7 @@ public final class Rejection {
     /** Reports an exception with advice on how to avoid it, and returns the exception. */
     public static <E extends Exception> E reported(E exception, String fix) {
         if (isEnabled) {
-            // A message can quote an alias, and strings for the native library can't contain NUL.
+            // Replace NUL characters, which can come from an alias, because the native library rejects them.
             String cause = exception.getMessage().replace('\0', '?');
             Native.callAlone("report", calledMethod(exception), cause, fix);
         }

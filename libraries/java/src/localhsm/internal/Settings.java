@@ -6,11 +6,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What an application configures in code. Options and logging have the names of the configuration file. */
+/**
+ * The settings that an application specifies in code. The keys in {@code options} and {@code logging} are the names
+ * that the configuration file uses.
+ */
 public record Settings(List<String> servers, String caFile, Map<String, Boolean> options, Map<String, String> logging) {
     public static final Settings NONE = new Settings(List.of(), "", Map.of(), Map.of());
 
-    /** For the operation "open". A throw-away estate has its own addresses and its own CA. */
+    /**
+     * Returns the arguments for the native "open" operation. A temporary cluster has its own HSM addresses and CA, so
+     * the configured ones are ignored in that case.
+     */
     public Object[] arguments(boolean isThrowAway) {
         if (!isThrowAway) {
             return new Object[] {servers, caFile, words(options), words(logging)};

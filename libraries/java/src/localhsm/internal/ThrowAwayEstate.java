@@ -12,9 +12,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 
-/** An estate in a temporary directory. The native library removes it when the JVM ends. */
+/** A simulated account (estate) in a temporary directory. The native library removes it when the JVM exits. */
 public final class ThrowAwayEstate extends Estate {
-    /** By snapshot and by the addresses that are configured in code: each cluster gets one. */
+    /**
+     * Providers share an instance if they use the same snapshot file and the same HSM addresses, so each configured
+     * cluster gets its own instance.
+     */
     private static final Map<List<Object>, ThrowAwayEstate> SHARED = new HashMap<>();
     private static ThrowAwayEstate started;
 
@@ -33,13 +36,14 @@ public final class ThrowAwayEstate extends Estate {
     static synchronized Estate shared(List<String> servers, String snapshot) {
         return SHARED.computeIfAbsent(Arrays.asList(snapshot, Set.copyOf(servers)), key -> {
             ThrowAwayEstate estate = new ThrowAwayEstate(snapshot);
-            // The client's log goes with the estate, and the user should know where the keys went.
+            // Log through the JVM, because the client log is deleted along with the keys. The user needs to know why
+            // the keys disappear.
             System.getLogger("localhsm").log(System.Logger.Level.INFO, estate.notice());
             return estate;
         });
     }
 
-    /** Makes the estate that all new providers use, until it is stopped. */
+    /** Creates a temporary simulated account that all new providers use until stop() is called. */
     public static synchronized ThrowAwayEstate start() {
         if (started != null) {
             throw new IllegalStateException("A LocalHsm is running already. Close it, or call its reset()");
@@ -107,7 +111,7 @@ public final class ThrowAwayEstate extends Estate {
         return isFirst;
     }
 
-    /** The setting outlasts a reset. */
+    /** Turns strict mode on or off. The setting is preserved by reset(). */
     public synchronized void setStrict(boolean isOn) {
         Native.callAlone("set-strict", directory, isOn ? "on" : "off");
         isStrict = isOn;
@@ -125,7 +129,7 @@ public final class ThrowAwayEstate extends Estate {
         users.put(name.toLowerCase(Locale.ROOT), password.clone());
     }
 
-    /** Begins again with the same users, and logs providers in as they were. */
+    /** Re-creates the cluster with the same users, and logs the connected providers in again. */
     public synchronized void reset() {
         remove();
         fill();

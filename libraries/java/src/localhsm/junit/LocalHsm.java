@@ -11,8 +11,8 @@ import localhsm.internal.Native;
 import localhsm.internal.ThrowAwayEstate;
 
 /**
- * A throw-away estate that a test controls. Providers that are made while it runs connect to it, whatever is
- * configured. It needs no test framework.
+ * Runs a temporary simulated cluster for a test. Every provider that is created while this object is open connects to
+ * that cluster, regardless of its configuration. This class doesn't depend on a test framework.
  *
  * <pre>
  * try (LocalHsm hsm = LocalHsm.start().user("alice", "Passw0rd!")) {
@@ -21,7 +21,7 @@ import localhsm.internal.ThrowAwayEstate;
  * </pre>
  */
 public final class LocalHsm implements AutoCloseable {
-    /** The faults of localhsm-fault-set(1) that can be cleared. */
+    /** The faults that a test can inject and later clear. See localhsm-fault-set(1). */
     public enum Fault {
         UNREACHABLE,
         LOST_WRITE,
@@ -55,34 +55,37 @@ public final class LocalHsm implements AutoCloseable {
         return this;
     }
 
-    /** As localhsm set strict: refuses what works here by default, and fails on AWS or may. */
+    /**
+     * Turns strict mode on or off. Strict mode rejects requests that localhsm accepts by default but that AWS might
+     * reject.
+     */
     public LocalHsm strict(boolean isOn) {
         running().setStrict(isOn);
         return this;
     }
 
-    /** Gives all HSMs a fault, until it is cleared. */
+    /** Injects a fault into all HSMs until {@link #clearFaults} is called. */
     public LocalHsm fault(Fault fault) {
         return fault(fault, Integer.MAX_VALUE);
     }
 
-    /** Gives so many HSMs a fault. */
+    /** Injects a fault into the given number of HSMs. */
     public LocalHsm fault(Fault fault, int hsms) {
         Native.callAlone("set-fault", running().directory(), fault.name(), 0, Math.max(hsms, 0));
         return this;
     }
 
-    /** Refuses the next requests. Each retry of a provider counts as one. */
+    /** Throttles the given number of requests. Each retry by the provider counts as a request. */
     public LocalHsm throttle(int requests) {
         return faultWithAmount(Fault.THROTTLED, requests, "number of requests");
     }
 
-    /** Makes the next changes of token keys, and loses their answers. */
+    /** Drops the responses to the given number of requests that change token keys. The changes still take effect. */
     public LocalHsm loseAnswers(int requests) {
         return faultWithAmount(Fault.LOST_ANSWER, requests, "number of requests");
     }
 
-    /** Delays every answer, until the fault is cleared. */
+    /** Delays every response until {@link #clearFaults} is called. */
     public LocalHsm slow(Duration delay) {
         return faultWithAmount(Fault.SLOW, delay.toMillis(), "delay in milliseconds");
     }
@@ -100,18 +103,23 @@ public final class LocalHsm implements AutoCloseable {
         return this;
     }
 
-    /** Removes all keys and faults. Users stay, and providers stay logged in. */
+    /** Removes all keys and faults. Users are kept, and providers stay logged in. */
     public LocalHsm reset() {
         running().reset();
         return this;
     }
 
-    /** The value of LOCALHSM_HOME with which the command-line programs reach this estate, until the next reset. */
+    /**
+     * Returns the directory to set as LOCALHSM_HOME so that command-line tools use this cluster. The directory changes
+     * after {@link #reset}.
+     */
     public Path home() {
         return Path.of(running().directory());
     }
 
-    /** Removes the estate, and unregisters the CloudHSM providers that were registered since the start. */
+    /**
+     * Deletes the temporary cluster, and unregisters any CloudHSM providers that were registered after {@link #start}.
+     */
     @Override
     public void close() {
         if (estate == null) {

@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.jni;
 
 import java.util.Objects;
 
-/** The credentials that a callback handler gives. */
+/** The login credentials that a callback handler supplies. */
 public class AuthenticationStrategy {
     final UserType type;
     final String username;

@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni;
 
-/** The parameter sets of FIPS 204. */
+/** The ML-DSA parameter sets that FIPS 204 defines. */
 public enum MldsaAlgorithm {
     MlDsa44,
     MlDsa65,

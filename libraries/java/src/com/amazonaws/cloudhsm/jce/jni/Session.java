@@ -22,7 +22,7 @@ import localhsm.internal.Refusal;
 import localhsm.internal.Rejection;
 import localhsm.internal.Settings;
 
-/** The connection and the login of one provider, for all threads. Applications do not use this class. */
+/** Holds the connection and login of one provider, which all threads share. This class is for internal use only. */
 public final class Session {
     private static final Cleaner CLEANER = Cleaner.create();
     private static final AtomicLong NUMBERS = new AtomicLong();
@@ -34,7 +34,10 @@ public final class Session {
     private volatile boolean extractsKeys;
     private volatile boolean agreesWithoutKdf;
     private volatile boolean validatesKeyAtInit;
-    /** The credentials that restore the login after all HSMs were lost. Both are null without a login. */
+    /**
+     * The credentials are saved so that we can log in again after an outage of all HSMs. Both fields are null if no
+     * user is logged in.
+     */
     private String user;
     private char[] password;
 
@@ -47,7 +50,7 @@ public final class Session {
         Rejection.enable();
     }
 
-    /** Runs an operation of the native library. */
+    /** Runs an operation in the native library. If the login was lost, logs in again and retries once. */
     public Answer call(String operation, Object... arguments) {
         try {
             return Native.call(operation, number, arguments);
@@ -69,8 +72,8 @@ public final class Session {
     }
 
     /**
-     * Connects to a throw-away estate that was made anew, and logs in as before if the user has a password there.
-     * The lock keeps other threads from logging in first.
+     * Reconnects after the temporary test environment was reset. If the logged-in user still exists, logs in again. The
+     * method is synchronized so that no other thread can log in first.
      */
     public synchronized void reopen(String directory, Function<String, char[]> passwords) {
         open(directory, true);
@@ -80,7 +83,10 @@ public final class Session {
         }
     }
 
-    /** Throws if strict mode refuses a second provider without a CloudHsmProviderConfig. */
+    /**
+     * Registers this provider. Strict mode allows only one provider without a CloudHsmProviderConfig, so this method
+     * throws an exception for a second one.
+     */
     public void countProvider() throws ProviderInitializationException {
         try {
             if (settings.servers().isEmpty() && !estate.addDefaultProvider()) {
@@ -91,17 +97,17 @@ public final class Session {
         }
     }
 
-    /** Whether the configuration lets keys be read in clear. */
+    /** Returns true if the configuration allows keys to be extracted in plaintext. */
     public boolean extractsKeys() {
         return extractsKeys;
     }
 
-    /** Whether the configuration allows ECDH without a key derivation function. */
+    /** Returns true if the configuration allows ECDH without a key derivation function. */
     public boolean agreesWithoutKdf() {
         return agreesWithoutKdf;
     }
 
-    /** Whether the HSM checks a key at the start of an operation. Otherwise the first request does. */
+    /** Returns true if keys are validated when an operation is initialized, rather than on first use. */
     public boolean validatesKeyAtInit() {
         return validatesKeyAtInit;
     }
@@ -113,7 +119,7 @@ public final class Session {
         login(credentials.username, credentials.password);
     }
 
-    /** Keeps a copy of the password until the logout. */
+    /** Logs in, and keeps a copy of the password until logout so that a lost login can be restored. */
     public void login(String username, char[] given) throws LoginException {
         try {
             estate.welcome(username, given);
@@ -128,13 +134,13 @@ public final class Session {
         }
     }
 
-    /** @deprecated The same as {@link #login(String, char[])}. It stays because released jars have it. */
+    /** @deprecated Use {@link #login(String, char[])}. This method remains for compatibility with earlier releases. */
     @Deprecated
     public void loginImplicitly(String username, char[] given) throws LoginException {
         login(username, given);
     }
 
-    /** Returns whether there is a login afterwards. */
+    /** Logs in again with the saved credentials. Returns true if a user is logged in afterward. */
     private synchronized boolean restoreLogin() {
         try {
             if (user != null) {
@@ -142,7 +148,7 @@ public final class Session {
             }
         } catch (InternalException e) {
             if (Refusal.of(e).isOneOf(Set.of("CREDENTIALS", "USER_LOCKED"))) {
-                // The password has changed, and more attempts would lock the user.
+                // The saved password no longer works. Discard it, because more attempts would lock the user out.
                 forgetCredentials();
             } else if (!Refusal.of(e).isOneOf(Set.of("ALREADY_LOGGED_IN"))) {
                 throw e;
@@ -164,7 +170,7 @@ public final class Session {
         call("logout");
     }
 
-    /** Writes a line to the client's log, once. */
+    /** Writes a message to the client log, unless this session has already logged the same message. */
     public void note(String line) {
         if (noted.add(line)) {
             call("log", line);

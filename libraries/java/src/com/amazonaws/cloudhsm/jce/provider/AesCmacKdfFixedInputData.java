@@ -1,6 +1,9 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The input of SP 800-108's counter mode: the counter stands between prefix and suffix, which may be null. */
+/**
+ * The fixed input data for the SP 800-108 counter KDF. The counter is inserted between the prefix and the suffix,
+ * either of which may be null.
+ */
 public class AesCmacKdfFixedInputData {
     final int counterWidthBits;
     final byte[] prefix;

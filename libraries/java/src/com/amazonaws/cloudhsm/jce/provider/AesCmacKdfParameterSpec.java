@@ -5,7 +5,7 @@ import java.security.spec.KeySpec;
 import java.util.Objects;
 import javax.crypto.SecretKey;
 
-/** Asks a SecretKeyFactory to derive a key from an AES key. */
+/** Specifies how a SecretKeyFactory derives a key from an AES key with the AES-CMAC KDF. */
 public class AesCmacKdfParameterSpec implements KeySpec {
     final KeyAttributesMap attributes;
     final AesCmacKdfFixedInputData input;

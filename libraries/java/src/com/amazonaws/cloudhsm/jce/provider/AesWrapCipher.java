@@ -6,7 +6,7 @@ import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
 
-/** AES key wrap, with one of its three paddings. */
+/** Implements AES key wrap with no padding, PKCS #5 padding, or zero padding. */
 final class AesWrapCipher extends CloudHsmCipher {
     private static final int BLOCK = 8;
 

@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** A copy of an application's attributes, and their translation into the words of the engine. */
+/** Holds a copy of an application's key attributes, and converts them to the syntax of the native library. */
 final class Attributes {
-    /** What is true unless the application says otherwise, beyond what the engine makes true. */
+    /** The attributes that default to true in the JCE provider, in addition to the HSM's own defaults. */
     private static final Map<ObjectClassType, List<KeyAttribute>> DEFAULTS = Map.of(
             ObjectClassType.PUBLIC_KEY, List.of(KeyAttribute.VERIFY, KeyAttribute.ENCRYPT, KeyAttribute.WRAP),
             ObjectClassType.PRIVATE_KEY, List.of(KeyAttribute.SIGN, KeyAttribute.DECRYPT, KeyAttribute.UNWRAP),
@@ -57,18 +57,20 @@ final class Attributes {
         return values.get(attribute);
     }
 
-    /** The bytes of a new secret key. */
+    /** Returns the length of a new secret key in bytes, based on the SIZE attribute. */
     <E extends Exception> int length(Kind kind, Function<String, E> exception) throws E {
         boolean isImplied = kind == Kind.DESEDE && get(KeyAttribute.SIZE) == null;
         return kind.size(isImplied ? 192 : (Integer) require(KeyAttribute.SIZE, exception), exception);
     }
 
-    /** WRAP_WITH_TRUSTED is "wrap-with-trusted". */
+    /**
+     * Converts an enum constant to cloudhsm-cli's spelling. For example, WRAP_WITH_TRUSTED becomes "wrap-with-trusted".
+     */
     static String word(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** A value as cloudhsm-cli takes it. */
+    /** Formats an attribute value in cloudhsm-cli syntax. */
     static String text(Object value) {
         if (value instanceof byte[] bytes) {
             return "0x" + HexFormat.of().formatHex(bytes);
@@ -82,7 +84,10 @@ final class Attributes {
         return value instanceof ObjectClassType keyClass ? word(keyClass) : value.toString();
     }
 
-    /** The last arguments of an operation that makes a key. The HSM refuses what a user cannot set. */
+    /**
+     * Returns the template arguments for a native operation that creates a key. Read-only attributes are passed
+     * through, so that the HSM rejects them.
+     */
     Object[] template(Kind kind, ObjectClassType keyClass) {
         Map<KeyAttribute, Object> all = new EnumMap<>(values);
         boolean onlySigns = kind == Kind.ED25519 || kind == Kind.ML_DSA;
@@ -105,7 +110,7 @@ final class Attributes {
         return new Object[] {all.getOrDefault(KeyAttribute.LABEL, ""), isToken ? 1 : 0, words};
     }
 
-    /** The filter that finds keys with these attributes. */
+    /** Returns a search filter that matches keys with these attributes. */
     List<String> filter() throws InvalidKeySpecException {
         List<String> words = new ArrayList<>();
         for (Map.Entry<KeyAttribute, Object> entry : values.entrySet()) {

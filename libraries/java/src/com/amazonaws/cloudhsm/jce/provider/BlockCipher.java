@@ -13,7 +13,10 @@ import javax.crypto.Cipher;
 import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.spec.IvParameterSpec;
 
-/** AES and 3DES in ECB, CBC and CTR. Whole blocks go to the HSM as they come, each time with the IV for them. */
+/**
+ * Implements AES and 3DES in ECB and CBC modes, and AES in CTR mode. Complete blocks are sent to the HSM as they
+ * arrive, along with the current IV.
+ */
 final class BlockCipher extends CloudHsmCipher {
     enum Mode {
         ECB,
@@ -66,7 +69,7 @@ final class BlockCipher extends CloudHsmCipher {
         nextIv = engineGetIV();
     }
 
-    /** The last block may be the padding, so it is not decrypted before the end. */
+    /** When we decrypt padded data, the last block is held back until doFinal(), because it may contain the padding. */
     @Override
     int updateLength(int count) {
         return Math.max(pending.length() + count - (pads && !encrypts() ? 1 : 0), 0) / block * block;

@@ -14,10 +14,10 @@ import java.util.stream.Stream;
 import javax.crypto.SecretKey;
 import localhsm.internal.Refusal;
 
-/** A key that is about to be imported: encoded, or as numbers among its attributes. */
+/** A plaintext key to import. The key material is either in {@code encoded} or in the attributes. */
 record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encoded, Attributes attributes) {
 
-    /** A key of another provider. */
+    /** Converts a key from another provider so that it can be imported. */
     static ClearKey of(Key key, Kind kind) throws InvalidKeyException {
         if (key == null) {
             throw reported(new InvalidKeyException("The key is null"));
@@ -25,7 +25,7 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
         if (kind == null) {
             throw reported(new InvalidKeyException("HSMs do not take keys of the algorithm " + key.getAlgorithm()));
         }
-        // As with the JDK's providers, any bytes make the key of an HMAC.
+        // Like the JDK's providers, accept a secret key of any algorithm as an HMAC key.
         if (kind.isSecret() != key instanceof SecretKey
                 || kind != Kind.GENERIC_SECRET && kind != Kind.named(key.getAlgorithm())) {
             throw reported(wrongAlgorithm(key, kind));
@@ -59,7 +59,7 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
         return new ClearKey(kind, ObjectClassType.SECRET_KEY, "", null, attributes);
     }
 
-    /** The key itself if it is one of the session's, or else a session key that is a copy of it. */
+    /** Returns the key unchanged if it already belongs to this session. Otherwise, imports it as a session key. */
     static CloudHsmKey translate(Session session, Key key, Kind kind) throws InvalidKeyException {
         UsedKey used = new UsedKey(session, key, kind);
         return used.own != null ? used.own : used.foreign.importInto(session, InvalidKeyException::new);

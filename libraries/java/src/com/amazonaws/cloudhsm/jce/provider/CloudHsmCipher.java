@@ -31,7 +31,10 @@ import localhsm.internal.Answer;
 import localhsm.internal.Buffer;
 import localhsm.internal.Refusal;
 
-/** What all ciphers share. The state of a message is in Java, so that a dropped cipher costs the HSM nothing. */
+/**
+ * The base class of all ciphers. The state of a message is kept in Java, so an abandoned cipher doesn't leak resources
+ * in the HSM.
+ */
 abstract class CloudHsmCipher extends CipherSpi {
     static final Set<Integer> CRYPTS = Set.of(Cipher.ENCRYPT_MODE, Cipher.DECRYPT_MODE);
     static final Set<Integer> WRAPS = Set.of(Cipher.WRAP_MODE, Cipher.UNWRAP_MODE);
@@ -42,7 +45,7 @@ abstract class CloudHsmCipher extends CipherSpi {
 
     final Session session;
     final Kind kind;
-    /** The input that has not gone to the HSM yet. */
+    /** Input that hasn't been sent to the HSM yet. */
     final Buffer pending = new Buffer();
     UsedKey key;
     private final Set<Integer> operations;
@@ -55,7 +58,10 @@ abstract class CloudHsmCipher extends CipherSpi {
         this.operations = operations;
     }
 
-    /** The first arguments of the native operations. What a mechanism does not need may be null. */
+    /**
+     * Builds the mechanism arguments for a native operation. Pass null for any parameter that the mechanism doesn't
+     * use.
+     */
     static Object[] mechanism(String name, Hash hash, byte[] iv, byte[] aad) {
         return new Object[] {name, (hash == null ? Hash.SHA1 : hash).name(), iv, aad};
     }
@@ -64,22 +70,22 @@ abstract class CloudHsmCipher extends CipherSpi {
         return "Invalid data length: the data has " + length + " bytes, and " + algorithm + " takes at most " + limit;
     }
 
-    /** Those arguments for the next request. */
+    /** Returns the mechanism arguments for the next native operation. */
     abstract Object[] mechanism();
 
-    /** Takes the application's parameters, or null. */
+    /** Validates and stores the application's parameters. {@code spec} may be null. */
     abstract void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException;
 
     Class<? extends AlgorithmParameterSpec> parameterClass() {
         return IvParameterSpec.class;
     }
 
-    /** Reads the answer of a request that encrypts, decrypts or wraps. */
+    /** Reads the output from the response to an encrypt, decrypt, or wrap request. */
     byte[] result(Answer answer) {
         return answer.blob();
     }
 
-    /** Prepares for the next message. */
+    /** Resets the cipher for the next message. */
     void reset() {
         pending.clear();
     }
@@ -96,13 +102,17 @@ abstract class CloudHsmCipher extends CipherSpi {
         return result(key.use(reference -> session.call("cipher", mechanism(), verb(), reference, data)));
     }
 
-    /** Takes the rest of a message. It changes no state, because the application's buffer may be too short. */
+    /**
+     * Processes the final part of a message. This method doesn't consume the buffered input, because the application
+     * may have to retry with a larger output buffer.
+     */
     byte[] finish(byte[] data) throws IllegalBlockSizeException, BadPaddingException {
         try {
             return send(data);
         } catch (InternalException e) {
             Refusal.rethrow(e, Refusal.LENGTH, IllegalBlockSizeException::new);
-            // RSA cannot encrypt a number above the modulus. Elsewhere CRYPTO says nothing about the data.
+            // For RSA encryption, a CRYPTO error means that the input is larger than the modulus. For other operations,
+            // that error doesn't indicate bad data.
             boolean isRsaEncryption = this instanceof RsaCipher && encrypts();
             Refusal.rethrow(e, Set.of(isRsaEncryption ? "CRYPTO" : "DECRYPTION"), this::badData);
             throw e;
@@ -157,7 +167,7 @@ abstract class CloudHsmCipher extends CipherSpi {
         }
     }
 
-    /** How many bytes an update with so many gives. */
+    /** Returns the number of bytes that an update with {@code count} input bytes would output. */
     int updateLength(int count) {
         return 0;
     }

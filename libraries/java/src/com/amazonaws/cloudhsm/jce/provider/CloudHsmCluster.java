@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.util.List;
 import java.util.Map;
 
-/** A cluster that is configured in code. */
+/** The connection settings for a cluster, specified in code instead of in a configuration file. */
 public class CloudHsmCluster {
     final String name;
     final String caFile;

@@ -14,7 +14,7 @@ public class CloudHsmClusterBuilder {
     private String name;
     private String caFile = "";
 
-    /** The name of the provider. Without one it gets a random name. */
+    /** Sets the provider's name. By default, the name is random. */
     public CloudHsmClusterBuilder withClusterUniqueIdentifier(String name) {
         this.name = name;
         return this;
@@ -33,7 +33,7 @@ public class CloudHsmClusterBuilder {
         return this;
     }
 
-    /** It is not known which of the two forms compiled applications call. */
+    /** This overload exists because we don't know which signature applications compiled against AWS's JAR call. */
     public CloudHsmClusterBuilder withOptions(OptionalParameters option, Object value) {
         if (value instanceof Boolean flag) {
             return withOptions(option, flag.booleanValue());

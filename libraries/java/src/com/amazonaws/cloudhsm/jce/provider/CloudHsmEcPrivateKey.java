@@ -5,7 +5,7 @@ import java.math.BigInteger;
 import java.security.interfaces.ECPrivateKey;
 import java.security.spec.ECParameterSpec;
 
-/** An EC private key in an HSM. Its secret number is null unless it can be extracted. */
+/** An EC private key in an HSM. getS() returns null unless the key can be extracted. */
 public class CloudHsmEcPrivateKey extends CloudHsmPrivateKey implements ECPrivateKey {
     private static final long serialVersionUID = 1L;
 

@@ -18,7 +18,7 @@ import javax.security.auth.Destroyable;
 import localhsm.internal.Answer;
 import localhsm.internal.Refusal;
 
-/** A key in an HSM. Collecting this object does not delete the key; {@link #destroy} does. */
+/** A key in an HSM. Garbage collection of this object doesn't delete the key. To delete it, call {@link #destroy}. */
 public abstract class CloudHsmKey implements Key, Destroyable {
     private static final long serialVersionUID = 1L;
 
@@ -31,7 +31,7 @@ public abstract class CloudHsmKey implements Key, Destroyable {
         this.facts = facts;
     }
 
-    /** The next key of an answer. */
+    /** Reads the next key from a native response. */
     static CloudHsmKey read(Session session, Answer answer) {
         KeyFacts facts = KeyFacts.read(answer);
         boolean isPublic = facts.keyClass() == ObjectClassType.PUBLIC_KEY;
@@ -47,7 +47,9 @@ public abstract class CloudHsmKey implements Key, Destroyable {
         };
     }
 
-    /** Most reports of lost keys are about this default. */
+    /**
+     * Logs a reminder that new keys are session keys by default, because users often think that such keys were lost.
+     */
     static void noteDefault(Session session, Attributes attributes) {
         if (attributes.get(KeyAttribute.TOKEN) == null) {
             session.note("New keys are session keys, and end with the login. Set KeyAttribute.TOKEN to keep them");
@@ -59,7 +61,10 @@ public abstract class CloudHsmKey implements Key, Destroyable {
         return facts.kind().algorithm;
     }
 
-    /** Null for a secret or private key, unless the configuration and its attributes let it be extracted. */
+    /**
+     * Returns the encoded key. For a secret or private key, returns null unless both the configuration and the key's
+     * attributes allow extraction.
+     */
     @Override
     public byte[] getEncoded() {
         if (this instanceof PublicKey) {
@@ -94,7 +99,7 @@ public abstract class CloudHsmKey implements Key, Destroyable {
         };
     }
 
-    /** Deletes the key in the HSMs, also a token key. */
+    /** Deletes the key from the HSMs, even if it is a token key. */
     @Override
     public synchronized void destroy() throws DestroyFailedException {
         try {

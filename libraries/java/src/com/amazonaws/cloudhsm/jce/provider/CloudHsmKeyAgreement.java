@@ -19,10 +19,13 @@ import javax.crypto.SecretKey;
 import javax.crypto.ShortBufferException;
 import localhsm.internal.Answer;
 
-/** ECDH, with the key derivation of ANSI X9.63 or without any. Only without it can the secret leave the HSM. */
+/**
+ * Implements ECDH, with or without the ANSI X9.63 key derivation function (KDF). The shared secret can leave the HSM
+ * only if no KDF is used.
+ */
 final class CloudHsmKeyAgreement extends KeyAgreementSpi {
     private final Session session;
-    /** Of the key derivation; null for plain ECDH. */
+    /** The KDF's hash function, or null for plain ECDH. */
     private final Hash hash;
     private UsedKey key;
     private Attributes attributes;

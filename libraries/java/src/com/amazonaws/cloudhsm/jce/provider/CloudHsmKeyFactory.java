@@ -23,7 +23,7 @@ import java.security.spec.RSAPrivateCrtKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 
-/** Imports public and private keys, and gives their specifications. */
+/** Imports public and private keys, and converts keys to key specifications. */
 final class CloudHsmKeyFactory extends KeyFactorySpi {
     private final Session session;
     private final Kind kind;
@@ -53,7 +53,7 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
                 ? ClearKey.fromEncoding(kind, keyClass, encoded, InvalidKeySpecException::new)
                 : fromNumbers(keyClass, attributesOf(spec));
         CloudHsmKey key = clear.importInto(session, InvalidKeySpecException::new);
-        // To the HSM, Ed25519 keys and those on other curves are of one type.
+        // The HSM has a single key type for Ed25519 and other EC keys, so check the curve after the import.
         if (key.facts.kind() != kind) {
             session.call("discard", key.facts.reference());
             throw reported(new InvalidKeySpecException(ClearKey.wrongAlgorithm(key, kind).getMessage()));

@@ -17,7 +17,7 @@ import javax.crypto.SecretKey;
 final class CloudHsmKeyGenerator extends KeyGeneratorSpi {
     private final Session session;
     private final Kind kind;
-    /** What the name of the algorithm implies; 0: attributes must have a SIZE. */
+    /** The key size that the algorithm name implies, or 0 if the attributes must specify a SIZE. */
     private final int impliedBits;
     private Attributes attributes;
     private int length;

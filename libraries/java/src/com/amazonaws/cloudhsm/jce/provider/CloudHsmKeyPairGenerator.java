@@ -24,7 +24,7 @@ import localhsm.internal.Answer;
 final class CloudHsmKeyPairGenerator extends KeyPairGeneratorSpi {
     private final Session session;
     private final Kind kind;
-    /** The first arguments of the operation; null until the generator is initialized. */
+    /** The curve or key size arguments for the native operation, or null until the generator is initialized. */
     private Object[] parameters;
     private Attributes publicKey;
     private Attributes privateKey;

@@ -33,9 +33,9 @@ import javax.crypto.SecretKey;
 import localhsm.internal.Answer;
 import localhsm.internal.Refusal;
 
-/** Joins the keys of the HSM, by their labels, with the certificates of a PKCS #12 file. */
+/** A key store that combines keys in the HSM with certificates in a PKCS #12 file. A key's alias is its label. */
 public class CloudHsmKeyStore extends KeyStoreSpi {
-    /** Keys that were set since the last store, which makes token keys of them. */
+    /** Keys that were added since the last call to store(). The next call converts them to token keys. */
     private final Set<CloudHsmKey> unsaved = new LinkedHashSet<>();
     private final Session session;
     private volatile KeyStore file;
@@ -44,7 +44,9 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         this.session = session;
     }
 
-    /** PKCS #12 ignores the case of aliases, and labels have one. */
+    /**
+     * Encodes an alias in hexadecimal, because PKCS #12 aliases are case-insensitive but HSM labels are case-sensitive.
+     */
     private static String encode(String alias) {
         return HexFormat.of().formatHex(alias.getBytes(StandardCharsets.UTF_8));
     }
@@ -89,7 +91,10 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         return keys.isEmpty() ? null : keys.get(0);
     }
 
-    /** KeyStore declares the exception. The public methods of this class were released without it. */
+    /**
+     * Returns the only key that has this label, or null. UnrecoverableKeyException is thrown without being declared,
+     * because adding it to our released public methods would break source compatibility. KeyStore itself declares it.
+     */
     @SuppressWarnings("unchecked")
     private <E extends Exception> Key onlyLabelled(String alias) throws E {
         try {
@@ -191,7 +196,10 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         return new KeyStoreException("The alias " + alias + " is in use. Choose another one");
     }
 
-    /** A key of the HSM can get a new chain under its own label, as keytool -importcert asks. */
+    /**
+     * Adds a key entry. An existing HSM key can be set again under its own label with a new certificate chain, because
+     * keytool -importcert does that.
+     */
     @Override
     public synchronized void engineSetKeyEntry(String alias, Key given, char[] password, Certificate[] chain)
             throws KeyStoreException {

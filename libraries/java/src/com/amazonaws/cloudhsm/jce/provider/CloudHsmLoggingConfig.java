@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 import java.util.Map;
 
-/** The log of a provider that is configured in code. */
+/** The logging settings for a provider that is configured in code. */
 public class CloudHsmLoggingConfig {
     final Map<String, String> settings;
 

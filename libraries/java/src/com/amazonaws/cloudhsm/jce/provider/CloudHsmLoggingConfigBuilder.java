@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Builds a {@link CloudHsmLoggingConfig}. The values are those of configure-jce. */
+/** Builds a {@link CloudHsmLoggingConfig}. The methods accept the same values as the configure-jce tool. */
 public class CloudHsmLoggingConfigBuilder {
     private final Map<String, String> settings = new HashMap<>();
 

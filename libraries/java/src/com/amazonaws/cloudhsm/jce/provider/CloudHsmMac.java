@@ -11,11 +11,11 @@ import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.MacSpi;
 import localhsm.internal.Buffer;
 
-/** HMAC and AES-CMAC. The message goes to the HSM in one piece. */
+/** Implements HMAC and AES-CMAC. The message is buffered and sent to the HSM in a single request. */
 final class CloudHsmMac extends MacSpi {
     private final Buffer message = new Buffer();
     private final Session session;
-    /** Null for CMAC. */
+    /** The hash function for HMAC, or null for CMAC. */
     private final Hash hash;
     private final Object[] mechanism;
     private UsedKey key;
@@ -38,7 +38,7 @@ final class CloudHsmMac extends MacSpi {
             throw reported(new InvalidAlgorithmParameterException("The algorithm takes no parameters"));
         }
         message.clear();
-        // An HMAC also takes an AES key of the HSM. A software key of any algorithm becomes a generic secret.
+        // HMAC also accepts an AES key that is in the HSM. Any software key is imported as a generic secret.
         boolean isAes = hash == null || given instanceof CloudHsmKey ours && ours.facts.kind() == Kind.AES;
         key = new UsedKey(session, given, isAes ? Kind.AES : Kind.GENERIC_SECRET);
         key.validate(reference -> session.call("cipher", mechanism, "sign", reference));

@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import java.security.MessageDigest;
 import java.security.MessageDigestSpi;
 
-/** A hash, computed in the client. */
+/** Computes message digests locally, without contacting an HSM. */
 final class CloudHsmMessageDigest extends MessageDigestSpi implements Cloneable {
     private MessageDigest digest;
 

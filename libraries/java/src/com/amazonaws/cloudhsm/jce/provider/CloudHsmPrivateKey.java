@@ -13,7 +13,10 @@ public class CloudHsmPrivateKey extends CloudHsmKey implements PrivateKey {
         super(session, facts);
     }
 
-    /** A member of the sequence within the key's PKCS #8; null if the key cannot be extracted. */
+    /**
+     * Returns the integer at {@code index} in the private key structure inside the PKCS #8 encoding. Returns null if
+     * the key can't be extracted.
+     */
     BigInteger secretNumber(int index) {
         byte[] encoded = getEncoded();
         if (encoded == null) {

@@ -14,7 +14,7 @@ import localhsm.internal.Build;
 import localhsm.internal.Refusal;
 import localhsm.internal.Settings;
 
-/** The provider: one login to one cluster of a localhsm estate. */
+/** The CloudHSM JCE provider. Each instance connects to one simulated cluster, and has its own login. */
 public class CloudHsmProvider extends AuthProvider {
     public static final String PROVIDER_NAME = "CloudHSM";
     public static final String CLOUDHSM_KEYSTORE_TYPE = "CloudHSM";
@@ -57,7 +57,10 @@ public class CloudHsmProvider extends AuthProvider {
         }
     }
 
-    /** The JDK's exception for a missing algorithm cannot name the option that adds it, so the log does. */
+    /**
+     * Looks up a service. If plain ECDH is disabled, this method logs how to enable it, because the JDK's exception for
+     * a missing algorithm can't include that advice.
+     */
     @Override
     public Service getService(String type, String algorithm) {
         Service service = super.getService(type, algorithm);
@@ -72,7 +75,7 @@ public class CloudHsmProvider extends AuthProvider {
         logins.login(handler);
     }
 
-    /** Ends the login, and with it all session keys. */
+    /** Logs out, which also destroys all session keys. */
     @Override
     public void logout() throws LoginException {
         logins.logout();

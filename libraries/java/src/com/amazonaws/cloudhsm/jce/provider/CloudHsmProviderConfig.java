@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import localhsm.internal.Settings;
 
-/** A configuration in code, in place of cloudhsm-jce.cfg. */
+/** A provider configuration that is specified in code instead of in cloudhsm-jce.cfg. */
 public class CloudHsmProviderConfig {
     final CloudHsmCluster cluster;
     private final CloudHsmLoggingConfig logging;

@@ -4,7 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.math.BigInteger;
 import java.security.interfaces.RSAPrivateCrtKey;
 
-/** An RSA private key in an HSM. Its secret numbers are null unless it can be extracted. */
+/** An RSA private key in an HSM. The getters for its private components return null unless the key can be extracted. */
 public class CloudHsmRsaPrivateCrtKey extends CloudHsmPrivateKey implements RSAPrivateCrtKey {
     private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.SecureRandomSpi;
 import java.util.Arrays;
 
-/** Random bytes from an HSM. */
+/** Generates random bytes in an HSM. */
 final class CloudHsmSecureRandom extends SecureRandomSpi {
     private static final long serialVersionUID = 1L;
 
@@ -16,7 +16,7 @@ final class CloudHsmSecureRandom extends SecureRandomSpi {
 
     @Override
     protected void engineSetSeed(byte[] seed) {
-        // An HSM seeds itself.
+        // The seed is ignored, because the HSM seeds its own generator.
     }
 
     @Override

@@ -19,18 +19,21 @@ import localhsm.internal.Answer;
 import localhsm.internal.Buffer;
 import localhsm.internal.Refusal;
 
-/** Signs and verifies. The message, or its hash, stays in Java until the one request at the end. */
+/** Signs and verifies messages. The message is hashed or buffered in Java, and sent to the HSM in a single request. */
 class CloudHsmSignature extends SignatureSpi {
     private final Buffer message = new Buffer();
     private final Session session;
     private final Kind kind;
     private final String name;
     private Object[] mechanism;
-    /** Null: the HSM gets the data itself. */
+    /** Hashes the message locally. If this field is null, the data is sent to the HSM unhashed. */
     private MessageDigest digest;
     private UsedKey key;
 
-    /** data says what the application's bytes are: a "message", "mu", or "any" that are signed as they are. */
+    /**
+     * Creates a signature object that doesn't hash its input. {@code data} describes the input: "message" for a whole
+     * message, "mu" for an ML-DSA external mu value, or "any" for bytes to sign as is.
+     */
     CloudHsmSignature(Session session, Kind kind, String name, String data) {
         this.session = session;
         this.kind = kind;
@@ -38,7 +41,7 @@ class CloudHsmSignature extends SignatureSpi {
         mechanism = new Object[] {name, data, Hash.SHA512.name(), 0};
     }
 
-    /** hash may be null. */
+    /** Creates a signature object that hashes its input, unless {@code hash} is null. */
     CloudHsmSignature(Session session, Kind kind, String name, Hash hash) {
         this(session, kind, name, "any");
         if (hash != null) {

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.function.Function;
 import localhsm.internal.Buffer;
 
-/** The curves of ECDSA and ECDH. */
+/** The elliptic curves that are supported for ECDSA and ECDH. */
 enum Curve {
     SECP224R1(224, EcParams.EC_CURVE_PRIME224),
     SECP256R1(256, EcParams.EC_CURVE_PRIME256),
@@ -32,7 +32,7 @@ enum Curve {
         this.oid = oid.clone();
     }
 
-    /** By its name, its bits, its object identifier or its parameters. */
+    /** Finds a curve by its name, size in bits, DER-encoded object identifier, or ECParameterSpec. */
     static <E extends Exception> Curve of(Object given, Function<String, E> exception) throws E {
         for (Curve curve : values()) {
             if (curve.is(given)) {
@@ -61,12 +61,15 @@ enum Curve {
         return spec;
     }
 
-    /** The bytes of a coordinate. */
+    /** Returns the size of a coordinate in bytes. */
     int width() {
         return (bits + 7) / 8;
     }
 
-    /** The numbers side by side, each as wide as a coordinate; no bytes if one does not fit. */
+    /**
+     * Concatenates the numbers, padding each to the size of a coordinate. Returns an empty array if a number is out of
+     * range.
+     */
     byte[] join(BigInteger... numbers) {
         byte[] joined = new byte[numbers.length * width()];
         for (int i = 0; i < numbers.length; i++) {
@@ -80,7 +83,7 @@ enum Curve {
         return joined;
     }
 
-    /** Uncompressed, as in X9.62. */
+    /** Encodes a point in the uncompressed format of ANSI X9.62. */
     byte[] encode(ECPoint point) {
         return new Buffer().addNumber(4, 1).add(join(point.getAffineX(), point.getAffineY())).take();
     }

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import localhsm.internal.Buffer;
 
-/** As much of DER as keys and signatures need. The JDK's own reader is not open to applications. */
+/** A minimal DER encoder and decoder for keys and signatures. The JDK's DER classes aren't a public API. */
 final class Der {
     static final int INTEGER = 0x02;
     static final int OCTET_STRING = 0x04;
@@ -35,7 +35,8 @@ final class Der {
     }
 
     /**
-     * The content of a nested element: each index chooses among the elements of one level. Tags are not checked.
+     * Returns the contents of a nested element. Each index in {@code path} selects an element at the next level of
+     * nesting. Tags are not checked.
      *
      * @throws IndexOutOfBoundsException if there is no such element
      */

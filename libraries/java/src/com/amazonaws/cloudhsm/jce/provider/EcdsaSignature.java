@@ -8,7 +8,10 @@ import java.security.SignatureException;
 import java.security.interfaces.ECKey;
 import java.util.Arrays;
 
-/** ECDSA. HSMs write the two numbers of a signature side by side, and Java writes them in DER. */
+/**
+ * Implements ECDSA. The HSM encodes a signature as r followed by s, so this class converts to and from Java's DER
+ * format.
+ */
 final class EcdsaSignature extends CloudHsmSignature {
     private Curve curve;
 
@@ -26,7 +29,10 @@ final class EcdsaSignature extends CloudHsmSignature {
         return Der.element(Der.SEQUENCE, Der.integer(r), Der.integer(s));
     }
 
-    /** No bytes, which verify nothing, unless the signature is strict DER. */
+    /**
+     * Converts a DER signature to r followed by s. If the signature isn't strict DER, returns an empty array, which
+     * fails verification.
+     */
     private byte[] decode(byte[] signature) {
         try {
             BigInteger r = Der.number(signature, 0, 0);

@@ -14,7 +14,10 @@ import javax.crypto.spec.GCMParameterSpec;
 import localhsm.internal.Answer;
 import localhsm.internal.Buffer;
 
-/** AES-GCM. The HSM makes the IV, whatever the application gives; getIV() has it after the operation. */
+/**
+ * Implements AES-GCM. For encryption, the HSM generates the IV, and any IV from the application is ignored. Call
+ * getIV() after the operation to get the generated IV.
+ */
 final class GcmCipher extends CloudHsmCipher {
     private static final int IV_LENGTH = 12;
     private static final int TAG_LENGTH = 16;

@@ -7,7 +7,7 @@ import java.security.MessageDigest;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.MGF1ParameterSpec;
 
-/** The hash functions. Messages are hashed in the client. */
+/** The supported hash functions. Messages are hashed locally, not in the HSM. */
 enum Hash {
     SHA1("SHA-1", 20, 16288),
     SHA224("SHA-224", 28, 16256),
@@ -17,7 +17,7 @@ enum Hash {
 
     final String algorithm;
     final int length;
-    /** The longest message of an HMAC, in bytes. */
+    /** Maximum message length for an HMAC, in bytes. */
     final int hmacLimit;
 
     Hash(String algorithm, int length, int hmacLimit) {
@@ -34,7 +34,10 @@ enum Hash {
         return algorithm.equalsIgnoreCase(name) || name().equalsIgnoreCase(name);
     }
 
-    /** The hash in parameters of OAEP or PSS. named is the one in the name of the algorithm, or null. */
+    /**
+     * Returns the hash function that OAEP or PSS parameters specify. If the algorithm name implies a hash function,
+     * pass it as {@code named} to require a match. Otherwise, pass null.
+     */
     static Hash of(String digest, String mgf, AlgorithmParameterSpec mgfSpec, Hash named)
             throws InvalidAlgorithmParameterException {
         for (Hash hash : named == null ? values() : new Hash[] {named}) {

@@ -5,7 +5,10 @@ import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.spec.AlgorithmParameterSpec;
 
-/** What the JDK's own providers do for this one. They are asked by name, because this one may be first in the list. */
+/**
+ * Helpers for calling the JDK's built-in providers. Always request those providers by name, because the CloudHSM
+ * provider may be first in the search order.
+ */
 final class Jdk {
     interface Request<T> {
         T run() throws GeneralSecurityException, IOException;
@@ -13,7 +16,10 @@ final class Jdk {
 
     private Jdk() {}
 
-    /** For requests that fail only if the JDK lacks the provider. */
+    /**
+     * Runs a request that can fail only if a built-in provider is missing, and converts that failure to an unchecked
+     * exception.
+     */
     static <T> T get(Request<T> request) {
         try {
             return request.run();

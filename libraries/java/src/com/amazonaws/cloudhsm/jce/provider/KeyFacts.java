@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.Locale;
 import localhsm.internal.Answer;
 
-/** What the HSM said of a key when it was made or found. parameter is its curve or parameter set, or "". */
+/**
+ * A key's properties at the time that it was created or found. {@code parameter} is the key's curve or ML-DSA parameter
+ * set, or an empty string for other key types.
+ */
 record KeyFacts(
         long reference, ObjectClassType keyClass, Kind kind, String label, String parameter, int length, byte[] spki) {
 
@@ -20,7 +23,7 @@ record KeyFacts(
         return new KeyFacts(reference, keyClass, kind, label, parameter, (int) answer.number(), answer.blob());
     }
 
-    /** The bits of the SubjectPublicKeyInfo. */
+    /** Returns the subjectPublicKey field of the key's SubjectPublicKeyInfo. */
     byte[] publicBits() {
         byte[] bits = Der.content(spki, 0, 1);
         return Arrays.copyOfRange(bits, 1, bits.length);

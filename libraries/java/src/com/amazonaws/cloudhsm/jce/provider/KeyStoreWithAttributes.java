@@ -17,7 +17,7 @@ import java.security.spec.KeySpec;
 import java.util.List;
 import localhsm.internal.Refusal;
 
-/** A key store that also finds keys by their attributes, or by their reference. */
+/** A key store that can also find keys by their attributes or key reference. */
 public class KeyStoreWithAttributes extends KeyStore {
     private final CloudHsmKeyStore keys;
 
@@ -42,13 +42,13 @@ public class KeyStoreWithAttributes extends KeyStore {
         return new KeyStoreWithAttributes(new CloudHsmKeyStore(ours.session), provider, type);
     }
 
-    /** The one key that matches, or null. */
+    /** Returns the only key that matches, or null if none does. Throws an exception if several keys match. */
     public Key getKey(KeySpec spec)
             throws InvalidKeySpecException, KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException {
         return CloudHsmKeyStore.only(getKeys(spec), "attributes");
     }
 
-    /** All keys that match; an empty map matches every key. */
+    /** Returns all keys that match. An empty attribute map matches every key. */
     public List<Key> getKeys(KeySpec spec)
             throws InvalidKeySpecException, KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException {
         if (!keys.isLoaded()) {
@@ -69,7 +69,7 @@ public class KeyStoreWithAttributes extends KeyStore {
         }
     }
 
-    // It is not known which forms compiled applications call.
+    // These overloads exist because we don't know which signatures applications compiled against AWS's JAR call.
 
     public Key getKey(KeyAttributesMap spec)
             throws InvalidKeySpecException, KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException {

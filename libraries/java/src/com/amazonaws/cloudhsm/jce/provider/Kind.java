@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import localhsm.internal.Native;
 
-/** The algorithms of keys: their names in Java, in attributes, and in the engine. */
+/** The supported key algorithms. Each has a JCA name, a KeyType attribute value, and a name in the native library. */
 enum Kind {
     AES("AES", KeyType.AES, "aes"),
     DESEDE("DESede", KeyType.DESEDE, "des3"),
@@ -29,12 +29,12 @@ enum Kind {
         this.word = word;
     }
 
-    /** The first that fits, or null. */
+    /** Returns the first algorithm that matches the predicate, or null. */
     static Kind find(Predicate<Kind> fits) {
         return Stream.of(values()).filter(fits).findFirst().orElse(null);
     }
 
-    /** By any name that keys of other providers have; null if HSMs have no such keys. */
+    /** Finds an algorithm by its JCA name or a common alias. Returns null if CloudHSM doesn't support the algorithm. */
     static Kind named(String algorithm) {
         String name = String.valueOf(algorithm).toUpperCase(Locale.ROOT);
         return switch (name) {
@@ -49,7 +49,10 @@ enum Kind {
         return compareTo(GENERIC_SECRET) <= 0;
     }
 
-    /** The size as the engine takes it: bytes of a secret, bits of a modulus. 3DES keys count with parity or not. */
+    /**
+     * Validates a key size, and converts it to the native library's unit: bytes for secret keys, or bits for RSA. A
+     * 3DES size may include the parity bits (192) or exclude them (168).
+     */
     <E extends Exception> int size(int bits, Function<String, E> exception) throws E {
         int size = this == RSA ? bits : this == DESEDE && bits == 168 ? 24 : bits / 8;
         if (bits % 8 != 0 || !Native.callAlone("has-size", word, size).flag()) {

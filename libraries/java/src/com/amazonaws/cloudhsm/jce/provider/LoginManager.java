@@ -15,10 +15,10 @@ import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.LoginException;
 
-/** Finds credentials: in system properties, in the environment, or from a callback handler. */
+/** Logs in with credentials from system properties, environment variables, or a callback handler. */
 final class LoginManager {
     private final Session session;
-    /** Where the credentials of the present login were found; null if a handler gave them. */
+    /** Describes where the credentials for an implicit login came from, or is null if there was no implicit login. */
     private volatile String source;
     private volatile CallbackHandler defaultHandler;
 
@@ -46,7 +46,7 @@ final class LoginManager {
 
     void login(CallbackHandler given) throws LoginException {
         if (source != null) {
-            // The service spells it so.
+            // The misspelling "Explict" matches AWS's message.
             throw reported(new IllegalStateException("Explict login unavailable using system credentials.",
                     new LoginException("HSM_USER and HSM_PASSWORD are set in " + source + ". Unset them to log in")),
                     "Don't call login(), or unset HSM_USER and HSM_PASSWORD.");
@@ -58,7 +58,8 @@ final class LoginManager {
         PasswordCallback pin = new PasswordCallback("user:password", false);
         AuthenticationStrategyCallback strategy = new AuthenticationStrategyCallback();
         try {
-            // A handler may refuse the kind that it does not know, and stop there.
+            // A handler may throw at the first callback type that it doesn't support, so retry with only the second
+            // callback.
             if (!ask(handler, pin, strategy) && strategy.getAuthenticationStrategy() == null) {
                 ask(handler, strategy);
             }

@@ -6,7 +6,7 @@ import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.InvalidKeyException;
 import java.security.Key;
 
-/** ML-DSA, for keys of any parameter set or of the one in the algorithm's name. */
+/** Implements ML-DSA. If the algorithm name specifies a parameter set, the key must use that set. */
 final class MldsaSignature extends CloudHsmSignature {
     private final String algorithm;
 

@@ -1,8 +1,8 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** The options of a cluster that is configured in code. */
+/** The options that can be passed to {@link CloudHsmClusterBuilder#withOptions}. */
 public enum OptionalParameters {
     VALIDATE_KEY_AT_INIT,
-    /** Despite the name, true disables the check. */
+    /** Despite the name, setting this option to true disables the key availability check. */
     KEY_AVAILABILITY_CHECK
 }

@@ -13,9 +13,11 @@ import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 import localhsm.internal.Answer;
 
-/** RSASSA-PSS. Its parameters may come before or after the key, but not in the middle of a message. */
+/**
+ * Implements RSASSA-PSS. The parameters can be set before or after initialization, but not in the middle of a message.
+ */
 final class PssSignature extends CloudHsmSignature {
-    /** The hash in the name of the algorithm, or null. */
+    /** The hash function that the algorithm name specifies, or null. */
     private final Hash named;
     private PSSParameterSpec parameters;
     private boolean hasData;

@@ -9,28 +9,37 @@ import java.util.HexFormat;
 import java.util.function.Function;
 
 /**
- * What stands for a private key in the file of a key store: a PKCS #8 with the reference in place of the secret.
- * Applications copy such entries with the JDK's own key store, so it must parse. Signing with it must fail.
+ * A placeholder for an HSM private key in a key store file. It is a PKCS #8 key that contains the key reference instead
+ * of the secret value.
+ *
+ * <p>The placeholder must be parsable, because applications copy such entries with the JDK's own key store. However,
+ * signing with it must fail instead of producing a wrong signature.
  */
 final class ReferenceKey implements PrivateKey {
     private static final long serialVersionUID = 1L;
 
-    /** id-ecPublicKey of RFC 5480. */
+    /** The DER-encoded object identifier id-ecPublicKey from RFC 5480. */
     private static final byte[] EC_ALGORITHM = HexFormat.of().parseHex("06072a8648ce3d0201");
-    /** OpenSSL signs with private numbers of up to 768 bits, whatever the curve. */
+    /** Setting this bit makes an EC private scalar unusable. OpenSSL accepts scalars of up to 768 bits on any curve. */
     private static final int OVERSIZE_BIT = 800;
 
     private final String algorithm;
     private final byte[] encoded;
 
-    /** Any bytes make a valid key of Ed25519 or ML-DSA, so an EC key stands for those, too. */
+    /**
+     * Ed25519 and ML-DSA keys get an EC placeholder, because any byte string of the right length would be a usable key
+     * for those algorithms.
+     */
     ReferenceKey(KeyFacts facts) {
         boolean isRsa = facts.kind() == Kind.RSA;
         algorithm = (isRsa ? Kind.RSA : Kind.EC).algorithm;
         encoded = isRsa ? unusableRsa(facts) : unusableEc(facts);
     }
 
-    /** The JDK checks its result only if no number is 0. OpenSSL fails only if a prime is even. */
+    /**
+     * Builds an RSA key that can't sign. All components are nonzero, because only then does the JDK verify its result.
+     * The primes are even, because only then does OpenSSL fail.
+     */
     private static byte[] unusableRsa(KeyFacts facts) {
         byte[] one = Der.integer(BigInteger.ONE);
         byte[] two = Der.integer(BigInteger.TWO);
@@ -40,7 +49,10 @@ final class ReferenceKey implements PrivateKey {
         return pkcs8(key, Der.content(facts.spki(), 0, 0));
     }
 
-    /** The private number is out of range. JDK 17 does not check that, but it does not sign on secp256k1. */
+    /**
+     * Builds an EC key that can't sign, because its private scalar is out of range. JDK 17 doesn't check the range, so
+     * we also use the curve secp256k1, which that JDK can't sign with.
+     */
     private static byte[] unusableEc(KeyFacts facts) {
         byte[] number = BigInteger.valueOf(facts.reference()).setBit(OVERSIZE_BIT).toByteArray();
         byte[] key = Der.element(Der.SEQUENCE, Der.integer(BigInteger.ONE), Der.element(Der.OCTET_STRING, number));
@@ -52,7 +64,10 @@ final class ReferenceKey implements PrivateKey {
                 Der.element(Der.OCTET_STRING, key));
     }
 
-    /** Refuses to import a reference. Those in the key store files of earlier releases would make valid keys. */
+    /**
+     * Throws an exception if the key to import is only a placeholder. Placeholders from earlier localhsm releases would
+     * otherwise be imported as valid keys.
+     */
     static <E extends Exception> void refuse(Kind kind, byte[] pkcs8, Function<String, E> exception) throws E {
         BigInteger number = privateNumber(kind, pkcs8).clearBit(OVERSIZE_BIT);
         if (number.signum() > 0 && number.bitLength() <= Long.SIZE) {
@@ -61,7 +76,10 @@ final class ReferenceKey implements PrivateKey {
         }
     }
 
-    /** 0 if the encoding is malformed, which the HSM reports. */
+    /**
+     * Returns the key's private value. Returns 0 if the encoding is malformed, because the HSM reports that error
+     * later.
+     */
     private static BigInteger privateNumber(Kind kind, byte[] pkcs8) {
         try {
             byte[] key = Der.content(pkcs8, 0, 2);

@@ -12,7 +12,7 @@ import java.util.Set;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
 
-/** RSA with its paddings, and RSA-AES key wrap. */
+/** Implements RSA encryption with each supported padding, and RSA-AES key wrap. */
 final class RsaCipher extends CloudHsmCipher {
     enum Padding {
         RAW(CRYPTS),
@@ -28,7 +28,7 @@ final class RsaCipher extends CloudHsmCipher {
     }
 
     private final Padding padding;
-    /** The hash in the name of the transformation, or null. */
+    /** The hash function that the transformation name specifies, or null. */
     private final Hash named;
     private Hash hash;
 

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The table of a provider's algorithms. */
+/** Builds the list of algorithms that the provider offers. */
 final class Services {
     private final List<Provider.Service> services = new ArrayList<>();
     private final CloudHsmProvider provider;
@@ -107,7 +107,10 @@ final class Services {
                 return maker.get();
             }
 
-            /** Where the application names no provider, a key goes to the provider that has it. */
+            /**
+             * Accepts only this provider's own keys. If the application doesn't specify a provider, the JDK then
+             * selects the provider that owns the key.
+             */
             @Override
             public boolean supportsParameter(Object key) {
                 return key instanceof CloudHsmKey ours && ours.session == session;

@@ -11,12 +11,12 @@ import localhsm.internal.Answer;
 import localhsm.internal.Refusal;
 
 /**
- * The key of an operation. A key of another provider is a session key only while a request lasts, so that operations
- * that are dropped cannot fill the HSM.
+ * The key that an operation uses. A key from another provider is imported for each request and deleted afterward, so
+ * that abandoned operations can't fill the HSM with session keys.
  */
 final class UsedKey {
     final Key given;
-    /** One of these two is null. */
+    /** {@code own} is set if the key belongs to this provider. Otherwise, {@code foreign} is set. */
     final CloudHsmKey own;
     final ClearKey foreign;
     private final Session session;
@@ -31,12 +31,12 @@ final class UsedKey {
         }
     }
 
-    /** Of whatever kind it is. */
+    /** Accepts a key of any supported algorithm. */
     UsedKey(Session session, Key key) throws InvalidKeyException {
         this(session, key, key == null ? null : Kind.named(key.getAlgorithm()));
     }
 
-    /** Runs a request with the key's reference. */
+    /** Runs a request, and passes it the key's reference. A key from another provider is imported temporarily. */
     Answer use(LongFunction<Answer> request) {
         if (own != null) {
             return request.apply(own.facts.reference());
@@ -49,7 +49,7 @@ final class UsedKey {
         }
     }
 
-    /** The same, where the JCA has a checked exception for a key that does not fit. */
+    /** Like {@link #use}, but throws InvalidKeyException if the HSM rejects the key. */
     Answer useChecked(LongFunction<Answer> request) throws InvalidKeyException {
         checkOrigin();
         try {
@@ -60,7 +60,10 @@ final class UsedKey {
         }
     }
 
-    /** Runs the request that checks the key at the start of an operation, unless the configuration skips it. */
+    /**
+     * Validates the key when an operation is initialized. The request to the HSM is skipped if the configuration
+     * disables this check.
+     */
     void validate(LongFunction<Answer> request) throws InvalidKeyException {
         if (session.validatesKeyAtInit()) {
             useChecked(request);
@@ -69,7 +72,7 @@ final class UsedKey {
         }
     }
 
-    /** Strict mode refuses a key of another provider. */
+    /** In strict mode, rejects a key from another provider. */
     private void checkOrigin() throws InvalidKeyException {
         try {
             if (foreign != null) {

@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.jni.exception;
 
 import javax.security.auth.login.LoginException;
 
-/** A user is logged in to this provider already. */
+/** Thrown if a user is already logged in to the provider. */
 public class AccountAlreadyLoggedInException extends LoginException {
     private static final long serialVersionUID = 1L;
 

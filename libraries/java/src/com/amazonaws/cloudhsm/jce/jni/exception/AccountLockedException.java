@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.jni.exception;
 
 import javax.security.auth.login.LoginException;
 
-/** The user is locked after too many wrong passwords. */
+/** Thrown if the user is locked out after too many failed logins. */
 public class AccountLockedException extends LoginException {
     private static final long serialVersionUID = 1L;
 

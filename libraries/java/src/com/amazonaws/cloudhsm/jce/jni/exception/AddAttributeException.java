@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** A value does not fit its key attribute. */
+/** Thrown if a value is not valid for a key attribute. */
 public class AddAttributeException extends Exception {
     private static final long serialVersionUID = 1L;
 

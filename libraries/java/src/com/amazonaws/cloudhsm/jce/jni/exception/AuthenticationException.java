@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The request needs a user who is logged in. */
+/** Thrown if an operation requires a login, but no user is logged in. */
 public class AuthenticationException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

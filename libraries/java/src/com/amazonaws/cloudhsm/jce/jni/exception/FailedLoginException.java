@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.jni.exception;
 
 import javax.security.auth.login.LoginException;
 
-/** The user or the password is wrong. */
+/** Thrown if the username or password is incorrect. */
 public class FailedLoginException extends LoginException {
     private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** An HSM has refused a request, and no other exception stands for the reason. */
+/** Thrown if a request fails and no more specific exception applies. */
 public class InternalException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

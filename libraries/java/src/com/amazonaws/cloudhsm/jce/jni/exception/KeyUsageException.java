@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The attributes of a key forbid its use, or the key no longer exists. */
+/** Thrown if a key's attributes don't allow the operation, or if the key no longer exists. */
 public class KeyUsageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

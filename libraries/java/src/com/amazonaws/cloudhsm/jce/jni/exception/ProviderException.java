@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The connection to the cluster is lost. */
+/** Thrown if the connection to the cluster is lost. */
 public class ProviderException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

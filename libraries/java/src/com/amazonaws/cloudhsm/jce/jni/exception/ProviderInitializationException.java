@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The provider cannot read its configuration, or cannot reach its cluster. */
+/** Thrown if the provider can't read its configuration or connect to its cluster. */
 public class ProviderInitializationException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 
 import java.util.HexFormat;
 
-/** The values of {@link KeyAttribute#EC_PARAMS}: the object identifiers of curves, in DER. */
+/** The values for {@link KeyAttribute#EC_PARAMS}. Each is the DER-encoded object identifier of a curve. */
 public final class EcParams {
     public static final byte[] EC_CURVE_PRIME224 = HexFormat.of().parseHex("06052b81040021");
     public static final byte[] EC_CURVE_PRIME256 = HexFormat.of().parseHex("06082a8648ce3d030107");

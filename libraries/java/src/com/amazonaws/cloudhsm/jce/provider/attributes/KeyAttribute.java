@@ -9,7 +9,7 @@ import java.security.spec.ECPoint;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The attributes of keys, each with the types that its value can have. */
+/** The attributes of a key. Each constant lists the Java types that are allowed for its value. */
 public enum KeyAttribute {
     ALWAYS_SENSITIVE(Boolean.class),
     DECRYPT(Boolean.class),
@@ -33,7 +33,7 @@ public enum KeyAttribute {
     ID(byte[].class),
     KEY_TYPE(KeyType.class),
     OBJECT_CLASS(ObjectClassType.class),
-    /** In bits. */
+    /** The key size in bits. */
     SIZE(Integer.class),
     VALUE(byte[].class),
     MLDSA_ALGORITHM(MldsaAlgorithm.class),

@@ -8,11 +8,11 @@ import java.security.spec.KeySpec;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** The attributes of a key that is to be made or found. */
+/** A set of attributes for creating or finding a key. */
 public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
     final Map<KeyAttribute, Object> values = new EnumMap<>(KeyAttribute.class);
 
-    /** Returns the value that the attribute had, or null. */
+    /** Sets an attribute. Returns its previous value, or null. */
     public Object put(KeyAttribute attribute, Object value) throws AddAttributeException {
         if (attribute == null) {
             throw reported(new AddAttributeException("The attribute is null"));
@@ -34,7 +34,7 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
         return values.remove(attribute);
     }
 
-    /** Without the values, which may be secret. */
+    /** Lists only the attribute names, because the values may be secret. */
     @Override
     public String toString() {
         return "KeyAttributesMap" + values.keySet();

@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
 import java.security.spec.AlgorithmParameterSpec;
 
-/** The attributes of both halves of a pair that is to be generated. */
+/** The attributes of the public and private keys for generating a key pair. */
 public class KeyPairAttributesMap implements AlgorithmParameterSpec {
     private final KeyAttributesMap publicKey;
     private final KeyAttributesMap privateKey;
@@ -25,12 +25,12 @@ public class KeyPairAttributesMap implements AlgorithmParameterSpec {
         return privateKey;
     }
 
-    /** Returns the value that the attribute of the public key had, or null. */
+    /** Sets an attribute of the public key. Returns its previous value, or null. */
     public Object putPublic(KeyAttribute attribute, Object value) throws AddAttributeException {
         return publicKey.put(attribute, value);
     }
 
-    /** Returns the value that the attribute of the private key had, or null. */
+    /** Sets an attribute of the private key. Returns its previous value, or null. */
     public Object putPrivate(KeyAttribute attribute, Object value) throws AddAttributeException {
         return privateKey.put(attribute, value);
     }

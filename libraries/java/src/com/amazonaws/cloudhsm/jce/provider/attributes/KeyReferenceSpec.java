@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 
 import java.security.spec.KeySpec;
 
-/** Names a key by the key-reference that cloudhsm-cli shows. */
+/** Identifies a key by its key reference, as shown by cloudhsm-cli. */
 public class KeyReferenceSpec implements KeySpec {
     private final long reference;
 

@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
-/** The values of {@link KeyAttribute#KEY_TYPE}. Ed25519 keys are EC keys. */
+/** The values for {@link KeyAttribute#KEY_TYPE}. Ed25519 keys have the type EC. */
 public enum KeyType {
     AES,
     DESEDE,

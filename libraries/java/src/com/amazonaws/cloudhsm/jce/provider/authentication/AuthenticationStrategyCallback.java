@@ -3,7 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider.authentication;
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import javax.security.auth.callback.Callback;
 
-/** Asks a callback handler for the credentials of a login. */
+/** A callback that asks the application for login credentials. */
 public class AuthenticationStrategyCallback implements Callback {
     private AuthenticationStrategy strategy;
 

@@ -4,7 +4,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Objects;
 
-/** The shared information of ANSI X9.63's key derivation, and the attributes of the key that it makes. */
+/** Specifies the shared info for the ANSI X9.63 key derivation function, and the attributes of the derived key. */
 public class EcdhWithX963KdfParamSpec implements AlgorithmParameterSpec {
     private final byte[] sharedInfo;
     private final KeyAttributesMap attributes;

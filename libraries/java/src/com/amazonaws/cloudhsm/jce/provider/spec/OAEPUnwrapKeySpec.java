@@ -5,7 +5,7 @@ import java.security.spec.AlgorithmParameterSpec;
 import java.util.Objects;
 import javax.crypto.spec.OAEPParameterSpec;
 
-/** The parameters of OAEP, and the attributes of the key that is unwrapped with them. */
+/** Specifies the OAEP parameters for unwrapping a key, and the attributes of the unwrapped key. */
 public class OAEPUnwrapKeySpec implements AlgorithmParameterSpec {
     private final OAEPParameterSpec parameters;
     private final KeyAttributesMap attributes;
