@@ -9,7 +9,7 @@
 
 static EC_KEY_METHOD *guard;
 static ecdsa_sign_fn *sign_unguarded;
-static int (*agree_unguarded)(
+static int (*compute_key_unguarded)(
     unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key);
 
 /*
@@ -19,17 +19,17 @@ static int (*agree_unguarded)(
 static bool has_matching_public_key(const EC_KEY *key)
 {
 	const EC_GROUP *group = EC_KEY_get0_group(key);
-	const EC_POINT *stated = EC_KEY_get0_public_key(key);
+	const EC_POINT *public_point = EC_KEY_get0_public_key(key);
 	EC_POINT *negated, *difference;
 	bool matches;
 
-	if (!stated || (EC_KEY_get_enc_flags(key) & EC_PKEY_NO_PUBKEY))
+	if (!public_point || (EC_KEY_get_enc_flags(key) & EC_PKEY_NO_PUBKEY))
 		return false;
 	/*
 	 * Check that d*G - Q is the point at infinity. For a small scalar d, OpenSSL computes this
 	 * sum of two products faster than d*G alone.
 	 */
-	negated = EC_POINT_dup(stated, group);
+	negated = EC_POINT_dup(public_point, group);
 	difference = EC_POINT_new(group);
 	matches = negated && difference && EC_POINT_invert(group, negated, NULL) &&
 		  EC_POINT_mul(group, difference, EC_KEY_get0_private_key(key), negated,
@@ -80,13 +80,13 @@ static ECDSA_SIG *sign(
 	return NULL;
 }
 
-static int agree(unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key)
+static int compute_key(unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key)
 {
 	struct error err = ERROR_INIT;
 	uint64_t number;
 
 	if (!ec_is_reference(key, &number))
-		return agree_unguarded(secret, len, peer, key);
+		return compute_key_unguarded(secret, len, peer, key);
 	return hsm_result(hsm_unsupported(&err, "ECDH", "the PKCS #11 library"), &err);
 }
 
@@ -108,8 +108,8 @@ static void install(void)
 	guard = ec_method_with(sign, &sign_unguarded);
 	if (!guard)
 		return;
-	EC_KEY_METHOD_get_compute_key(guard, &agree_unguarded);
-	EC_KEY_METHOD_set_compute_key(guard, agree);
+	EC_KEY_METHOD_get_compute_key(guard, &compute_key_unguarded);
+	EC_KEY_METHOD_set_compute_key(guard, compute_key);
 	EC_KEY_set_default_method(guard);
 }
 

@@ -35,7 +35,7 @@ static int choose_mechanism(int padding, struct key_wanted *wanted, struct error
 }
 
 /* Sends an RSA private key operation to the HSM. Returns the output length, or -1 on error. */
-static int ask(
+static int request_from_hsm(
     uint64_t number, const RSA *key, int padding, struct request *request, unsigned char *out)
 {
 	struct reference reference = {.number = number};
@@ -58,7 +58,7 @@ static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key
 	uint64_t number;
 
 	if (is_reference(key, &number))
-		return ask(number, key, padding, &request, out);
+		return request_from_hsm(number, key, padding, &request, out);
 	return RSA_meth_get_priv_enc(RSA_PKCS1_OpenSSL())(len, data, out, key, padding);
 }
 
@@ -87,7 +87,7 @@ static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *
 	uint64_t number;
 
 	if (is_reference(key, &number))
-		return ask(number, key, padding, &request, out);
+		return request_from_hsm(number, key, padding, &request, out);
 	return RSA_meth_get_priv_dec(RSA_PKCS1_OpenSSL())(len, data, out, key, padding);
 }
 
@@ -95,12 +95,13 @@ static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *
  * Fills in an RSA key in the format of a reference PEM file. The private exponent contains the key
  * reference, and the other private components are zero.
  */
-static int refer_to(
-    const struct key_view *made, const BIGNUM *exponent, RSA *key, struct error *err)
+static int set_reference_components(
+    const struct key_view *generated, const BIGNUM *exponent, RSA *key, struct error *err)
 {
-	BIGNUM *numbers[] = {BN_bin2bn(made->modulus.data, (int)made->modulus.len, NULL),
+	BIGNUM *numbers[] = {BN_bin2bn(generated->modulus.data, (int)generated->modulus.len, NULL),
 	    BN_dup(exponent),
-	    BN_native2bn((const unsigned char *)&made->reference, sizeof(made->reference), NULL),
+	    BN_native2bn(
+		(const unsigned char *)&generated->reference, sizeof(generated->reference), NULL),
 	    BN_new(), BN_new(), BN_new(), BN_new(), BN_new()};
 	bool has_all = true;
 
@@ -133,17 +134,17 @@ static bool is_inside_hsm(void)
 static int generate(RSA *key, int bits, int primes, BIGNUM *exponent, BN_GENCB *progress)
 {
 	struct error err = ERROR_INIT;
-	struct key_view made;
+	struct key_view generated;
 	int rc;
 
 	if (is_inside_hsm() || primes != 2 || (bits != 2048 && bits != 3072 && bits != 4096) ||
 	    !exponent || BN_num_bits(exponent) > BN_BITS2)
 		return RSA_set_method(key, RSA_PKCS1_OpenSSL()) &&
 		       RSA_generate_multi_prime_key(key, bits, primes, exponent, progress);
-	rc = hsm_generate_rsa((uint64_t)bits, BN_get_word(exponent), &made, &err);
+	rc = hsm_generate_rsa((uint64_t)bits, BN_get_word(exponent), &generated, &err);
 	if (rc == 0) {
-		rc = refer_to(&made, exponent, key, &err);
-		key_view_done(&made);
+		rc = set_reference_components(&generated, exponent, key, &err);
+		key_view_done(&generated);
 	}
 	return hsm_result(rc, &err);
 }

@@ -59,7 +59,7 @@ static void prepare(void)
 	failure_index = ENGINE_get_ex_new_index(0, NULL, NULL, NULL, NULL);
 }
 
-static int initialise(ENGINE *engine)
+static int initialize(ENGINE *engine)
 {
 	struct error *failure = ENGINE_get_ex_data(engine, failure_index);
 
@@ -136,6 +136,6 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 	 * The guard doesn't protect an application's own copy of OpenSSL. In that case, the engine
 	 * must always start, and connection errors are reported for each request instead.
 	 */
-	return is_foreign || (ENGINE_set_init_function(engine, initialise) &&
+	return is_foreign || (ENGINE_set_init_function(engine, initialize) &&
 				 ENGINE_set_destroy_function(engine, destroy) && probe(engine));
 }

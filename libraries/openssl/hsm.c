@@ -27,7 +27,7 @@
 static struct application application;
 static bool is_started;
 /* True if the database existed at startup and we haven't yet reported that it is missing. */
-static bool may_lose_estate;
+static bool should_report_missing_estate;
 static int error_library;
 static report_fn *_Atomic report_to_application;
 
@@ -63,7 +63,7 @@ static void start(void)
 	if (host_find(&application.host, HOME_READ, &err) != 0)
 		host_close(&application.host);
 	else
-		may_lose_estate = file_exists(application.host.home.estate);
+		should_report_missing_estate = file_exists(application.host.home.estate);
 	is_started = hsm_result(crypto_context_start(&err), &err) &&
 		     hsm_result(login_start(&err), &err) && application_watch_forks(&application);
 }
@@ -160,7 +160,7 @@ static _Thread_local struct call {
  * Runs the current job. If the database was replaced, for example by loading a snapshot, the job is
  * retried once with the new database.
  */
-static void attempt(void)
+static void run_job(void)
 {
 	void *before = crypto_context_enter();
 
@@ -176,7 +176,7 @@ static void attempt(void)
  * Runs the current job on a separate stack. An OpenSSL async job has only 32 KiB of stack, and
  * logging in alone needs 27 KiB.
  */
-static bool attempt_on(void *stack)
+static bool run_job_on_stack(void *stack)
 {
 	ucontext_t caller, callee;
 
@@ -184,7 +184,7 @@ static bool attempt_on(void *stack)
 		return false;
 	callee.uc_stack = (stack_t){.ss_sp = stack, .ss_size = STACK_SIZE};
 	callee.uc_link = &caller;
-	makecontext(&callee, attempt, 0);
+	makecontext(&callee, run_job, 0);
 	return swapcontext(&caller, &callee) == 0;
 }
 
@@ -200,8 +200,8 @@ static int run(job_fn *work, void *job, struct error *err)
 	 * OpenSSL, we can't detect its async jobs, so we always switch.
 	 */
 	if (!report_to_application && !ASYNC_get_current_job())
-		attempt();
-	else if (!attempt_on(stack = malloc(STACK_SIZE)))
+		run_job();
+	else if (!run_job_on_stack(stack = malloc(STACK_SIZE)))
 		call.rc = error_raise(err, ERR_MEMORY);
 	free(stack);
 	return call.rc;
@@ -285,11 +285,11 @@ int hsm_request(const struct reference *key, const struct request *request, unsi
 	return rc;
 }
 
-static int join_halves(
-    const unsigned char *halves, size_t width, ECDSA_SIG **signature, struct error *err)
+static int build_signature(
+    const unsigned char *r_and_s, size_t width, ECDSA_SIG **signature, struct error *err)
 {
-	BIGNUM *r = BN_bin2bn(halves, (int)width, NULL);
-	BIGNUM *s = BN_bin2bn(halves + width, (int)width, NULL);
+	BIGNUM *r = BN_bin2bn(r_and_s, (int)width, NULL);
+	BIGNUM *s = BN_bin2bn(r_and_s + width, (int)width, NULL);
 
 	*signature = r && s ? ECDSA_SIG_new() : NULL;
 	if (*signature) {
@@ -310,8 +310,8 @@ int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_
 	    .data = hash,
 	    .len = len};
 	enum hash_function *function = &request.wanted.sign.hash;
-	unsigned char halves[2 * ORDER_MAX];
-	size_t halves_len = sizeof(halves);
+	unsigned char r_and_s[2 * ORDER_MAX];
+	size_t r_and_s_len = sizeof(r_and_s);
 	int rc;
 
 	/*
@@ -322,8 +322,8 @@ int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_
 		++*function;
 	if (digest_length(*function) != len)
 		return hsm_unsupported(err, "a hash of this length", "SHA-1 or SHA-2");
-	rc = hsm_request(key, &request, halves, &halves_len, err);
-	return rc == 0 ? join_halves(halves, halves_len / 2, signature, err) : rc;
+	rc = hsm_request(key, &request, r_and_s, &r_and_s_len, err);
+	return rc == 0 ? build_signature(r_and_s, r_and_s_len / 2, signature, err) : rc;
 }
 
 struct generate_job {
@@ -424,9 +424,9 @@ int hsm_result(int rc, struct error *err)
 	 * If the database directory was deleted, the log is gone too. Print the error once to
 	 * standard error, because servers such as HAProxy don't show OpenSSL's errors.
 	 */
-	if (may_lose_estate && !application.is_usable && !application.host.log) {
+	if (should_report_missing_estate && !application.is_usable && !application.host.log) {
 		(void)fprintf(stderr, "%s: %s%s%s\n", front_end.name, err->text, joint, err->hint);
-		may_lose_estate = false;
+		should_report_missing_estate = false;
 	}
 	application_unlock(&application);
 	application_end(&application);

@@ -18,47 +18,48 @@
 #include <string.h>
 #include <sys/mman.h>
 
-static struct family {
+static struct login_state {
 	pthread_mutex_t lock;
-	unsigned char refused[DIGEST_MAX]; /* SHA-512 digest of the last rejected PIN. */
-} * family;
+	unsigned char
+	    rejected_pin_digest[DIGEST_MAX]; /* SHA-512 digest of the last rejected PIN. */
+} * login_state;
 
 int login_start(struct error *err)
 {
 	pthread_mutexattr_t shared;
 	int failure;
 
-	family =
-	    mmap(NULL, sizeof(*family), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (family == MAP_FAILED || pthread_mutexattr_init(&shared) != 0)
+	login_state = mmap(
+	    NULL, sizeof(*login_state), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (login_state == MAP_FAILED || pthread_mutexattr_init(&shared) != 0)
 		return error_raise(err, ERR_MEMORY);
 	pthread_mutexattr_setpshared(&shared, PTHREAD_PROCESS_SHARED);
 	pthread_mutexattr_setrobust(&shared, PTHREAD_MUTEX_ROBUST);
-	failure = pthread_mutex_init(&family->lock, &shared);
+	failure = pthread_mutex_init(&login_state->lock, &shared);
 	pthread_mutexattr_destroy(&shared);
 	return failure == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-static int log_in_unless_refused(struct connection *connection, const char *pin, struct error *err)
+static int log_in_unless_rejected(struct connection *connection, const char *pin, struct error *err)
 {
 	unsigned char digest[DIGEST_MAX];
 	int rc = digest_whole(HASH_SHA512, pin, strlen(pin), digest, err);
 
 	if (rc != 0)
 		return rc;
-	if (pthread_mutex_lock(&family->lock) == EOWNERDEAD)
-		pthread_mutex_consistent(&family->lock);
-	rc = secret_bytes_equal(digest, family->refused, sizeof(digest))
+	if (pthread_mutex_lock(&login_state->lock) == EOWNERDEAD)
+		pthread_mutex_consistent(&login_state->lock);
+	rc = secret_bytes_equal(digest, login_state->rejected_pin_digest, sizeof(digest))
 		 ? error_raise(err, ERR_CREDENTIALS)
 		 : application_login(connection, pin, err);
 	if (rc == ERR_CREDENTIALS) {
-		memcpy(family->refused, digest, sizeof(digest));
+		memcpy(login_state->rejected_pin_digest, digest, sizeof(digest));
 		error_add_hint(err, err->hint[0] != '\0' ? " " : "");
 		error_add_hint(err,
 		    "Set CLOUDHSM_PIN to <USERNAME>:<PASSWORD> of a crypto user who is not "
 		    "locked, and restart the application: it does not try this PIN again.");
 	}
-	pthread_mutex_unlock(&family->lock);
+	pthread_mutex_unlock(&login_state->lock);
 	secret_wipe(digest, sizeof(digest));
 	return rc;
 }
@@ -78,5 +79,5 @@ int login_from_environment(struct connection *connection, struct error *err)
 			error_add_hint(err, " For nginx, also add the line 'env CLOUDHSM_PIN;'.");
 		return ERR_LAB;
 	}
-	return log_in_unless_refused(connection, pin, err);
+	return log_in_unless_rejected(connection, pin, err);
 }

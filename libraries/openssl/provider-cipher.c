@@ -21,11 +21,11 @@ static int encrypt_init(void *operation, void *key, const OSSL_PARAM *params)
 	    operation_software(operation), operation_begin(operation, key), params);
 }
 
-static int encrypt(void *operation, unsigned char *out, size_t *out_len, size_t room,
+static int encrypt(void *operation, unsigned char *out, size_t *out_len, size_t out_size,
     const unsigned char *in, size_t len)
 {
 	return ASYM_CIPHER(encrypt, ENCRYPT)(
-	    operation_software(operation), out, out_len, room, in, len);
+	    operation_software(operation), out, out_len, out_size, in, len);
 }
 
 static int decrypt_init(void *operation, void *key, const OSSL_PARAM *params)
@@ -34,7 +34,7 @@ static int decrypt_init(void *operation, void *key, const OSSL_PARAM *params)
 	    operation_software(operation), operation_begin(operation, key), params);
 }
 
-static int decrypt(void *data, unsigned char *out, size_t *out_len, size_t room,
+static int decrypt(void *data, unsigned char *out, size_t *out_len, size_t out_size,
     const unsigned char *in, size_t len)
 {
 	const struct operation *operation = data;
@@ -42,8 +42,8 @@ static int decrypt(void *data, unsigned char *out, size_t *out_len, size_t room,
 
 	if (!operation->is_in_hsm || !out)
 		return ASYM_CIPHER(decrypt, DECRYPT)(
-		    operation->software, out, out_len, room, in, len);
-	*out_len = room;
+		    operation->software, out, out_len, out_size, in, len);
+	*out_len = out_size;
 	return hsm_result(request_decryption(operation, in, len, out, out_len, &err), &err);
 }
 
@@ -84,4 +84,4 @@ static const OSSL_DISPATCH functions[] = {
     {0},
 };
 
-const struct wrappers cipher_wrappers = {.of_kind = {[KIND_RSA] = functions}};
+const struct wrappers cipher_wrappers = {.by_kind = {[KIND_RSA] = functions}};

@@ -36,8 +36,9 @@ static void *new_pem_decoder(void *provider)
  * Reads only one PEM block, as OpenSSL's own decoder does, because the file may also contain
  * certificates.
  */
-static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_CALLBACK *take,
-    void *context, OSSL_PASSPHRASE_CALLBACK *ask UNUSED, void *asker UNUSED)
+static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_CALLBACK *callback,
+    void *context, OSSL_PASSPHRASE_CALLBACK *passphrase_callback UNUSED,
+    void *passphrase_context UNUSED)
 {
 	const struct decoder *decoder = data;
 	BIO *stream = BIO_new_from_core_bio(decoder->streams, in);
@@ -56,7 +57,7 @@ static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_
 
 	crypto_context_leave(before);
 	BIO_free(stream);
-	ok = !is_ours || take(params, context);
+	ok = !is_ours || callback(params, context);
 	OPENSSL_free(label);
 	OPENSSL_free(header);
 	OPENSSL_clear_free(der, (size_t)len);
@@ -129,8 +130,9 @@ static int does_selection(void *provider UNUSED, int selection)
 	return selection == 0 || (selection & OSSL_KEYMGMT_SELECT_PRIVATE_KEY);
 }
 
-static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBACK *take,
-    void *context, OSSL_PASSPHRASE_CALLBACK *ask UNUSED, void *asker UNUSED)
+static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBACK *callback,
+    void *context, OSSL_PASSPHRASE_CALLBACK *passphrase_callback UNUSED,
+    void *passphrase_context UNUSED)
 {
 	const struct decoder *decoder = data;
 	struct provided_key *key =
@@ -145,7 +147,7 @@ static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBAC
 	    OSSL_PARAM_octet_string(OSSL_OBJECT_PARAM_REFERENCE, &decoded, sizeof(decoded)),
 	    OSSL_PARAM_END,
 	};
-	int ok = !key || take(params, context);
+	int ok = !key || callback(params, context);
 
 	provided_key_free(key);
 	return ok;
@@ -156,7 +158,7 @@ static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBAC
  * OpenSSL calls it without checking for NULL.
  */
 static int refuse_export(void *decoder UNUSED, const void *key UNUSED, size_t size UNUSED,
-    OSSL_CALLBACK *take UNUSED, void *context UNUSED)
+    OSSL_CALLBACK *callback UNUSED, void *context UNUSED)
 {
 	return 0;
 }

@@ -57,4 +57,4 @@ static const OSSL_DISPATCH functions[] = {
     {0},
 };
 
-const struct wrappers exchange_wrappers = {.of_kind = {[KIND_EC] = functions}};
+const struct wrappers exchange_wrappers = {.by_kind = {[KIND_EC] = functions}};

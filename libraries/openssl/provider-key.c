@@ -38,7 +38,7 @@ void provided_key_free(void *data)
  * Adjusts a key selection for the default provider. For an HSM key, the default provider has only
  * the public key, so we select that instead of the private key.
  */
-static int in_software(const struct provided_key *key, int selection)
+static int software_selection(const struct provided_key *key, int selection)
 {
 	if (!key->is_in_hsm || !(selection & PRIVATE))
 		return selection;
@@ -71,7 +71,7 @@ static BIGNUM *number_of(const OSSL_PARAM *params, const char *name)
 static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *number)
 {
 	BIGNUM *secret, *prime;
-	bool is_one;
+	bool matches;
 
 	if (kind != KIND_RSA &&
 	    (kind != KIND_EC || !OSSL_PARAM_locate_const(params, OSSL_PKEY_PARAM_PUB_KEY)))
@@ -79,14 +79,14 @@ static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *num
 	secret =
 	    number_of(params, kind == KIND_RSA ? OSSL_PKEY_PARAM_RSA_D : OSSL_PKEY_PARAM_PRIV_KEY);
 	prime = number_of(params, OSSL_PKEY_PARAM_RSA_FACTOR1);
-	is_one = kind == KIND_RSA ? reference_read_rsa(secret, prime, number)
-				  : reference_read(secret, number);
+	matches = kind == KIND_RSA ? reference_read_rsa(secret, prime, number)
+				   : reference_read(secret, number);
 	BN_clear_free(secret);
 	BN_clear_free(prime);
-	return is_one;
+	return matches;
 }
 
-static int note_public_half(struct provided_key *key, const OSSL_PARAM *params)
+static int record_public_key(struct provided_key *key, const OSSL_PARAM *params)
 {
 	/*
 	 * For EC keys, request the encoded public key, which is uncompressed regardless of the
@@ -94,8 +94,9 @@ static int note_public_half(struct provided_key *key, const OSSL_PARAM *params)
 	 */
 	const char *name =
 	    key->kind == KIND_EC ? OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY : OSSL_PKEY_PARAM_PUB_KEY;
-	unsigned char half[PUBLIC_HALF_MAX];
-	OSSL_PARAM asked[] = {OSSL_PARAM_octet_string(name, half, sizeof(half)), OSSL_PARAM_END};
+	unsigned char public_key[PUBLIC_KEY_MAX];
+	OSSL_PARAM requested[] = {
+	    OSSL_PARAM_octet_string(name, public_key, sizeof(public_key)), OSSL_PARAM_END};
 	struct error err = ERROR_INIT;
 	int rc;
 
@@ -104,8 +105,9 @@ static int note_public_half(struct provided_key *key, const OSSL_PARAM *params)
 
 		rc = reference_set_modulus(&key->reference, modulus, &err);
 		BN_free(modulus);
-	} else if (get_params(key, asked) && OSSL_PARAM_modified(asked)) {
-		rc = reference_set_public(&key->reference, half, asked->return_size, &err);
+	} else if (get_params(key, requested) && OSSL_PARAM_modified(requested)) {
+		rc =
+		    reference_set_public(&key->reference, public_key, requested->return_size, &err);
 	} else {
 		rc = error_raise(&err, ERR_KEY_NUMBERS, "the public key is missing");
 	}
@@ -125,8 +127,8 @@ static int import_key(void *data, int selection, const OSSL_PARAM *params)
 	if ((selection & PRIVATE) && is_reference(key->kind, params, &key->reference.number))
 		key->is_in_hsm = true;
 	return KEYMGMT(key->kind, import, IMPORT)(
-		   key->software, in_software(key, selection), params) &&
-	       (!key->is_in_hsm || (note_public_half(key, params) && get_params(key, size)));
+		   key->software, software_selection(key, selection), params) &&
+	       (!key->is_in_hsm || (record_public_key(key, params) && get_params(key, size)));
 }
 
 static int import_all(const OSSL_PARAM *params, void *key)
@@ -156,27 +158,27 @@ struct provided_key *provided_key_from(
  * Exporting the private part of an HSM key fails without raising an error. The failure makes
  * OpenSSL use this provider for the key instead of another one.
  */
-static int export_key(void *data, int selection, OSSL_CALLBACK *take, void *context)
+static int export_key(void *data, int selection, OSSL_CALLBACK *callback, void *context)
 {
 	const struct provided_key *key = data;
 
 	if (key->is_in_hsm && (selection & PRIVATE))
 		return 0;
-	return KEYMGMT(key->kind, export, EXPORT)(key->software, selection, take, context);
+	return KEYMGMT(key->kind, export, EXPORT)(key->software, selection, callback, context);
 }
 
 static void *copy(const void *data, int selection)
 {
 	const struct provided_key *key = data;
-	struct provided_key *made = wrap(
-	    key->kind, KEYMGMT(key->kind, dup, DUP)(key->software, in_software(key, selection)));
+	struct provided_key *duplicate = wrap(key->kind,
+	    KEYMGMT(key->kind, dup, DUP)(key->software, software_selection(key, selection)));
 
-	if (made && (selection & PRIVATE)) {
-		made->is_in_hsm = key->is_in_hsm;
-		made->reference = key->reference;
-		made->signature_max = key->signature_max;
+	if (duplicate && (selection & PRIVATE)) {
+		duplicate->is_in_hsm = key->is_in_hsm;
+		duplicate->reference = key->reference;
+		duplicate->signature_max = key->signature_max;
 	}
-	return made;
+	return duplicate;
 }
 
 /*
@@ -199,7 +201,8 @@ static int has(const void *data, int selection)
 {
 	const struct provided_key *key = data;
 
-	return key && KEYMGMT(key->kind, has, HAS)(key->software, in_software(key, selection));
+	return key &&
+	       KEYMGMT(key->kind, has, HAS)(key->software, software_selection(key, selection));
 }
 
 static int validate(const void *data, int selection, int depth)
@@ -207,7 +210,7 @@ static int validate(const void *data, int selection, int depth)
 	const struct provided_key *key = data;
 
 	return KEYMGMT(key->kind, validate, VALIDATE)(
-	    key->software, in_software(key, selection), depth);
+	    key->software, software_selection(key, selection), depth);
 }
 
 static int match(const void *one, const void *other, int selection)
@@ -215,7 +218,7 @@ static int match(const void *one, const void *other, int selection)
 	const struct provided_key *a = one, *b = other;
 
 	return KEYMGMT(a->kind, match, MATCH)(
-	    a->software, b->software, in_software(a, in_software(b, selection)));
+	    a->software, b->software, software_selection(a, software_selection(b, selection)));
 }
 
 /* The provider generates all keys in software, including ephemeral ECDHE keys. */

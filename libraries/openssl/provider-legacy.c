@@ -18,11 +18,11 @@ static ecdsa_sign_der_fn *sign_guarded;
 static bool is_preferred_provider(void)
 {
 	const char *name = NULL;
-	OSSL_PARAM asked[] = {
+	OSSL_PARAM requested[] = {
 	    OSSL_PARAM_utf8_ptr(OSSL_PROV_PARAM_NAME, (void *)&name, 0), OSSL_PARAM_END};
 	EVP_SIGNATURE *ecdsa = EVP_SIGNATURE_fetch(NULL, "ECDSA", NULL);
 	bool is_ours = ecdsa &&
-		       OSSL_PROVIDER_get_params(EVP_SIGNATURE_get0_provider(ecdsa), asked) &&
+		       OSSL_PROVIDER_get_params(EVP_SIGNATURE_get0_provider(ecdsa), requested) &&
 		       name == front_end.name;
 
 	EVP_SIGNATURE_free(ecdsa);

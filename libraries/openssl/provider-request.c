@@ -82,7 +82,7 @@ static int read_settings(const struct operation *operation, int (*get)(void *, O
     struct settings *settings, struct error *err)
 {
 	void *label = NULL;
-	OSSL_PARAM asked[] = {
+	OSSL_PARAM requested[] = {
 	    OSSL_PARAM_octet_ptr(OSSL_ASYM_CIPHER_PARAM_OAEP_LABEL, &label, 0),
 	    OSSL_PARAM_int(OSSL_PKEY_PARAM_PAD_MODE, &settings->padding),
 	    OSSL_PARAM_int(OSSL_SIGNATURE_PARAM_PSS_SALTLEN, &settings->salt),
@@ -94,10 +94,10 @@ static int read_settings(const struct operation *operation, int (*get)(void *, O
 	    OSSL_PARAM_END,
 	};
 
-	if (!get(operation->software, asked))
+	if (!get(operation->software, requested))
 		return error_raise(
 		    err, ERR_LAB, "OpenSSL did not provide the parameters of the operation");
-	settings->has_label = OSSL_PARAM_modified(asked) && asked->return_size > 0;
+	settings->has_label = OSSL_PARAM_modified(requested) && requested->return_size > 0;
 	return 0;
 }
 
@@ -174,7 +174,7 @@ int request_signature(const struct operation *operation, const unsigned char *da
  * Copies the TLS premaster secret to 'out' if the block's padding and version are valid. To avoid a
  * timing leak, this function doesn't branch on the block's contents.
  */
-static void take_premaster(
+static void extract_premaster(
     const unsigned char *block, size_t len, const unsigned versions[2], unsigned char *out)
 {
 	const unsigned char *secret = block + len - PREMASTER_LEN;
@@ -198,7 +198,7 @@ static void take_premaster(
 static int decrypt_premaster(const struct reference *key, const struct request *request,
     const unsigned versions[2], unsigned char *out, size_t *out_len, struct error *err)
 {
-	unsigned char block[PUBLIC_HALF_MAX];
+	unsigned char block[PUBLIC_KEY_MAX];
 	size_t len = sizeof(block);
 	int rc;
 
@@ -208,7 +208,7 @@ static int decrypt_premaster(const struct reference *key, const struct request *
 		return error_raise(err, ERR_DECRYPTION);
 	rc = hsm_request(key, request, block, &len, err);
 	if (rc == 0) {
-		take_premaster(block, len, versions, out);
+		extract_premaster(block, len, versions, out);
 		*out_len = PREMASTER_LEN;
 	}
 	secret_wipe(block, len);

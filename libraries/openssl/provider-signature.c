@@ -58,11 +58,11 @@ static int set_params(void *operation, const OSSL_PARAM *params)
 static int begin_hash(struct operation *operation)
 {
 	char name[HASH_NAME_SIZE] = "";
-	OSSL_PARAM asked[] = {
+	OSSL_PARAM requested[] = {
 	    OSSL_PARAM_utf8_string(OSSL_SIGNATURE_PARAM_DIGEST, name, sizeof(name)),
 	    OSSL_PARAM_END};
 	EVP_MD *function =
-	    get_params(operation, asked) ? EVP_MD_fetch(software.library, name, NULL) : NULL;
+	    get_params(operation, requested) ? EVP_MD_fetch(software.library, name, NULL) : NULL;
 	int ok;
 
 	operation->hash = EVP_MD_CTX_new();
@@ -71,7 +71,7 @@ static int begin_hash(struct operation *operation)
 	return ok;
 }
 
-static int add_piece(struct operation *operation, const unsigned char *in, size_t len)
+static int add_data(struct operation *operation, const unsigned char *in, size_t len)
 {
 	if (operation->hash)
 		return EVP_DigestUpdate(operation->hash, in, len);
@@ -80,26 +80,26 @@ static int add_piece(struct operation *operation, const unsigned char *in, size_
 }
 
 static int sign_in_hsm(const struct operation *operation, unsigned char *out, size_t *out_len,
-    size_t room, const unsigned char *in, size_t len)
+    size_t out_size, const unsigned char *in, size_t len)
 {
 	struct error err = ERROR_INIT;
 
 	/* If 'out' is NULL, the caller is only asking for the maximum signature size. */
-	*out_len = out ? room : operation->signature_max;
+	*out_len = out ? out_size : operation->signature_max;
 	return !out || hsm_result(request_signature(operation, in, len, out, out_len, &err), &err);
 }
 
-static int sign_pieces(
-    const struct operation *operation, unsigned char *out, size_t *out_len, size_t room)
+static int sign_added_data(
+    const struct operation *operation, unsigned char *out, size_t *out_len, size_t out_size)
 {
 	unsigned char hash[EVP_MAX_MD_SIZE];
 	unsigned len = 0;
 
 	if (!operation->hash || !out)
-		return sign_in_hsm(
-		    operation, out, out_len, room, operation->message.data, operation->message.len);
+		return sign_in_hsm(operation, out, out_len, out_size, operation->message.data,
+		    operation->message.len);
 	return EVP_DigestFinal_ex(operation->hash, hash, &len) &&
-	       sign_in_hsm(operation, out, out_len, room, hash, len);
+	       sign_in_hsm(operation, out, out_len, out_size, hash, len);
 }
 
 static int sign_init(void *operation, void *key, const OSSL_PARAM *params)
@@ -114,12 +114,12 @@ static int sign_init(void *operation, void *key, const OSSL_PARAM *params)
 	       FORWARD(operation, sign_init, SIGN_INIT, wrapped, params);
 }
 
-static int sign(void *operation, unsigned char *out, size_t *out_len, size_t room,
+static int sign(void *operation, unsigned char *out, size_t *out_len, size_t out_size,
     const unsigned char *in, size_t len)
 {
 	if (is_in_hsm(operation))
-		return sign_in_hsm(operation, out, out_len, room, in, len);
-	return FORWARD(operation, sign, SIGN, out, out_len, room, in, len);
+		return sign_in_hsm(operation, out, out_len, out_size, in, len);
+	return FORWARD(operation, sign, SIGN, out, out_len, out_size, in, len);
 }
 
 static int digest_sign_init(void *operation, const char *hash, void *key, const OSSL_PARAM *params)
@@ -134,25 +134,27 @@ static int digest_sign_init(void *operation, const char *hash, void *key, const 
 static int digest_sign_update(void *operation, const unsigned char *in, size_t len)
 {
 	if (is_in_hsm(operation))
-		return add_piece(operation, in, len);
+		return add_data(operation, in, len);
 	return FORWARD(operation, digest_sign_update, DIGEST_SIGN_UPDATE, in, len);
 }
 
-static int digest_sign_final(void *operation, unsigned char *out, size_t *out_len, size_t room)
+static int digest_sign_final(void *operation, unsigned char *out, size_t *out_len, size_t out_size)
 {
 	if (is_in_hsm(operation))
-		return sign_pieces(operation, out, out_len, room);
-	return FORWARD(operation, digest_sign_final, DIGEST_SIGN_FINAL, out, out_len, room);
+		return sign_added_data(operation, out, out_len, out_size);
+	return FORWARD(operation, digest_sign_final, DIGEST_SIGN_FINAL, out, out_len, out_size);
 }
 
-static int digest_sign(void *operation, unsigned char *out, size_t *out_len, size_t room,
+static int digest_sign(void *operation, unsigned char *out, size_t *out_len, size_t out_size,
     const unsigned char *in, size_t len)
 {
 	if (!is_in_hsm(operation))
-		return FORWARD(operation, digest_sign, DIGEST_SIGN, out, out_len, room, in, len);
+		return FORWARD(
+		    operation, digest_sign, DIGEST_SIGN, out, out_len, out_size, in, len);
 	if (signs_hashes(operation) && out)
-		return add_piece(operation, in, len) && sign_pieces(operation, out, out_len, room);
-	return sign_in_hsm(operation, out, out_len, room, in, len);
+		return add_data(operation, in, len) &&
+		       sign_added_data(operation, out, out_len, out_size);
+	return sign_in_hsm(operation, out, out_len, out_size, in, len);
 }
 
 static int sign_message_init(void *operation, void *key, const OSSL_PARAM *params)
@@ -166,15 +168,15 @@ static int sign_message_init(void *operation, void *key, const OSSL_PARAM *param
 static int sign_message_update(void *operation, const unsigned char *in, size_t len)
 {
 	if (is_in_hsm(operation))
-		return add_piece(operation, in, len);
+		return add_data(operation, in, len);
 	return FORWARD(operation, digest_sign_update, SIGN_MESSAGE_UPDATE, in, len);
 }
 
-static int sign_message_final(void *operation, unsigned char *out, size_t *out_len, size_t room)
+static int sign_message_final(void *operation, unsigned char *out, size_t *out_len, size_t out_size)
 {
 	if (is_in_hsm(operation))
-		return sign_pieces(operation, out, out_len, room);
-	return FORWARD(operation, digest_sign_final, SIGN_MESSAGE_FINAL, out, out_len, room);
+		return sign_added_data(operation, out, out_len, out_size);
+	return FORWARD(operation, digest_sign_final, SIGN_MESSAGE_FINAL, out, out_len, out_size);
 }
 
 static int verify_init(void *operation, void *key, const OSSL_PARAM *params)
@@ -195,10 +197,10 @@ static int verify_recover_init(void *operation, void *key, const OSSL_PARAM *par
 	    operation_begin(operation, key), params);
 }
 
-static int verify_recover(void *operation, unsigned char *out, size_t *out_len, size_t room,
+static int verify_recover(void *operation, unsigned char *out, size_t *out_len, size_t out_size,
     const unsigned char *in, size_t len)
 {
-	return FORWARD(operation, verify_recover, VERIFY_RECOVER, out, out_len, room, in, len);
+	return FORWARD(operation, verify_recover, VERIFY_RECOVER, out, out_len, out_size, in, len);
 }
 
 static int digest_verify_init(

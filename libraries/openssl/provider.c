@@ -102,7 +102,7 @@ static void provide_kind(struct provided *provided, size_t kind)
 			wrapped[each->function_id] = *each;
 	}
 	end = append_functions(provided->functions[kind], provided->wrappers->shared, wrapped);
-	append_functions(end, provided->wrappers->of_kind[kind], wrapped);
+	append_functions(end, provided->wrappers->by_kind[kind], wrapped);
 	provided->algorithms[provided->count++] =
 	    (OSSL_ALGORITHM){theirs->algorithm_names, PROPERTIES, provided->functions[kind]};
 }
@@ -125,7 +125,7 @@ static void prepare(void)
 		if (!keys)
 			continue;
 		for (size_t i = 0; i < ARRAY_LENGTH(operations); i++) {
-			if (operations[i].wrappers->of_kind[kind])
+			if (operations[i].wrappers->by_kind[kind])
 				provide_kind(&operations[i], kind);
 		}
 		*decoder++ = (OSSL_ALGORITHM){keys->algorithm_names,
@@ -161,9 +161,9 @@ static const OSSL_PARAM *gettable(void *provider UNUSED)
 
 static bool set_text(OSSL_PARAM *params, const char *name, const char *text)
 {
-	OSSL_PARAM *asked = OSSL_PARAM_locate(params, name);
+	OSSL_PARAM *requested = OSSL_PARAM_locate(params, name);
 
-	return !asked || OSSL_PARAM_set_utf8_ptr(asked, text);
+	return !requested || OSSL_PARAM_set_utf8_ptr(requested, text);
 }
 
 static int get_params(void *provider UNUSED, OSSL_PARAM *params)
@@ -181,9 +181,9 @@ static int get_params(void *provider UNUSED, OSSL_PARAM *params)
  * unless the provider that manages its keys advertises it.
  */
 static int get_capabilities(
-    void *provider UNUSED, const char *capability, OSSL_CALLBACK *take, void *context)
+    void *provider UNUSED, const char *capability, OSSL_CALLBACK *callback, void *context)
 {
-	return OSSL_PROVIDER_get_capabilities(default_provider, capability, take, context);
+	return OSSL_PROVIDER_get_capabilities(default_provider, capability, callback, context);
 }
 
 /*

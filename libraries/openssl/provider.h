@@ -84,7 +84,7 @@ struct wrappers {
 	 * Functions that need a separate version for each key type, because their arguments don't
 	 * identify the type.
 	 */
-	const OSSL_DISPATCH *of_kind[KINDS];
+	const OSSL_DISPATCH *by_kind[KINDS];
 };
 extern const struct wrappers key_wrappers, signature_wrappers, cipher_wrappers, exchange_wrappers;
 extern const OSSL_DISPATCH pem_decoder[], *const der_decoders[KINDS];

@@ -22,13 +22,13 @@
  * A cache of recent key lookups, protected by the application's mutex. Each entry is valid until
  * the database changes.
  */
-static struct finding {
+static struct lookup {
 	struct reference reference;
 	struct referred_key key;
 	struct revision revision;
 	bool is_found;
-} findings[USE_CACHE_MAX];
-static size_t next_finding;
+} lookups[USE_CACHE_MAX];
+static size_t next_lookup;
 
 bool reference_read(const BIGNUM *private_number, uint64_t *number)
 {
@@ -46,10 +46,10 @@ bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uin
 }
 
 int reference_set_public(
-    struct reference *reference, const void *half, size_t len, struct error *err)
+    struct reference *reference, const void *public_key, size_t len, struct error *err)
 {
 	void *before = crypto_context_enter();
-	int rc = digest_whole(HASH_SHA512, half, len, reference->public_digest, err);
+	int rc = digest_whole(HASH_SHA512, public_key, len, reference->public_digest, err);
 
 	crypto_context_leave(before);
 	reference->public_len = len;
@@ -58,12 +58,13 @@ int reference_set_public(
 
 int reference_set_modulus(struct reference *reference, const BIGNUM *modulus, struct error *err)
 {
-	unsigned char half[PUBLIC_HALF_MAX];
+	unsigned char public_key[PUBLIC_KEY_MAX];
 
-	if (!modulus || BN_num_bytes(modulus) > PUBLIC_HALF_MAX)
+	if (!modulus || BN_num_bytes(modulus) > PUBLIC_KEY_MAX)
 		return error_raise(err, ERR_KEY_NUMBERS,
 		    "the modulus is missing, or is larger than CloudHSM supports");
-	return reference_set_public(reference, half, (size_t)BN_bn2bin(modulus, half), err);
+	return reference_set_public(
+	    reference, public_key, (size_t)BN_bn2bin(modulus, public_key), err);
 }
 
 static int read_spki(
@@ -83,47 +84,47 @@ static int read_spki(
  * Returns true if the key's attributes include its public key. For other key types, the public key
  * must be read from the end of the SubjectPublicKeyInfo.
  */
-static bool view_has_half(const struct key_view *key)
+static bool view_has_public_key(const struct key_view *key)
 {
 	return key->type == KEY_RSA || (key->type == KEY_EC && key->curve != CURVE_ED25519);
 }
 
-static int compare_half(const struct reference *reference, const struct key_view *key,
+static int compare_public_key(const struct reference *reference, const struct key_view *key,
     const struct bytes *spki, bool *is_same, struct error *err)
 {
 	const size_t len = reference->public_len;
-	struct key_number half = {key->modulus.data, key->modulus.len};
+	struct key_number public_key = {key->modulus.data, key->modulus.len};
 	unsigned char digest[DIGEST_MAX];
 	int rc = 0;
 
-	if (key->type == KEY_EC && view_has_half(key))
-		half = key_bare_point(
+	if (key->type == KEY_EC && view_has_public_key(key))
+		public_key = key_bare_point(
 		    key->curve, (struct key_number){key->ec_point.data, key->ec_point.len});
-	else if (!view_has_half(key) && spki->len > len)
-		half = (struct key_number){spki->data + spki->len - len, len};
-	if (half.len == len)
-		rc = digest_whole(HASH_SHA512, half.data, len, digest, err);
-	*is_same = half.len == len && rc == 0 &&
+	else if (!view_has_public_key(key) && spki->len > len)
+		public_key = (struct key_number){spki->data + spki->len - len, len};
+	if (public_key.len == len)
+		rc = digest_whole(HASH_SHA512, public_key.data, len, digest, err);
+	*is_same = public_key.len == len && rc == 0 &&
 		   memcmp(digest, reference->public_digest, sizeof(digest)) == 0;
 	return rc;
 }
 
-static int compare(struct connection *connection, const struct key_view *key,
-    struct finding *finding, struct error *err)
+static int compare(struct connection *connection, const struct key_view *key, struct lookup *lookup,
+    struct error *err)
 {
 	struct bytes spki = BYTES_INIT;
-	int rc = view_has_half(key) ? 0 : read_spki(connection, key->reference, &spki, err);
+	int rc = view_has_public_key(key) ? 0 : read_spki(connection, key->reference, &spki, err);
 
 	if (rc == 0)
-		rc = compare_half(&finding->reference, key, &spki, &finding->is_found, err);
-	if (finding->is_found)
-		finding->key = (struct referred_key){key->reference, key->curve};
+		rc = compare_public_key(&lookup->reference, key, &spki, &lookup->is_found, err);
+	if (lookup->is_found)
+		lookup->key = (struct referred_key){key->reference, key->curve};
 	bytes_done(&spki);
 	return rc;
 }
 
 static int try_key(
-    struct connection *connection, uint64_t handle, struct finding *finding, struct error *err)
+    struct connection *connection, uint64_t handle, struct lookup *lookup, struct error *err)
 {
 	struct key_view key;
 	int rc = key_get(connection, KEY_HANDLE(handle), &key, err);
@@ -131,12 +132,12 @@ static int try_key(
 	if (rc != 0)
 		return rc == ERR_KEY_NOT_SINGLE ? 0 : rc;
 	if (key.class == KEY_CLASS_PRIVATE)
-		rc = compare(connection, &key, finding, err);
+		rc = compare(connection, &key, lookup, err);
 	key_view_done(&key);
 	return rc;
 }
 
-static int try_all(struct application *application, struct finding *finding, struct error *err)
+static int try_all(struct application *application, struct lookup *lookup, struct error *err)
 {
 	struct key_condition is_private = {.attribute = ATTR_CLASS,
 	    .text = key_class_name(KEY_CLASS_PRIVATE),
@@ -146,43 +147,43 @@ static int try_all(struct application *application, struct finding *finding, str
 	size_t count = 0;
 	int rc = key_find(application->connection, &filter, &handles, &count, err);
 
-	for (size_t i = 0; rc == 0 && i < count && !finding->is_found; i++)
-		rc = try_key(application->connection, handles[i], finding, err);
+	for (size_t i = 0; rc == 0 && i < count && !lookup->is_found; i++)
+		rc = try_key(application->connection, handles[i], lookup, err);
 	free(handles);
-	if (finding->is_found)
+	if (lookup->is_found)
 		ports_log(&application->host.ports, LOG_LEVEL_WARN, front_end.log_name,
 		    "The key file names key 0x%016" PRIx64
 		    ", but its public key is that of 0x%016" PRIx64 ", which is used instead",
-		    finding->reference.number, finding->key.handle);
+		    lookup->reference.number, lookup->key.handle);
 	return rc;
 }
 
-static struct finding *finding_of(const struct reference *reference)
+static struct lookup *get_lookup(const struct reference *reference)
 {
-	struct finding *finding;
+	struct lookup *lookup;
 
-	for (finding = findings; finding < findings + USE_CACHE_MAX; finding++) {
-		if (finding->reference.number == reference->number &&
-		    memcmp(finding->reference.public_digest, reference->public_digest,
-			DIGEST_MAX) == 0)
-			return finding;
+	for (lookup = lookups; lookup < lookups + USE_CACHE_MAX; lookup++) {
+		if (lookup->reference.number == reference->number &&
+		    memcmp(lookup->reference.public_digest, reference->public_digest, DIGEST_MAX) ==
+			0)
+			return lookup;
 	}
-	finding = &findings[next_finding++ % USE_CACHE_MAX];
-	*finding = (struct finding){.reference = *reference, .key.handle = reference->number};
-	return finding;
+	lookup = &lookups[next_lookup++ % USE_CACHE_MAX];
+	*lookup = (struct lookup){.reference = *reference, .key.handle = reference->number};
+	return lookup;
 }
 
-static int refresh(struct application *application, struct finding *finding, struct error *err)
+static int refresh(struct application *application, struct lookup *lookup, struct error *err)
 {
 	int rc;
 
-	finding->is_found = false;
-	finding->revision.is_known = false;
-	rc = try_key(application->connection, finding->key.handle, finding, err);
-	if (rc == 0 && !finding->is_found && guess_holds(GUESS_OPENSSL_DETAILS))
-		rc = try_all(application, finding, err);
+	lookup->is_found = false;
+	lookup->revision.is_known = false;
+	rc = try_key(application->connection, lookup->key.handle, lookup, err);
+	if (rc == 0 && !lookup->is_found && guess_holds(GUESS_OPENSSL_DETAILS))
+		rc = try_all(application, lookup, err);
 	if (rc == 0)
-		finding->revision = application->revision;
+		lookup->revision = application->revision;
 	return rc;
 }
 
@@ -192,7 +193,7 @@ static bool is_referred_to(
 	bool is_same = false;
 
 	return key->class == KEY_CLASS_PRIVATE &&
-	       compare_half(reference, key, spki, &is_same, NULL) == 0 && is_same;
+	       compare_public_key(reference, key, spki, &is_same, NULL) == 0 && is_same;
 }
 
 static int refuse_absent(
@@ -221,29 +222,29 @@ static int refuse_absent(
 int reference_find(struct application *application, const struct reference *reference,
     struct referred_key *key, struct error *err)
 {
-	struct finding *finding = finding_of(reference);
+	struct lookup *lookup = get_lookup(reference);
 	int rc = 0;
 
 	/*
 	 * Refresh a copy of the cache entry, because another thread may reuse the entry while this
 	 * thread waits for the key to become available.
 	 */
-	if (!revision_equal(&finding->revision, &application->revision)) {
-		struct finding fresh = *finding;
+	if (!revision_equal(&lookup->revision, &application->revision)) {
+		struct lookup fresh = *lookup;
 
 		rc = refresh(application, &fresh, err);
-		finding = finding_of(reference);
-		*finding = fresh;
+		lookup = get_lookup(reference);
+		*lookup = fresh;
 	}
 	if (rc != 0)
 		return rc;
-	if (!finding->is_found)
+	if (!lookup->is_found)
 		return refuse_absent(application, reference, err);
-	*key = finding->key;
+	*key = lookup->key;
 	return 0;
 }
 
 void reference_forget(void)
 {
-	memset(findings, 0, sizeof(findings));
+	memset(lookups, 0, sizeof(lookups));
 }

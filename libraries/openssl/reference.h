@@ -14,7 +14,7 @@
 struct application;
 
 /* Size of the largest supported public key (ML-DSA-87), in bytes. */
-#define PUBLIC_HALF_MAX 2592
+#define PUBLIC_KEY_MAX 2592
 
 /*
  * Identifies an HSM key by its key reference and a digest of its public key. The digest covers the
@@ -38,7 +38,7 @@ bool reference_read(const BIGNUM *private_number, uint64_t *number);
 bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number);
 /* Stores the length and digest of the public key in 'reference'. */
 MUST_CHECK int reference_set_public(
-    struct reference *reference, const void *half, size_t len, struct error *err);
+    struct reference *reference, const void *public_key, size_t len, struct error *err);
 MUST_CHECK int reference_set_modulus(
     struct reference *reference, const BIGNUM *modulus, struct error *err);
 

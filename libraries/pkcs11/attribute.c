@@ -64,7 +64,7 @@ struct rule {
 	/*
 	 * For each way of creating a key, the set of keys whose template may contain the attribute.
 	 */
-	unsigned given[MAKINGS];
+	unsigned allowed[ORIGINS];
 };
 #define ALWAYS ALL, ALL, ALL, ALL
 #define NEVER READ_ONLY, READ_ONLY, READ_ONLY, READ_ONLY
@@ -124,7 +124,7 @@ static const struct rule rules[] = {
 /* Returns the rule for an attribute type, or NULL if the type is unknown. */
 static const struct rule *find_rule(CK_ATTRIBUTE_TYPE type)
 {
-	static const struct rule given_flag = {0, FORM_FLAG, ALL, {ALWAYS}};
+	static const struct rule settable_flag = {0, FORM_FLAG, ALL, {ALWAYS}};
 	static const struct rule read_only_flag = {0, FORM_FLAG, ALL, {NEVER}};
 	enum key_attribute flag;
 
@@ -135,7 +135,8 @@ static const struct rule *find_rule(CK_ATTRIBUTE_TYPE type)
 	flag = key_attribute_from_pkcs11(type);
 	if (flag == ATTR_COUNT || key_attribute_kind(flag) != ATTRIBUTE_BOOL)
 		return NULL;
-	return (key_attribute_rows[flag].traits & SET_AT_CREATION) ? &given_flag : &read_only_flag;
+	return (key_attribute_rows[flag].traits & SET_AT_CREATION) ? &settable_flag
+								   : &read_only_flag;
 }
 
 static bool contains(unsigned keys, enum key_type type, enum key_class class)
@@ -243,7 +244,7 @@ static struct result append(
 	return bytes_failed(value) ? refuse_memory() : RESULT_OK;
 }
 
-bool attribute_is_of(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
+bool attribute_applies_to(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
 {
 	const struct rule *rule = find_rule(type);
 
@@ -261,7 +262,7 @@ bool attribute_is_readable(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
  * Returns a hint if the attribute belongs to the other key of the pair, or an empty string
  * otherwise. Confusing the public and private keys is a common mistake.
  */
-static const char *other_half(unsigned keys, enum key_type type, enum key_class class)
+static const char *other_key_hint(unsigned keys, enum key_type type, enum key_class class)
 {
 	if (class == KEY_CLASS_PUBLIC && contains(keys, type, KEY_CLASS_PRIVATE))
 		return ". It is an attribute of the private key";
@@ -281,14 +282,14 @@ struct result attribute_read(
 	if (!contains(rule->readable, key->type, key->class))
 		return refuse_harmless(CKR_ATTRIBUTE_TYPE_INVALID, "%ss don't have %s%s",
 		    key_kind_name(key->type, key->class).text, attribute_name(type).text,
-		    other_half(rule->readable, key->type, key->class));
+		    other_key_hint(rule->readable, key->type, key->class));
 	return append(key, type, rule->form, value);
 }
 
-struct result attribute_may_be_given(
-    CK_ATTRIBUTE_TYPE type, enum making making, enum key_type key_type, enum key_class class)
+struct result attribute_check_allowed(
+    CK_ATTRIBUTE_TYPE type, enum origin origin, enum key_type key_type, enum key_class class)
 {
-	static const char *const verbs[MAKINGS] = {
+	static const char *const verbs[ORIGINS] = {
 	    "generating", "importing", "unwrapping", "deriving"};
 	const struct rule *rule = find_rule(type);
 
@@ -296,28 +297,28 @@ struct result attribute_may_be_given(
 		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
 		    "CloudHSM keys don't have %s" FIX "Remove the attribute from the template",
 		    attribute_name(type).text);
-	if (rule->given[making] == TYPE_INVALID)
+	if (rule->allowed[origin] == TYPE_INVALID)
 		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
 		    "%s is not allowed in a template for %s keys" FIX
 		    "Remove the attribute from the template",
-		    attribute_name(type).text, verbs[making]);
-	if (rule->given[making] == READ_ONLY)
+		    attribute_name(type).text, verbs[origin]);
+	if (rule->allowed[origin] == READ_ONLY)
 		return refuse(CKR_ATTRIBUTE_READ_ONLY,
 		    "%s is read-only, because the HSM sets it" FIX
 		    "Remove the attribute from the template",
 		    attribute_name(type).text);
-	if (!contains(rule->given[making], key_type, class))
+	if (!contains(rule->allowed[origin], key_type, class))
 		return refuse(CKR_TEMPLATE_INCONSISTENT,
 		    "%s is not allowed in a template for %s %ss%s" FIX
 		    "Remove the attribute from this template, even if its value is false",
-		    attribute_name(type).text, verbs[making], key_kind_name(key_type, class).text,
-		    other_half(rule->given[making], key_type, class));
+		    attribute_name(type).text, verbs[origin], key_kind_name(key_type, class).text,
+		    other_key_hint(rule->allowed[origin], key_type, class));
 	/*
 	 * pkcs11-tool requests encryption even for generic secrets. Outside strict mode, we accept
 	 * the attribute, although such a key can never encrypt.
 	 */
 	if (key_type == KEY_GENERIC_SECRET && (type == CKA_ENCRYPT || type == CKA_DECRYPT))
-		return tolerate(LENIENCY_PKCS11_SECRET_ENCRYPTS, CKR_TEMPLATE_INCONSISTENT);
+		return refuse_if_strict(LENIENCY_PKCS11_SECRET_ENCRYPTS, CKR_TEMPLATE_INCONSISTENT);
 	return RESULT_OK;
 }
 

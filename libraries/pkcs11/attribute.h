@@ -16,20 +16,20 @@ struct result attribute_read(
     const struct key_view *key, CK_ATTRIBUTE_TYPE type, struct bytes *value);
 
 /* Returns true if keys of this type and class have the attribute. Nothing is logged. */
-bool attribute_is_of(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
+bool attribute_applies_to(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
 /* Returns true if the key has the attribute and its value is not secret. Nothing is logged. */
 bool attribute_is_readable(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
 
 /* The ways to create a key. Each way allows different attributes in the template. */
-enum making { MADE_GENERATED, MADE_CREATED, MADE_UNWRAPPED, MADE_DERIVED, MAKINGS };
+enum origin { ORIGIN_GENERATED, ORIGIN_IMPORTED, ORIGIN_UNWRAPPED, ORIGIN_DERIVED, ORIGINS };
 
 /*
  * Checks that an attribute is allowed in the template for a new key. Returns
  * CKR_ATTRIBUTE_READ_ONLY, CKR_TEMPLATE_INCONSISTENT, or CKR_ATTRIBUTE_TYPE_INVALID if the
  * attribute is not allowed.
  */
-struct result attribute_may_be_given(
-    CK_ATTRIBUTE_TYPE type, enum making making, enum key_type key_type, enum key_class class);
+struct result attribute_check_allowed(
+    CK_ATTRIBUTE_TYPE type, enum origin origin, enum key_type key_type, enum key_class class);
 /*
  * Converts a Boolean PKCS #11 attribute type to the corresponding key_attribute. Returns ATTR_COUNT
  * if the type is not a Boolean attribute that is stored with the key.
@@ -44,7 +44,7 @@ struct result object_read(
  * Returns true if the object exists and the logged-in user can see it. Certificates are considered
  * only if 'include_certificates' is true.
  */
-bool object_exists(const struct session *session, uint64_t object, bool counts_certificates);
+bool object_exists(const struct session *session, uint64_t object, bool include_certificates);
 /* Looks up the class of a key. Returns false if the logged-in user can't see the key. */
 bool object_class(const struct session *session, CK_OBJECT_HANDLE handle, enum key_class *class);
 /* Implements C_SetAttributeValue. */
@@ -58,7 +58,7 @@ struct result object_find_init(
  * so the next call still returns them.
  */
 struct result object_find(
-    struct session *session, CK_OBJECT_HANDLE *handles, CK_ULONG most, CK_ULONG *count);
+    struct session *session, CK_OBJECT_HANDLE *handles, CK_ULONG max_count, CK_ULONG *count);
 struct result object_find_final(struct session *session);
 
 #endif

@@ -13,12 +13,12 @@
 void cache_clear(void)
 {
 	use_cache_clear(&module.application.keys);
-	if (module.known.is_known)
-		key_view_done(&module.known.view);
-	module.known.is_known = false;
+	if (module.last_key.is_valid)
+		key_view_done(&module.last_key.view);
+	module.last_key.is_valid = false;
 	certificates_free(module.certificates.certificates, module.certificates.count);
-	module.certificates = (struct known_certificates){.is_known = false};
-	module.changes++;
+	module.certificates = (struct certificate_cache){.is_valid = false};
+	module.cache_generation++;
 }
 
 /* Maps each operation to the attribute that must be true for a key to perform it. */
@@ -32,7 +32,7 @@ static const CK_ATTRIBUTE_TYPE usages[] = {
 static int open_key(const struct session *session, struct operation *operation,
     struct key_use **use, struct error *err)
 {
-	operation->changes = module.changes;
+	operation->cache_generation = module.cache_generation;
 	return use_cache_open(
 	    &module.application.keys, session_connection(session), &operation->wanted, use, err);
 }
@@ -46,7 +46,7 @@ static struct result refuse_use(const struct operation *operation, const struct 
  * Returns true if only an HSM could detect this error. The library detects a missing login or an
  * unknown handle without contacting an HSM.
  */
-static bool is_about_key(
+static bool is_detected_by_hsm(
     const struct session *session, const struct operation *operation, enum error_code cause)
 {
 	if (cause == ERR_KEY_NOT_SINGLE)
@@ -65,7 +65,7 @@ struct result cache_open_key(const struct session *session, struct operation *op
 	if (*cause == ERR_OK)
 		return RESULT_OK;
 	if (config_validate_key_at_init(module.application.host.config, session->slot) ||
-	    !is_about_key(session, operation, *cause))
+	    !is_detected_by_hsm(session, operation, *cause))
 		return refuse_use(operation, &err);
 	guess_record(GUESS_PKCS11_LATE_REFUSAL);
 	operation->deferred = malloc(sizeof(err));
@@ -80,7 +80,7 @@ struct result cache_open_key(const struct session *session, struct operation *op
  * Functions such as C_Encrypt can't return errors about the key, and only signing and decryption
  * can report a missing login.
  */
-static bool lacks_code(enum key_purpose purpose, enum error_code cause)
+static bool has_no_return_code(enum key_purpose purpose, enum error_code cause)
 {
 	if (cause == ERR_USER_REQUIRED || cause == ERR_CRYPTO_USER_REQUIRED)
 		return purpose != KEY_TO_SIGN && purpose != KEY_TO_DECRYPT;
@@ -101,7 +101,8 @@ static struct result reopen_key(const struct session *session, struct operation 
 	}
 	result = refuse_use(operation, &err);
 	operation_end(operation);
-	return lacks_code(purpose, err.code) ? with_code(result, CKR_FUNCTION_FAILED) : result;
+	return has_no_return_code(purpose, err.code) ? with_code(result, CKR_FUNCTION_FAILED)
+						     : result;
 }
 
 struct result cache_recheck_key(const struct session *session, struct operation *operation)
@@ -112,7 +113,8 @@ struct result cache_recheck_key(const struct session *session, struct operation 
 	 * There is nothing to check if the operation has no open key, as when hashing, or if the
 	 * cache hasn't been cleared since the key was opened.
 	 */
-	if ((!operation->use && !operation->cipher) || operation->changes == module.changes)
+	if ((!operation->use && !operation->cipher) ||
+	    operation->cache_generation == module.cache_generation)
 		return RESULT_OK;
 	return reopen_key(session, operation);
 }

@@ -63,7 +63,7 @@ struct result call_request(const struct session *session, struct operation *oper
  * Use this macro only inside a macro that defines the session 's', such as WITH_SESSION.
  */
 #define RESOLVING(handle, code, expression)                                                        \
-	(is_ok(result = handle_take(s, &(handle), (code))) ? (expression) : result)
+	(is_ok(result = handle_resolve(s, &(handle), (code))) ? (expression) : result)
 #define ON_OBJECT(handle, expression) RESOLVING(handle, CKR_OBJECT_HANDLE_INVALID, expression)
 #define ON_KEY(handle, expression) RESOLVING(handle, CKR_KEY_HANDLE_INVALID, expression)
 

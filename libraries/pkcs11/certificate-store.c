@@ -14,38 +14,38 @@
 
 /* Specifies whether a certificate template may set an attribute. */
 enum rule {
-	RULE_FREE,
-	RULE_NEEDED,
-	RULE_ONCE, /* The attribute is optional, and can't be changed later. */
-	RULE_TRUE, /* The attribute is always true, even if the template omits it. */
+	RULE_MODIFIABLE,
+	RULE_REQUIRED,
+	RULE_OPTIONAL, /* The attribute is optional, and can't be changed later. */
+	RULE_TRUE,     /* The attribute is always true, even if the template omits it. */
 	RULE_FALSE,
-	RULE_SET, /* The HSM computes the value. */
+	RULE_COMPUTED, /* The HSM computes the value. */
 };
 
 static const struct {
 	CK_ATTRIBUTE_TYPE type;
 	enum rule rule;
-	CK_ULONG most; /* Maximum length of the value, in bytes. */
+	CK_ULONG max_len; /* Maximum length of the value, in bytes. */
 } attributes[] = {
-    {CKA_CLASS, RULE_NEEDED, sizeof(CK_ULONG)},
-    {CKA_CERTIFICATE_TYPE, RULE_NEEDED, sizeof(CK_ULONG)},
-    {CKA_SUBJECT, RULE_NEEDED, 16384},
-    {CKA_VALUE, RULE_NEEDED, 32768},
-    {CKA_LABEL, RULE_FREE, 127},
-    {CKA_ID, RULE_FREE, 128},
-    {CKA_ISSUER, RULE_ONCE, 16384},
-    {CKA_SERIAL_NUMBER, RULE_ONCE, 128},
-    {CKA_START_DATE, RULE_ONCE, sizeof(CK_DATE)},
-    {CKA_END_DATE, RULE_ONCE, sizeof(CK_DATE)},
-    {CKA_PUBLIC_KEY_INFO, RULE_ONCE, 16384},
-    {CKA_CERTIFICATE_CATEGORY, RULE_ONCE, sizeof(CK_ULONG)},
+    {CKA_CLASS, RULE_REQUIRED, sizeof(CK_ULONG)},
+    {CKA_CERTIFICATE_TYPE, RULE_REQUIRED, sizeof(CK_ULONG)},
+    {CKA_SUBJECT, RULE_REQUIRED, 16384},
+    {CKA_VALUE, RULE_REQUIRED, 32768},
+    {CKA_LABEL, RULE_MODIFIABLE, 127},
+    {CKA_ID, RULE_MODIFIABLE, 128},
+    {CKA_ISSUER, RULE_OPTIONAL, 16384},
+    {CKA_SERIAL_NUMBER, RULE_OPTIONAL, 128},
+    {CKA_START_DATE, RULE_OPTIONAL, sizeof(CK_DATE)},
+    {CKA_END_DATE, RULE_OPTIONAL, sizeof(CK_DATE)},
+    {CKA_PUBLIC_KEY_INFO, RULE_OPTIONAL, 16384},
+    {CKA_CERTIFICATE_CATEGORY, RULE_OPTIONAL, sizeof(CK_ULONG)},
     {CKA_TOKEN, RULE_TRUE, 1},
     {CKA_MODIFIABLE, RULE_TRUE, 1},
     {CKA_DESTROYABLE, RULE_TRUE, 1},
     {CKA_PRIVATE, RULE_FALSE, 1},
     {CKA_COPYABLE, RULE_FALSE, 1},
     {CKA_TRUSTED, RULE_FALSE, 1},
-    {CKA_CHECK_VALUE, RULE_SET, CHECK_VALUE_LEN},
+    {CKA_CHECK_VALUE, RULE_COMPUTED, CHECK_VALUE_LEN},
 };
 
 #define N_ATTRIBUTES ARRAY_LENGTH(attributes)
@@ -59,19 +59,20 @@ static size_t find_rule(CK_ATTRIBUTE_TYPE type)
 	return i;
 }
 
-bool store_knows(CK_ATTRIBUTE_TYPE type)
+bool certificate_store_has_attribute(CK_ATTRIBUTE_TYPE type)
 {
 	return find_rule(type) < N_ATTRIBUTES;
 }
 
 #define UNKNOWN_ATTRIBUTE "CloudHSM certificates don't have %s"
 
-bool store_has(const struct session *session)
+bool certificate_store_is_enabled(const struct session *session)
 {
 	return config_certificate_storage(module.application.host.config, session->slot);
 }
 
-struct result store_count(const struct session *session, enum certificate_call call)
+struct result certificate_store_count_call(
+    const struct session *session, enum certificate_call call)
 {
 	struct error err = ERROR_INIT;
 	int rc = certificate_count_call(session_connection(session), call, &err);
@@ -85,17 +86,17 @@ struct result store_count(const struct session *session, enum certificate_call c
  */
 static struct result load(const struct session *session)
 {
-	struct known_certificates *known = &module.certificates;
+	struct certificate_cache *cache = &module.certificates;
 	struct error err = ERROR_INIT;
 
-	if (known->is_known && known->slot == session->slot)
+	if (cache->is_valid && cache->slot == session->slot)
 		return RESULT_OK;
-	certificates_free(known->certificates, known->count);
-	*known = (struct known_certificates){.slot = session->slot};
+	certificates_free(cache->certificates, cache->count);
+	*cache = (struct certificate_cache){.slot = session->slot};
 	if (certificate_list(
-		session_connection(session), &known->certificates, &known->count, &err) != 0)
+		session_connection(session), &cache->certificates, &cache->count, &err) != 0)
 		return refuse_error(&err);
-	known->is_known = true;
+	cache->is_valid = true;
 	return RESULT_OK;
 }
 
@@ -112,7 +113,8 @@ static struct result find(
 	return is_ok(result) ? refuse_handle(CKR_OBJECT_HANDLE_INVALID, object) : result;
 }
 
-struct result store_at(const struct session *session, size_t index, CK_OBJECT_HANDLE *object)
+struct result certificate_store_id_at(
+    const struct session *session, size_t index, CK_OBJECT_HANDLE *object)
 {
 	struct result result = load(session);
 
@@ -137,10 +139,10 @@ static const unsigned char *find_pair(
 
 	bytes_reader_init(&reader, pairs->data, pairs->len);
 	while (!bytes_reader_at_end(&reader) && !reader.failed) {
-		bool is_it = bytes_read_u64(&reader) == type;
+		bool is_match = bytes_read_u64(&reader) == type;
 		const unsigned char *value = bytes_read_blob(&reader, len);
 
-		if (is_it && !reader.failed)
+		if (is_match && !reader.failed)
 			return value ? value : (const unsigned char *)"";
 	}
 	return NULL;
@@ -166,7 +168,7 @@ static struct result append_check_value(const struct bytes *pairs, struct bytes 
 	return RESULT_OK;
 }
 
-struct result store_read(const struct session *session, CK_OBJECT_HANDLE object,
+struct result certificate_store_read(const struct session *session, CK_OBJECT_HANDLE object,
     CK_ATTRIBUTE_TYPE type, struct bytes *value)
 {
 	const struct certificate *certificate = NULL;
@@ -184,17 +186,17 @@ struct result store_read(const struct session *session, CK_OBJECT_HANDLE object,
 		bytes_append(value, given, len);
 	else if (attributes[rule].rule == RULE_TRUE || attributes[rule].rule == RULE_FALSE)
 		bytes_append_u8(value, attributes[rule].rule == RULE_TRUE);
-	else if (attributes[rule].rule == RULE_SET)
+	else if (attributes[rule].rule == RULE_COMPUTED)
 		result = append_check_value(&certificate->attributes, value);
 	else if (type == CKA_CERTIFICATE_CATEGORY)
 		bytes_append(value, &(CK_ULONG){0}, sizeof(CK_ULONG));
 	return is_ok(result) && bytes_failed(value) ? refuse_memory() : result;
 }
 
-static bool is_number(const CK_ATTRIBUTE *attribute, CK_ULONG wanted)
+static bool is_number(const CK_ATTRIBUTE *attribute, CK_ULONG expected)
 {
-	return attribute->ulValueLen == sizeof(wanted) &&
-	       memcmp(attribute->pValue, &wanted, sizeof(wanted)) == 0;
+	return attribute->ulValueLen == sizeof(expected) &&
+	       memcmp(attribute->pValue, &expected, sizeof(expected)) == 0;
 }
 
 static struct result check_value(const CK_ATTRIBUTE *attribute, enum rule rule)
@@ -238,22 +240,22 @@ static struct result check(const CK_ATTRIBUTE *attribute, bool is_new)
 		    UNKNOWN_ATTRIBUTE FIX "Remove the attribute from the template",
 		    attribute_name(attribute->type).text);
 	rule = attributes[index].rule;
-	if (rule == RULE_SET || (!is_new && rule != RULE_FREE))
+	if (rule == RULE_COMPUTED || (!is_new && rule != RULE_MODIFIABLE))
 		return refuse(CKR_ATTRIBUTE_READ_ONLY,
 		    "A certificate's %s is read-only" FIX
 		    "Remove the attribute from the template. You can change only CKA_LABEL and "
 		    "CKA_ID",
 		    attribute_name(attribute->type).text);
-	result = template_check_length(attribute, attributes[index].most);
+	result = template_check_length(attribute, attributes[index].max_len);
 	return is_ok(result) ? check_value(attribute, rule) : result;
 }
 
-static struct result check_all(const struct wanted *wanted, bool is_new)
+static struct result check_all(const struct raw_template *raw, bool is_new)
 {
 	struct result result = RESULT_OK;
 
-	for (CK_ULONG i = 0; i < wanted->count && is_ok(result); i++)
-		result = check(&wanted->attributes[i], is_new);
+	for (CK_ULONG i = 0; i < raw->count && is_ok(result); i++)
+		result = check(&raw->attributes[i], is_new);
 	return result;
 }
 
@@ -262,16 +264,16 @@ static struct result check_all(const struct wanted *wanted, bool is_new)
  * Attributes in the template replace the existing values.
  */
 static struct result put(const struct session *session, const struct certificate *before,
-    const struct wanted *wanted, uint32_t *reference)
+    const struct raw_template *raw, uint32_t *reference)
 {
 	struct certificate certificate = {.reference = before ? before->reference : 0};
 	struct error err = ERROR_INIT;
-	struct result result = store_count(session, CERTIFICATE_WRITE);
+	struct result result = certificate_store_count_call(session, CERTIFICATE_WRITE);
 
 	if (!is_ok(result))
 		return result;
 	for (size_t i = 0; i < N_ATTRIBUTES; i++) {
-		const CK_ATTRIBUTE *given = template_find(wanted, attributes[i].type);
+		const CK_ATTRIBUTE *given = template_find(raw, attributes[i].type);
 		size_t len = 0;
 		const unsigned char *old =
 		    before ? find_pair(&before->attributes, attributes[i].type, &len) : NULL;
@@ -292,23 +294,24 @@ static struct result put(const struct session *session, const struct certificate
 	return result;
 }
 
-struct result store_create(
-    const struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *object)
+struct result certificate_store_create(
+    const struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *object)
 {
-	struct result result = session->is_rw ? check_all(wanted, true) : refuse_read_only();
+	struct result result = session->is_rw ? check_all(raw, true) : refuse_read_only();
 	uint32_t reference = 0;
 
 	for (size_t i = 0; is_ok(result) && i < N_ATTRIBUTES; i++) {
-		if (attributes[i].rule == RULE_NEEDED && !template_find(wanted, attributes[i].type))
+		if (attributes[i].rule == RULE_REQUIRED && !template_find(raw, attributes[i].type))
 			result = refuse_missing(attributes[i].type);
 	}
 	if (is_ok(result))
-		result = put(session, NULL, wanted, &reference);
-	return is_ok(result) ? handle_give(session, FIRST_CERTIFICATE + reference, object) : result;
+		result = put(session, NULL, raw, &reference);
+	return is_ok(result) ? handle_issue(session, FIRST_CERTIFICATE + reference, object)
+			     : result;
 }
 
-struct result store_change(
-    const struct session *session, CK_OBJECT_HANDLE object, const struct wanted *wanted)
+struct result certificate_store_change(
+    const struct session *session, CK_OBJECT_HANDLE object, const struct raw_template *raw)
 {
 	const struct certificate *certificate = NULL;
 	uint32_t reference;
@@ -316,11 +319,11 @@ struct result store_change(
 	    session->is_rw ? find(session, object, &certificate) : refuse_read_only();
 
 	if (is_ok(result))
-		result = check_all(wanted, false);
-	return is_ok(result) ? put(session, certificate, wanted, &reference) : result;
+		result = check_all(raw, false);
+	return is_ok(result) ? put(session, certificate, raw, &reference) : result;
 }
 
-struct result store_delete(const struct session *session, CK_OBJECT_HANDLE object)
+struct result certificate_store_delete(const struct session *session, CK_OBJECT_HANDLE object)
 {
 	const struct certificate *certificate = NULL;
 	struct error err = ERROR_INIT;
@@ -329,7 +332,7 @@ struct result store_delete(const struct session *session, CK_OBJECT_HANDLE objec
 	uint32_t reference = (uint32_t)(object - FIRST_CERTIFICATE);
 
 	if (is_ok(result))
-		result = store_count(session, CERTIFICATE_WRITE);
+		result = certificate_store_count_call(session, CERTIFICATE_WRITE);
 	if (!is_ok(result))
 		return result;
 	cache_clear();

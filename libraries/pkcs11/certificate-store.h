@@ -13,27 +13,29 @@
 #define FIRST_CERTIFICATE (UINT64_C(1) << 32)
 
 /* Returns true if certificate storage is enabled for the session's slot. */
-bool store_has(const struct session *session);
+bool certificate_store_is_enabled(const struct session *session);
 /*
  * Counts a call against the cluster's rate limit for certificates. Call this function once for each
  * PKCS #11 call that reads certificates. The functions that write certificates call it themselves.
  */
-struct result store_count(const struct session *session, enum certificate_call call);
+struct result certificate_store_count_call(
+    const struct session *session, enum certificate_call call);
 /* Stores a new certificate, and sets *object to the application's handle for it. */
-struct result store_create(
-    const struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *object);
+struct result certificate_store_create(
+    const struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *object);
 /* Returns true if certificates have an attribute of this type. */
-bool store_knows(CK_ATTRIBUTE_TYPE type);
+bool certificate_store_has_attribute(CK_ATTRIBUTE_TYPE type);
 /*
  * Appends the value of a certificate's attribute to 'value'. Returns CKR_OBJECT_HANDLE_INVALID for
  * an unknown certificate, or CKR_ATTRIBUTE_TYPE_INVALID for an unknown attribute.
  */
-struct result store_read(const struct session *session, CK_OBJECT_HANDLE object,
+struct result certificate_store_read(const struct session *session, CK_OBJECT_HANDLE object,
     CK_ATTRIBUTE_TYPE type, struct bytes *value);
-struct result store_change(
-    const struct session *session, CK_OBJECT_HANDLE object, const struct wanted *wanted);
-struct result store_delete(const struct session *session, CK_OBJECT_HANDLE object);
+struct result certificate_store_change(
+    const struct session *session, CK_OBJECT_HANDLE object, const struct raw_template *raw);
+struct result certificate_store_delete(const struct session *session, CK_OBJECT_HANDLE object);
 /* Sets *object to the ID of the certificate at 'index', or to 0 if 'index' is out of range. */
-struct result store_at(const struct session *session, size_t index, CK_OBJECT_HANDLE *object);
+struct result certificate_store_id_at(
+    const struct session *session, size_t index, CK_OBJECT_HANDLE *object);
 
 #endif

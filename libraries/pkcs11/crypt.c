@@ -104,7 +104,7 @@ static struct result refuse_data(
  * operation, unless the application only called the functions in the wrong order.
  */
 static struct result check_call(
-    struct session *session, enum key_purpose purpose, size_t len, bool is_whole)
+    struct session *session, enum key_purpose purpose, size_t len, bool is_single_part)
 {
 	struct operation *operation = operation_of(session, purpose);
 	struct result result = cache_recheck_key(session, operation);
@@ -113,13 +113,13 @@ static struct result check_call(
 		return result;
 	if (!operation->mechanism)
 		return operation_refuse_inactive();
-	if (is_whole && operation->has_begun)
-		return operation_refuse_whole();
+	if (is_single_part && operation->has_updates)
+		return operation_refuse_single_part();
 	if (!is_ok(operation->refusal)) {
 		cause_restore(operation->refusal_cause);
 		result = operation->refusal;
-	} else if (!is_whole && !cipher_takes_pieces(operation->cipher)) {
-		result = operation_refuse_pieces(operation, CKR_MECHANISM_INVALID);
+	} else if (!is_single_part && !cipher_takes_pieces(operation->cipher)) {
+		result = operation_refuse_multipart(operation, CKR_MECHANISM_INVALID);
 	} else {
 		result = operation_check_length(operation, len, length_code(purpose));
 	}
@@ -138,25 +138,25 @@ static void write_iv(const struct operation *operation)
  * Encrypts or decrypts a whole message with the mutex released, so that other threads can run. The
  * caller must have checked that the output buffer is large enough.
  */
-static struct result crypt_apart(struct operation *operation, enum key_purpose purpose,
+static struct result crypt_unlocked(struct operation *operation, enum key_purpose purpose,
     const void *data, size_t len, unsigned char *out, CK_ULONG *out_len)
 {
-	struct operation taken = *operation;
-	struct bytes made = BYTES_INIT;
+	struct operation detached = *operation;
+	struct bytes output = BYTES_INIT;
 	struct error err = ERROR_INIT;
 	struct result result;
 	int rc;
 
 	*operation = (struct operation){.mechanism = NULL};
 	application_unlock(&module.application);
-	rc = cipher_whole(taken.cipher, data, len, &made, &err);
+	rc = cipher_whole(detached.cipher, data, len, &output, &err);
 	application_lock(&module.application);
-	result =
-	    rc == 0 ? give(made.data, made.len, out, out_len) : refuse_data(&taken, purpose, &err);
+	result = rc == 0 ? output_copy(output.data, output.len, out, out_len)
+			 : refuse_data(&detached, purpose, &err);
 	if (is_ok(result))
-		write_iv(&taken);
-	operation_end(&taken);
-	bytes_wipe(&made);
+		write_iv(&detached);
+	operation_end(&detached);
+	bytes_wipe(&output);
 	return result;
 }
 
@@ -165,36 +165,36 @@ static struct result crypt_apart(struct operation *operation, enum key_purpose p
  * length is known only after decryption. If the buffer is too small, the operation stays active so
  * that the application can retry.
  */
-static struct result crypt_here(struct operation *operation, enum key_purpose purpose,
+static struct result decrypt_locked(struct operation *operation, enum key_purpose purpose,
     const void *data, size_t len, unsigned char *out, CK_ULONG *out_len)
 {
-	struct bytes made = BYTES_INIT;
+	struct bytes output = BYTES_INIT;
 	struct error err = ERROR_INIT;
-	int rc = cipher_whole(operation->cipher, data, len, &made, &err);
-	struct result result = rc == 0 ? give(made.data, made.len, out, out_len)
+	int rc = cipher_whole(operation->cipher, data, len, &output, &err);
+	struct result result = rc == 0 ? output_copy(output.data, output.len, out, out_len)
 				       : refuse_data(operation, purpose, &err);
 
 	if (result_code(result) != CKR_BUFFER_TOO_SMALL)
 		operation_end(operation);
-	bytes_wipe(&made);
+	bytes_wipe(&output);
 	return result;
 }
 
-struct result crypt_whole(struct session *session, enum key_purpose purpose, const void *data,
+struct result crypt_single_part(struct session *session, enum key_purpose purpose, const void *data,
     size_t len, unsigned char *out, CK_ULONG *out_len)
 {
 	struct operation *operation = operation_of(session, purpose);
 	struct result result = check_call(session, purpose, len, true);
-	size_t most;
+	size_t max_len;
 
 	if (!is_ok(result))
 		return result;
-	most = cipher_whole_most(operation->cipher, len);
-	if (out && *out_len >= most)
-		return crypt_apart(operation, purpose, data, len, out, out_len);
+	max_len = cipher_whole_most(operation->cipher, len);
+	if (out && *out_len >= max_len)
+		return crypt_unlocked(operation, purpose, data, len, out, out_len);
 	if (out && purpose == KEY_TO_DECRYPT)
-		return crypt_here(operation, purpose, data, len, out, out_len);
-	return give_length(most, out, out_len);
+		return decrypt_locked(operation, purpose, data, len, out, out_len);
+	return output_length(max_len, out, out_len);
 }
 
 /*
@@ -204,7 +204,7 @@ struct result crypt_update(struct session *session, enum key_purpose purpose, co
     size_t len, unsigned char *out, CK_ULONG *out_len)
 {
 	struct operation *operation = operation_of(session, purpose);
-	struct bytes made = BYTES_INIT;
+	struct bytes output = BYTES_INIT;
 	struct error err = ERROR_INIT;
 	struct result result = check_call(session, purpose, len, false);
 	size_t length;
@@ -213,14 +213,14 @@ struct result crypt_update(struct session *session, enum key_purpose purpose, co
 		return result;
 	length = cipher_add_length(operation->cipher, len);
 	if (!out || *out_len < length)
-		return give_length(length, out, out_len);
-	operation->has_begun = true;
-	result = cipher_add(operation->cipher, data, len, &made, &err) == 0
-		     ? give(made.data, made.len, out, out_len)
+		return output_length(length, out, out_len);
+	operation->has_updates = true;
+	result = cipher_add(operation->cipher, data, len, &output, &err) == 0
+		     ? output_copy(output.data, output.len, out, out_len)
 		     : refuse_data(operation, purpose, &err);
 	if (!is_ok(result))
 		operation_end(operation);
-	bytes_wipe(&made);
+	bytes_wipe(&output);
 	return result;
 }
 
@@ -228,18 +228,18 @@ struct result crypt_final(
     struct session *session, enum key_purpose purpose, unsigned char *out, CK_ULONG *out_len)
 {
 	struct operation *operation = operation_of(session, purpose);
-	struct bytes made = BYTES_INIT;
+	struct bytes output = BYTES_INIT;
 	struct error err = ERROR_INIT;
 	struct result result = check_call(session, purpose, 0, false);
 
 	if (!is_ok(result))
 		return result;
 	if (!out || *out_len < cipher_end_most(operation->cipher))
-		return give_length(cipher_end_most(operation->cipher), out, out_len);
-	result = cipher_end(operation->cipher, &made, &err) == 0
-		     ? give(made.data, made.len, out, out_len)
+		return output_length(cipher_end_most(operation->cipher), out, out_len);
+	result = cipher_end(operation->cipher, &output, &err) == 0
+		     ? output_copy(output.data, output.len, out, out_len)
 		     : refuse_data(operation, purpose, &err);
 	operation_end(operation);
-	bytes_wipe(&made);
+	bytes_wipe(&output);
 	return result;
 }

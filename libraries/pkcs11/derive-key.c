@@ -122,7 +122,7 @@ static struct result derive(struct session *session, const CK_MECHANISM *mechani
 		    rc == ERR_KEY_TYPE_MISMATCH)
 			result = refuse_key(&err, base, CKA_DERIVE);
 		else
-			result = make_answer(session, template, rc, &view, &err, key);
+			result = make_finish_key(session, template, rc, &view, &err, key);
 	}
 	bytes_done(&input.before);
 	bytes_done(&input.after);
@@ -145,14 +145,14 @@ static struct result check_extractable(
 	memcpy(&ecdh, mechanism->pParameter, sizeof(ecdh));
 	for (size_t i = 0; ecdh.kdf == CKD_NULL && i < template->list.count; i++) {
 		if (template->values[i].attribute == ATTR_EXTRACTABLE && !template->values[i].flag)
-			return tolerate(
+			return refuse_if_strict(
 			    LENIENCY_PKCS11_ECDH_UNEXTRACTABLE, CKR_ATTRIBUTE_VALUE_INVALID);
 	}
 	return RESULT_OK;
 }
 
 struct result derive_key(struct session *session, const CK_MECHANISM *mechanism,
-    CK_OBJECT_HANDLE base, const struct wanted *wanted, CK_OBJECT_HANDLE *key)
+    CK_OBJECT_HANDLE base, const struct raw_template *raw, CK_OBJECT_HANDLE *key)
 {
 	enum key_class class = KEY_CLASS_SECRET;
 	enum key_type type = KEY_AES;
@@ -162,13 +162,13 @@ struct result derive_key(struct session *session, const CK_MECHANISM *mechanism,
 				   : mechanism_refuse(mechanism->mechanism, USE_DERIVE);
 
 	if (is_ok(result))
-		result = template_kind(wanted, &type, &class);
+		result = template_read_kind(raw, &type, &class);
 	if (is_ok(result) && class != KEY_CLASS_SECRET)
 		result = refuse_value(
 		    "Only secret keys can be derived" FIX "Set CKA_CLASS to CKO_SECRET_KEY");
 	if (!is_ok(result))
 		return result;
-	result = template_read(wanted, MADE_DERIVED, type, class, &template);
+	result = template_read(raw, ORIGIN_DERIVED, type, class, &template);
 	if (is_ok(result))
 		result = check_extractable(mechanism, &template);
 	if (type == KEY_DES3 && template.value_len == 0)

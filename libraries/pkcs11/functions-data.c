@@ -19,8 +19,9 @@ EXPORTED_CALL C_Encrypt(CK_SESSION_HANDLE session, unsigned char *data, CK_ULONG
     unsigned char *out, CK_ULONG *out_len)
 {
 	WITH_DATA(session, encrypt, out,
-	    (data || len == 0) && out_len ? crypt_whole(s, KEY_TO_ENCRYPT, data, len, out, out_len)
-					  : refuse_null(out_len ? "pData" : "pulEncryptedDataLen"));
+	    (data || len == 0) && out_len
+		? crypt_single_part(s, KEY_TO_ENCRYPT, data, len, out, out_len)
+		: refuse_null(out_len ? "pData" : "pulEncryptedDataLen"));
 }
 
 EXPORTED_CALL C_EncryptUpdate(CK_SESSION_HANDLE session, unsigned char *part, CK_ULONG len,
@@ -49,8 +50,9 @@ EXPORTED_CALL C_Decrypt(CK_SESSION_HANDLE session, unsigned char *data, CK_ULONG
     unsigned char *out, CK_ULONG *out_len)
 {
 	WITH_DATA(session, decrypt, out,
-	    (data || len == 0) && out_len ? crypt_whole(s, KEY_TO_DECRYPT, data, len, out, out_len)
-					  : refuse_null(out_len ? "pEncryptedData" : "pulDataLen"));
+	    (data || len == 0) && out_len
+		? crypt_single_part(s, KEY_TO_DECRYPT, data, len, out, out_len)
+		: refuse_null(out_len ? "pEncryptedData" : "pulDataLen"));
 }
 
 EXPORTED_CALL C_DecryptUpdate(CK_SESSION_HANDLE session, unsigned char *part, CK_ULONG len,

@@ -23,9 +23,9 @@ EXPORTED_CALL C_SetAttributeValue(
 EXPORTED_CALL C_CreateObject(
     CK_SESSION_HANDLE session, CK_ATTRIBUTE *template, CK_ULONG count, CK_OBJECT_HANDLE *object)
 {
-	WITH_REQUEST(session, template && object
-				  ? object_create(s, &(struct wanted){template, count}, object)
-				  : refuse_null(object ? "pTemplate" : "phObject"));
+	WITH_REQUEST(session,
+	    template && object ? object_create(s, &(struct raw_template){template, count}, object)
+			       : refuse_null(object ? "pTemplate" : "phObject"));
 }
 
 EXPORTED_CALL C_DestroyObject(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE object)
@@ -40,10 +40,10 @@ EXPORTED_CALL C_FindObjectsInit(CK_SESSION_HANDLE session, CK_ATTRIBUTE *templat
 }
 
 EXPORTED_CALL C_FindObjects(
-    CK_SESSION_HANDLE session, CK_OBJECT_HANDLE *objects, CK_ULONG most, CK_ULONG *count)
+    CK_SESSION_HANDLE session, CK_OBJECT_HANDLE *objects, CK_ULONG max_count, CK_ULONG *count)
 {
-	WITH_OPERATION(
-	    session, count ? object_find(s, objects, most, count) : refuse_null("pulObjectCount"));
+	WITH_OPERATION(session,
+	    count ? object_find(s, objects, max_count, count) : refuse_null("pulObjectCount"));
 }
 
 EXPORTED_CALL C_FindObjectsFinal(CK_SESSION_HANDLE session)
@@ -56,9 +56,10 @@ EXPORTED_CALL C_FindObjectsFinal(CK_SESSION_HANDLE session)
 EXPORTED_CALL C_GenerateKey(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism,
     CK_ATTRIBUTE *template, CK_ULONG count, CK_OBJECT_HANDLE *key)
 {
-	WITH_REQUEST(session, mechanism && key && (template || count == 0)
-				  ? make_key(s, mechanism, &(struct wanted){template, count}, key)
-				  : refuse_null("pMechanism, pTemplate or phKey"));
+	WITH_REQUEST(session,
+	    mechanism && key && (template || count == 0)
+		? make_secret_key(s, mechanism, &(struct raw_template){template, count}, key)
+		: refuse_null("pMechanism, pTemplate or phKey"));
 }
 
 EXPORTED_CALL C_GenerateKeyPair(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism,
@@ -68,8 +69,8 @@ EXPORTED_CALL C_GenerateKeyPair(CK_SESSION_HANDLE session, CK_MECHANISM *mechani
 	WITH_REQUEST(session,
 	    mechanism && public_key && private_key && (public_template || n_public == 0) &&
 		    (private_template || n_private == 0)
-		? make_pair(s, mechanism, &(struct wanted){public_template, n_public},
-		      &(struct wanted){private_template, n_private}, public_key, private_key)
+		? make_key_pair(s, mechanism, &(struct raw_template){public_template, n_public},
+		      &(struct raw_template){private_template, n_private}, public_key, private_key)
 		: refuse_null("pMechanism, a template, phPublicKey or phPrivateKey"));
 }
 
@@ -90,7 +91,7 @@ EXPORTED_CALL C_UnwrapKey(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism,
 	WITH_REQUEST(session, mechanism && wrapped && template && key
 				  ? RESOLVING(unwrapping, CKR_UNWRAPPING_KEY_HANDLE_INVALID,
 					unwrap_key(s, mechanism, unwrapping, wrapped, wrapped_len,
-					    &(struct wanted){template, count}, key))
+					    &(struct raw_template){template, count}, key))
 				  : refuse_null("pMechanism, pWrappedKey, pTemplate or phKey"));
 }
 
@@ -99,6 +100,6 @@ EXPORTED_CALL C_DeriveKey(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK
 {
 	WITH_REQUEST(session, mechanism && template && key
 				  ? ON_KEY(base, derive_key(s, mechanism, base,
-						     &(struct wanted){template, count}, key))
+						     &(struct raw_template){template, count}, key))
 				  : refuse_null("pMechanism, pTemplate or phKey"));
 }

@@ -10,7 +10,7 @@
  * Validates the arguments of C_Initialize. Returns NULL if they are valid. Otherwise, returns an
  * error message and sets *code to the PKCS #11 return code.
  */
-static const char *fault_of(const CK_C_INITIALIZE_ARGS *args, CK_RV *code)
+static const char *check_init_args(const CK_C_INITIALIZE_ARGS *args, CK_RV *code)
 {
 	*code = CKR_ARGUMENTS_BAD;
 	if (!args)
@@ -32,14 +32,14 @@ static const char *fault_of(const CK_C_INITIALIZE_ARGS *args, CK_RV *code)
 static struct result initialize(const CK_C_INITIALIZE_ARGS *args, bool is_initialized)
 {
 	CK_RV code = CKR_OK;
-	const char *fault = fault_of(args, &code);
+	const char *problem = check_init_args(args, &code);
 
-	if (fault && !is_initialized) {
+	if (problem && !is_initialized) {
 		application_close(&module.application);
 		application_ensure_log(&module.application);
 	}
-	if (fault)
-		return refuse(code, "%s", fault);
+	if (problem)
+		return refuse(code, "%s", problem);
 	if (is_initialized)
 		return refuse(CKR_CRYPTOKI_ALREADY_INITIALIZED,
 		    "The library is already initialized" FIX
@@ -107,8 +107,9 @@ static struct result get_info(CK_INFO *info)
 	if (!info)
 		return refuse_null("pInfo");
 	*info = (CK_INFO){.cryptokiVersion = {2, 40}, .libraryVersion = {5, 18}};
-	fill_text(info->manufacturerID, sizeof(info->manufacturerID), "CloudHSM");
-	fill_text(info->libraryDescription, sizeof(info->libraryDescription), "CloudHSM PKCS#11");
+	slot_fill_text(info->manufacturerID, sizeof(info->manufacturerID), "CloudHSM");
+	slot_fill_text(
+	    info->libraryDescription, sizeof(info->libraryDescription), "CloudHSM PKCS#11");
 	return RESULT_OK;
 }
 
@@ -121,7 +122,7 @@ EXPORTED_CALL C_GetInfo(CK_INFO *info)
 
 static struct result list_slots(CK_SLOT_ID *list, CK_ULONG *count)
 {
-	struct result result = count ? give_length(module.application.n_clusters, list, count)
+	struct result result = count ? output_length(module.application.n_clusters, list, count)
 				     : refuse_null("pulCount");
 
 	for (size_t i = 0; is_ok(result) && list && i < module.application.n_clusters; i++)
@@ -172,7 +173,7 @@ static struct result list_mechanisms(CK_SLOT_ID id, CK_MECHANISM_TYPE *list, CK_
 	while (mechanism_at(n))
 		n++;
 	if (is_ok(result))
-		result = count ? give_length(n, list, count) : refuse_null("pulCount");
+		result = count ? output_length(n, list, count) : refuse_null("pulCount");
 	for (size_t i = 0; is_ok(result) && list && i < n; i++)
 		list[i] = mechanism_at(i)->type;
 	return result;
@@ -271,7 +272,8 @@ EXPORTED_CALL C_Logout(CK_SESSION_HANDLE session)
 }
 
 /* On AWS, random numbers come from an HSM, so this call fails if no HSM is reachable. */
-static struct result make_random(const struct session *session, unsigned char *data, CK_ULONG len)
+static struct result generate_random(
+    const struct session *session, unsigned char *data, CK_ULONG len)
 {
 	const struct error *lost = &module.application.clusters[session->slot].error;
 	struct error err = ERROR_INIT;
@@ -286,5 +288,5 @@ static struct result make_random(const struct session *session, unsigned char *d
 EXPORTED_CALL C_GenerateRandom(CK_SESSION_HANDLE session, unsigned char *data, CK_ULONG len)
 {
 	WITH_REQUEST(
-	    session, data || len == 0 ? make_random(s, data, len) : refuse_null("RandomData"));
+	    session, data || len == 0 ? generate_random(s, data, len) : refuse_null("RandomData"));
 }

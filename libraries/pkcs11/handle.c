@@ -26,9 +26,9 @@ struct entry {
 	 * True if the library issued this handle. False if the application supplied an object ID
 	 * from another source, which is accepted outside strict mode.
 	 */
-	bool is_given;
+	bool is_issued;
 	/* The value of module.cache_generation when the handle was last accepted. */
-	uint64_t changes;
+	uint64_t cache_generation;
 };
 
 static struct table {
@@ -47,7 +47,7 @@ static struct entry *find(size_t slot, CK_OBJECT_HANDLE handle)
 	return link ? HASH_ITEM(link, struct entry, link) : NULL;
 }
 
-static struct result put(size_t slot, CK_OBJECT_HANDLE handle, bool is_given)
+static struct result put(size_t slot, CK_OBJECT_HANDLE handle, bool is_issued)
 {
 	struct entry *entry = find(slot, handle);
 
@@ -58,8 +58,8 @@ static struct result put(size_t slot, CK_OBJECT_HANDLE handle, bool is_given)
 		entry->slot = slot;
 		hash_table_add(&table.entries, &entry->link, handle);
 	}
-	entry->is_given = is_given;
-	entry->changes = module.changes;
+	entry->is_issued = is_issued;
+	entry->cache_generation = module.cache_generation;
 	return RESULT_OK;
 }
 
@@ -106,17 +106,17 @@ static bool is_masked(CK_OBJECT_HANDLE handle)
 	return handle >> MARK_SHIFT == 1;
 }
 
-struct result handle_give(const struct session *session, uint64_t object, CK_OBJECT_HANDLE *handle)
+struct result handle_issue(const struct session *session, uint64_t object, CK_OBJECT_HANDLE *handle)
 {
 	const struct entry *plain = find(session->slot, object);
-	const bool masks = !(plain && plain->is_given) &&
+	const bool masks = !(plain && plain->is_issued) &&
 			   (find(session->slot, object ^ table.mask) || is_strict());
 
 	*handle = masks ? object ^ table.mask : object;
 	return put(session->slot, *handle, true);
 }
 
-struct result handle_take(const struct session *session, CK_OBJECT_HANDLE *handle, CK_RV code)
+struct result handle_resolve(const struct session *session, CK_OBJECT_HANDLE *handle, CK_RV code)
 {
 	const struct entry *entry = find(session->slot, *handle);
 	struct result result;
@@ -127,12 +127,12 @@ struct result handle_take(const struct session *session, CK_OBJECT_HANDLE *handl
 		*handle ^= table.mask;
 		return RESULT_OK;
 	}
-	if (entry && (entry->is_given || entry->changes == module.changes))
+	if (entry && (entry->is_issued || entry->cache_generation == module.cache_generation))
 		return RESULT_OK;
 	/* If the object doesn't exist, let the caller report that error, even in strict mode. */
 	if (!object_exists(session, *handle, code == CKR_OBJECT_HANDLE_INVALID))
 		return RESULT_OK;
-	result = tolerate(LENIENCY_PKCS11_STORED_HANDLE, code);
+	result = refuse_if_strict(LENIENCY_PKCS11_STORED_HANDLE, code);
 	return is_ok(result) ? put(session->slot, *handle, false) : result;
 }
 
@@ -141,7 +141,7 @@ bool handle_is_known(size_t slot, uint64_t object)
 	return find(slot, object) || find(slot, object ^ table.mask);
 }
 
-CK_OBJECT_HANDLE handle_shown(uint64_t object)
+CK_OBJECT_HANDLE handle_for_log(uint64_t object)
 {
 	for (size_t slot = 0; !is_masked(object) && slot < module.application.n_clusters; slot++) {
 		if (find(slot, object ^ table.mask))

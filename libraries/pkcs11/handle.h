@@ -18,16 +18,17 @@ void handles_close(void);
  * Sets *handle to the handle for an object that the application has found or created. The same
  * object always gets the same handle.
  */
-struct result handle_give(const struct session *session, uint64_t object, CK_OBJECT_HANDLE *handle);
+struct result handle_issue(
+    const struct session *session, uint64_t object, CK_OBJECT_HANDLE *handle);
 /*
  * Replaces the application's handle in *handle with the object's ID. Returns 'code' if the handle
  * is invalid. Success doesn't guarantee that the object exists.
  */
-struct result handle_take(const struct session *session, CK_OBJECT_HANDLE *handle, CK_RV code);
+struct result handle_resolve(const struct session *session, CK_OBJECT_HANDLE *handle, CK_RV code);
 /* Returns true if the application has a handle for the object. */
 bool handle_is_known(size_t slot, uint64_t object);
 /* Returns the handle by which the application knows the object, for use in log messages. */
-CK_OBJECT_HANDLE handle_shown(uint64_t object);
+CK_OBJECT_HANDLE handle_for_log(uint64_t object);
 /* Removes the handles of an object that has been destroyed. */
 void handle_forget(size_t slot, uint64_t object);
 

@@ -21,21 +21,21 @@ static const struct numbering aws_numbering = {CK_SP800_108_DKM_LENGTH, CK_SP800
 /* The field types of PKCS #11 3.0. Earlier versions of localhsm's header also used these values. */
 static const struct numbering standard_numbering = {3, 4};
 
-static struct bytes *place_of(struct kdf_input *input)
+static struct bytes *current_buffer(struct kdf_input *input)
 {
 	return input->counter_bits > 0 ? &input->after : &input->before;
 }
 
-static bool is_width(CK_ULONG bits, CK_ULONG most)
+static bool is_width(CK_ULONG bits, CK_ULONG max_bits)
 {
-	return bits >= 8 && bits <= most && bits % 8 == 0;
+	return bits >= 8 && bits <= max_bits && bits % 8 == 0;
 }
 
 /*
  * Parses the counter field. CloudHSM's structure contains only the counter's width, whereas the
  * PKCS #11 3.0 structure has a flag before the width.
  */
-static struct result take_counter(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
+static struct result read_counter_field(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
 {
 	CK_ULONG words[2], width;
 
@@ -57,13 +57,13 @@ static struct result take_counter(const CK_PRF_DATA_PARAM *field, struct kdf_inp
 		    width);
 	input->counter_bits = (unsigned)width;
 	if (field->ulValueLen == sizeof(words))
-		return tolerate(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
+		return refuse_if_strict(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
 	return width == 16 || width == 32
 		   ? RESULT_OK
-		   : tolerate(LENIENCY_PKCS11_KDF_WIDTH, CKR_MECHANISM_PARAM_INVALID);
+		   : refuse_if_strict(LENIENCY_PKCS11_KDF_WIDTH, CKR_MECHANISM_PARAM_INVALID);
 }
 
-static bool read_length(const CK_PRF_DATA_PARAM *field, CK_ULONG *width)
+static bool parse_length_format(const CK_PRF_DATA_PARAM *field, CK_ULONG *width)
 {
 	CK_SP800_108_DKM_LENGTH_FORMAT format;
 
@@ -75,30 +75,31 @@ static bool read_length(const CK_PRF_DATA_PARAM *field, CK_ULONG *width)
 	       is_width(*width, LENGTH_BITS_MAX);
 }
 
-static struct result take_length(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
+static struct result read_length_field(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
 {
 	CK_ULONG width = 0;
 
-	if (!read_length(field, &width))
+	if (!parse_length_format(field, &width))
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "The length field is invalid" FIX
 		    "Pass a CK_SP800_108_DKM_LENGTH_FORMAT whose dkmLengthMethod is "
 		    "SP800_108_DKM_LENGTH_SUM_OF_KEYS and whose ulWidthInBits is 8, 16, 32, or 64");
 	for (CK_ULONG shift = width; shift > 0; shift -= 8)
-		bytes_append_u8(place_of(input), (uint8_t)(input->length_bits >> (shift - 8)));
+		bytes_append_u8(
+		    current_buffer(input), (uint8_t)(input->length_bits >> (shift - 8)));
 	return (width & (width - 1)) == 0
 		   ? RESULT_OK
-		   : tolerate(LENIENCY_PKCS11_KDF_WIDTH, CKR_MECHANISM_PARAM_INVALID);
+		   : refuse_if_strict(LENIENCY_PKCS11_KDF_WIDTH, CKR_MECHANISM_PARAM_INVALID);
 }
 
-static struct result take_bytes(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
+static struct result read_bytes_field(const CK_PRF_DATA_PARAM *field, struct kdf_input *input)
 {
 	if (!field->pValue && field->ulValueLen > 0)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "In a field of type %lu, pValue is NULL, but ulValueLen is not 0" FIX
 		    "Pass a valid pointer, or set the length to 0",
 		    field->type);
-	bytes_append(place_of(input), field->pValue, field->ulValueLen);
+	bytes_append(current_buffer(input), field->pValue, field->ulValueLen);
 	return RESULT_OK;
 }
 
@@ -119,26 +120,26 @@ static const CK_PRF_DATA_PARAM *find_field(
  */
 static const struct numbering *numbering_of(const CK_PRF_DATA_PARAM *list, CK_ULONG count)
 {
-	const CK_PRF_DATA_PARAM *three = find_field(list, count, standard_numbering.length);
+	const CK_PRF_DATA_PARAM *type_3_field = find_field(list, count, standard_numbering.length);
 	CK_ULONG width = 0;
 
 	if (find_field(list, count, aws_numbering.length))
 		return &aws_numbering;
 	if (find_field(list, count, standard_numbering.bytes) ||
-	    (three && read_length(three, &width)))
+	    (type_3_field && parse_length_format(type_3_field, &width)))
 		return &standard_numbering;
 	return &aws_numbering;
 }
 
-static struct result take_field(
+static struct result read_field(
     const CK_PRF_DATA_PARAM *field, const struct numbering *numbering, struct kdf_input *input)
 {
 	if (field->type == CK_SP800_108_ITERATION_VARIABLE)
-		return take_counter(field, input);
+		return read_counter_field(field, input);
 	if (field->type == numbering->length)
-		return take_length(field, input);
+		return read_length_field(field, input);
 	if (field->type == numbering->bytes || field->type == SP800_108_BYTE_ARRAY)
-		return take_bytes(field, input);
+		return read_bytes_field(field, input);
 	return refuse(CKR_MECHANISM_PARAM_INVALID,
 	    "pDataParams has an unsupported field of type %lu" FIX
 	    "With CK_SP800_108_ITERATION_VARIABLE, use only CK_SP800_108_DKM_LENGTH and "
@@ -146,16 +147,16 @@ static struct result take_field(
 	    field->type);
 }
 
-static struct result take_in_order(
+static struct result read_custom_layout(
     const CK_PRF_DATA_PARAM *list, CK_ULONG count, struct kdf_input *input)
 {
 	const struct numbering *numbering = numbering_of(list, count);
 	struct result result = RESULT_OK;
 
 	if (numbering == &standard_numbering)
-		result = tolerate(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
+		result = refuse_if_strict(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
 	for (CK_ULONG i = 0; i < count && is_ok(result); i++)
-		result = take_field(&list[i], numbering, input);
+		result = read_field(&list[i], numbering, input);
 	return result;
 }
 
@@ -163,7 +164,7 @@ static struct result take_in_order(
  * Parses the older, fixed layout, in which the KDF input is always counter || label || 0x00 ||
  * context || length.
  */
-static struct result take_by_name(
+static struct result read_fixed_layout(
     const CK_PRF_DATA_PARAM *list, CK_ULONG count, struct kdf_input *input)
 {
 	const CK_PRF_DATA_PARAM *counter = find_field(list, count, SP800_108_COUNTER_FORMAT);
@@ -177,17 +178,17 @@ static struct result take_by_name(
 		    "pDataParams is missing a required field" FIX
 		    "Include both SP800_108_COUNTER_FORMAT and SP800_108_DKM_FORMAT, or "
 		    "CK_SP800_108_ITERATION_VARIABLE");
-	result = take_counter(counter, input);
+	result = read_counter_field(counter, input);
 	if (is_ok(result) && label)
-		result = take_bytes(label, input);
+		result = read_bytes_field(label, input);
 	bytes_append_u8(&input->after, 0);
 	if (is_ok(result) && context)
-		result = take_bytes(context, input);
+		result = read_bytes_field(context, input);
 	if (is_ok(result))
-		result = take_length(length, input);
+		result = read_length_field(length, input);
 	/* Extra fields are ignored by default, but strict mode rejects them. */
 	if (is_ok(result) && count > 2U + (label != NULL) + (context != NULL))
-		result = tolerate(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
+		result = refuse_if_strict(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
 	return result;
 }
 
@@ -200,8 +201,8 @@ struct result kdf_read_fields(
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "pDataParams must not be NULL" FIX "Pass the array of fields");
 	result = find_field(list, count, CK_SP800_108_ITERATION_VARIABLE)
-		     ? take_in_order(list, count, input)
-		     : take_by_name(list, count, input);
+		     ? read_custom_layout(list, count, input)
+		     : read_fixed_layout(list, count, input);
 	return is_ok(result) && (bytes_failed(&input->before) || bytes_failed(&input->after))
 		   ? refuse_memory()
 		   : result;

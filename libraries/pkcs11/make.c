@@ -9,7 +9,7 @@
  * Converts a key creation error to a PKCS #11 result. Any template value that the HSM rejects
  * causes CKR_ATTRIBUTE_VALUE_INVALID. Other errors get their usual return codes.
  */
-static struct result refuse_making(const struct template *template, const struct error *err)
+static struct result refuse_creation(const struct template *template, const struct error *err)
 {
 	if (err->code == ERR_KEY_SIZE && (template->value_len > 0 || template->modulus_bits > 0))
 		return refuse_value("%s. The template's %s is %lu" FIX
@@ -42,16 +42,16 @@ struct result make_check_session(const struct session *session)
 	return RESULT_OK;
 }
 
-struct result make_answer(struct session *session, const struct template *template, int rc,
+struct result make_finish_key(struct session *session, const struct template *template, int rc,
     struct key_view *view, const struct error *err, CK_OBJECT_HANDLE *key)
 {
 	struct result result;
 
 	if (rc != 0)
-		return refuse_making(template, err);
+		return refuse_creation(template, err);
 	result = template->engine.session ? session_own(session, view->reference) : RESULT_OK;
 	if (is_ok(result))
-		result = handle_give(session, view->reference, key);
+		result = handle_issue(session, view->reference, key);
 	usage_check_new_key(view, template);
 	key_view_done(view);
 	return result;
@@ -90,11 +90,11 @@ static struct result generate_secret(struct session *session, enum key_type type
 	if (spec.size == 0)
 		return refuse_missing(CKA_VALUE_LEN);
 	rc = key_generate(connection, &spec, &template->engine, &view, NULL, NULL, &err);
-	return make_answer(session, template, rc, &view, &err, key);
+	return make_finish_key(session, template, rc, &view, &err, key);
 }
 
-struct result make_key(struct session *session, const CK_MECHANISM *mechanism,
-    const struct wanted *wanted, CK_OBJECT_HANDLE *key)
+struct result make_secret_key(struct session *session, const CK_MECHANISM *mechanism,
+    const struct raw_template *raw, CK_OBJECT_HANDLE *key)
 {
 	enum key_type type = KEY_AES;
 	struct result result = secret_type(mechanism->mechanism, &type)
@@ -104,7 +104,7 @@ struct result make_key(struct session *session, const CK_MECHANISM *mechanism,
 
 	if (!is_ok(result))
 		return result;
-	result = template_read(wanted, MADE_GENERATED, type, KEY_CLASS_SECRET, &template);
+	result = template_read(raw, ORIGIN_GENERATED, type, KEY_CLASS_SECRET, &template);
 	if (is_ok(result))
 		result = generate_secret(session, type, &template, key);
 	template_done(&template);
@@ -181,19 +181,19 @@ static struct result generate_pair(struct session *session, enum key_type type,
 		return result;
 	rc = key_generate(connection, &spec, &private_template->engine, &private_view,
 	    &public_template->engine, &public_view, &err);
-	result = make_answer(session, public_template, rc, &public_view, &err, public_key);
+	result = make_finish_key(session, public_template, rc, &public_view, &err, public_key);
 	/* For EC keys, a policy error means that the cluster's mode doesn't allow the curve. */
 	if (rc == ERR_POLICY && type == KEY_EC)
 		return with_code(result, CKR_ATTRIBUTE_VALUE_INVALID);
 	if (rc != 0)
 		return result;
 	return is_ok(result)
-		   ? make_answer(session, private_template, 0, &private_view, &err, private_key)
+		   ? make_finish_key(session, private_template, 0, &private_view, &err, private_key)
 		   : result;
 }
 
-struct result make_pair(struct session *session, const CK_MECHANISM *mechanism,
-    const struct wanted *public_wanted, const struct wanted *private_wanted,
+struct result make_key_pair(struct session *session, const CK_MECHANISM *mechanism,
+    const struct raw_template *public_raw, const struct raw_template *private_raw,
     CK_OBJECT_HANDLE *public_key, CK_OBJECT_HANDLE *private_key)
 {
 	struct template public_template, private_template;
@@ -205,10 +205,10 @@ struct result make_pair(struct session *session, const CK_MECHANISM *mechanism,
 	if (!is_ok(result))
 		return result;
 	result =
-	    template_read(public_wanted, MADE_GENERATED, type, KEY_CLASS_PUBLIC, &public_template);
+	    template_read(public_raw, ORIGIN_GENERATED, type, KEY_CLASS_PUBLIC, &public_template);
 	if (is_ok(result)) {
 		result = template_read(
-		    private_wanted, MADE_GENERATED, type, KEY_CLASS_PRIVATE, &private_template);
+		    private_raw, ORIGIN_GENERATED, type, KEY_CLASS_PRIVATE, &private_template);
 		if (is_ok(result))
 			result = generate_pair(session, type, &public_template, &private_template,
 			    public_key, private_key);
@@ -258,14 +258,14 @@ static struct result with_import_code(
 		   : result;
 }
 
-static bool fits(enum key_type type, enum key_class class)
+static bool is_valid_class(enum key_type type, enum key_class class)
 {
 	return (type == KEY_RSA || type == KEY_EC || type == KEY_ML_DSA) ==
 	       (class != KEY_CLASS_SECRET);
 }
 
-struct result make_from_numbers(
-    struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *key)
+struct result make_imported_key(
+    struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *key)
 {
 	enum key_type type = KEY_AES;
 	enum key_class class = KEY_CLASS_SECRET;
@@ -276,21 +276,21 @@ struct result make_from_numbers(
 	int rc;
 
 	if (is_ok(result))
-		result = template_kind(wanted, &type, &class);
-	if (is_ok(result) && !fits(type, class))
+		result = template_read_kind(raw, &type, &class);
+	if (is_ok(result) && !is_valid_class(type, class))
 		result = refuse(CKR_TEMPLATE_INCONSISTENT,
 		    "The class '%s' is not valid for the key type '%s'" FIX
 		    "Correct CKA_CLASS or CKA_KEY_TYPE",
 		    key_class_rows[class].name, key_type_rows[type].name);
 	if (!is_ok(result))
 		return result;
-	result = template_read(wanted, MADE_CREATED, type, class, &template);
+	result = template_read(raw, ORIGIN_IMPORTED, type, class, &template);
 	if (is_ok(result))
 		result = check_numbers(type, class, &template.numbers);
 	if (is_ok(result)) {
 		rc = key_create(session_connection(session), &template.engine, type, class,
 		    &template.numbers, &view, &err);
-		result = make_answer(session, &template, rc, &view, &err, key);
+		result = make_finish_key(session, &template, rc, &view, &err, key);
 		if (rc != 0)
 			result = with_import_code(class, &err, result);
 	}

@@ -15,43 +15,44 @@
 /* clang-format off */
 
 /* Initializers for a mechanism that doesn't sign, encrypt, or wrap. */
-#define NEITHER .signs = NO_SIGNATURE, .cipher = NO_CIPHER, .wraps = NO_WRAPPING
+#define NO_ALGORITHM .signs = NO_SIGNATURE, .cipher = NO_CIPHER, .wraps = NO_WRAPPING
 
-#define GENERATES(number, least, greatest, flag)                                                   \
-	{.type = (number), .uses = USE_GENERATE, .min = (least), .max = (greatest),                \
-	    .flags = CKF_HW | (flag), NEITHER}
-#define SIGNS_WITH(number, least, greatest, scheme)                                                \
-	{.type = (number), .uses = USE_SIGN, .min = (least), .max = (greatest), .flags = CKF_HW | SIGNS,    \
+#define GENERATES(number, low, high, flag)                                                         \
+	{.type = (number), .uses = USE_GENERATE, .min = (low), .max = (high),                      \
+	    .flags = CKF_HW | (flag), NO_ALGORITHM}
+#define SIGNS_WITH(number, low, high, scheme)                                                      \
+	{.type = (number), .uses = USE_SIGN, .min = (low), .max = (high), .flags = CKF_HW | SIGNS, \
 	    .signs = (scheme), .cipher = NO_CIPHER, .wraps = NO_WRAPPING}
-#define SIGNS_HASH(number, least, greatest, scheme, function)                                      \
-	{.type = (number), .uses = USE_SIGN, .min = (least), .max = (greatest), .flags = CKF_HW | SIGNS,    \
+#define SIGNS_HASH(number, low, high, scheme, function)                                            \
+	{.type = (number), .uses = USE_SIGN, .min = (low), .max = (high), .flags = CKF_HW | SIGNS, \
 	    .signs = (scheme), .hashes = true, .hash = (function), .cipher = NO_CIPHER,            \
 	    .wraps = NO_WRAPPING}
 #define RSA(number, scheme, function) SIGNS_HASH(number, RSA_MIN, RSA_MAX, scheme, function)
 #define EC(number, function) SIGNS_HASH(number, EC_MIN, EC_MAX, SIGN_ECDSA, function)
 #define DIGEST(number, function)                                                                   \
-	{.type = (number), .uses = USE_DIGEST, .hashes = true, .hash = (function), NEITHER}
+	{.type = (number), .uses = USE_DIGEST, .hashes = true, .hash = (function), NO_ALGORITHM}
 /* HMAC mechanisms report only CKF_SIGN, although they also support verification. */
-#define HMAC(number, greatest, function, limit)                                                    \
-	{.type = (number), .uses = USE_SIGN, .min = 1, .max = (greatest),                          \
+#define HMAC(number, high, function, limit)                                                        \
+	{.type = (number), .uses = USE_SIGN, .min = 1, .max = (high),                              \
 	    .flags = CKF_HW | CKF_SIGN, .signs = NO_SIGNATURE, .hash = (function),                 \
-	    .cipher = CIPHER_HMAC, .wraps = NO_WRAPPING, .most = (limit)}
-#define CIPHER(number, least, greatest, kind, limit)                                               \
-	{.type = (number), .uses = USE_ENCRYPT, .min = (least), .max = (greatest),                 \
-	    .flags = CKF_HW | ENCRYPTS, .signs = NO_SIGNATURE, .cipher = (kind), .wraps = NO_WRAPPING,      \
-	    .most = (limit)}
+	    .cipher = CIPHER_HMAC, .wraps = NO_WRAPPING, .max_len = (limit)}
+#define CIPHER(number, low, high, kind, limit)                                                     \
+	{.type = (number), .uses = USE_ENCRYPT, .min = (low), .max = (high),                       \
+	    .flags = CKF_HW | ENCRYPTS, .signs = NO_SIGNATURE, .cipher = (kind),                   \
+	    .wraps = NO_WRAPPING, .max_len = (limit)}
 #define GCM(number, kind, wrapping)                                                                \
 	{.type = (number), .uses = USE_ENCRYPT | USE_WRAP, .min = 16, .max = 32,                   \
-	    .flags = CKF_HW | ENCRYPTS | WRAPS, .signs = NO_SIGNATURE, .cipher = (kind),                    \
-	    .wraps = (wrapping), .most = 16224}
-#define WRAP(number, least, greatest, wrapping)                                                    \
-	{.type = (number), .uses = USE_WRAP, .min = (least), .max = (greatest), .flags = CKF_HW | WRAPS,    \
+	    .flags = CKF_HW | ENCRYPTS | WRAPS, .signs = NO_SIGNATURE, .cipher = (kind),           \
+	    .wraps = (wrapping), .max_len = 16224}
+#define WRAP(number, low, high, wrapping)                                                          \
+	{.type = (number), .uses = USE_WRAP, .min = (low), .max = (high), .flags = CKF_HW | WRAPS, \
 	    .signs = NO_SIGNATURE, .cipher = NO_CIPHER, .wraps = (wrapping)}
-#define DERIVES(number, least, greatest)                                                           \
-	{.type = (number), .uses = USE_DERIVE, .min = (least), .max = (greatest),                  \
-	    .flags = CKF_HW | CKF_DERIVE, NEITHER}
+#define DERIVES(number, low, high)                                                                 \
+	{.type = (number), .uses = USE_DERIVE, .min = (low), .max = (high),                        \
+	    .flags = CKF_HW | CKF_DERIVE, NO_ALGORITHM}
 /* Defines a mechanism that C_GetMechanismList reports, but that no operation accepts. */
-#define LISTED(number) {.type = (number), .min = 16, .max = 32, .flags = CKF_HW | WRAPS, NEITHER}
+#define LISTED_ONLY(number)                                                                        \
+	{.type = (number), .min = 16, .max = 32, .flags = CKF_HW | WRAPS, NO_ALGORITHM}
 
 static const struct mechanism mechanisms[] = {
     GENERATES(CKM_RSA_PKCS_KEY_PAIR_GEN, RSA_MIN, RSA_MAX, CKF_GENERATE_KEY_PAIR),
@@ -124,8 +125,8 @@ static const struct mechanism mechanisms[] = {
     WRAP(CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, 16, 32, WRAP_AES_NO_PAD),
     WRAP(CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, 16, 32, WRAP_AES_PKCS5_PAD),
     WRAP(CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, 16, 32, WRAP_AES_ZERO_PAD),
-    LISTED(CKM_AES_KEY_WRAP),
-    LISTED(CKM_AES_KEY_WRAP_PAD),
+    LISTED_ONLY(CKM_AES_KEY_WRAP),
+    LISTED_ONLY(CKM_AES_KEY_WRAP_PAD),
 };
 /* clang-format on */
 

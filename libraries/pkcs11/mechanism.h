@@ -36,7 +36,8 @@ struct mechanism {
 	/* The algorithm for encryption. MACs and raw RSA signatures also use this field. */
 	enum cipher_mechanism cipher;
 	enum wrap_mechanism wraps;
-	size_t most; /* Maximum input length for one call, in bytes, or 0 if there is no limit. */
+	size_t
+	    max_len; /* Maximum input length for one call, in bytes, or 0 if there is no limit. */
 };
 
 /* Returns the table entry for a mechanism, or NULL if C_GetMechanismList doesn't list it. */

@@ -37,12 +37,12 @@ struct mechanism;
 /* The state of a cryptographic operation. A session can have one active operation of each type. */
 struct operation {
 	const struct mechanism *mechanism; /* NULL if the operation is not active. */
-	struct key_wanted wanted; /* Identifies the key and the purpose for which it is opened. */
-	uint64_t changes;         /* The cache generation when the key was opened. */
-	struct key_use *use;      /* The open key, for signing or verification. */
-	struct cipher *cipher;    /* The cipher state, for encryption, decryption, or a MAC. */
-	struct digest *digest;    /* The running hash of the message. */
-	bool has_begun;           /* True after the first call to an Update function. */
+	struct key_wanted wanted;  /* Identifies the key and the purpose for which it is opened. */
+	uint64_t cache_generation; /* The cache generation when the key was opened. */
+	struct key_use *use;       /* The open key, for signing or verification. */
+	struct cipher *cipher;     /* The cipher state, for encryption, decryption, or a MAC. */
+	struct digest *digest;     /* The running hash of the message. */
+	bool has_updates;          /* True after the first call to an Update function. */
 	/* The application's buffer for the IV that the HSM generates, or NULL. */
 	unsigned char *iv;
 	/* An error to return when the application passes the data, or RESULT_OK. */
@@ -55,7 +55,7 @@ struct operation {
 	 * the mechanism's length limit.
 	 */
 	size_t overhead;
-	size_t taken; /* Total length of the data from all Update calls so far. */
+	size_t total_len; /* Total length of the data from all Update calls so far. */
 };
 
 struct session {
@@ -64,7 +64,7 @@ struct session {
 	 * Incremented each time this array element is reused, so that a closed session's handle
 	 * doesn't match the new session.
 	 */
-	uint16_t turn;
+	uint16_t generation;
 	size_t slot;
 	struct hash_link link; /* Link in the module.open hash table. */
 	struct operation sign, verify, digest, encrypt, decrypt;
@@ -80,15 +80,15 @@ struct session {
 };
 
 /* Caches the most recently read key, because applications often read one attribute at a time. */
-struct known_key {
-	bool is_known;
+struct key_cache {
+	bool is_valid;
 	size_t slot;
 	struct key_view view;
 };
 
 /* Caches the certificates of one slot for certificate-store.c. */
-struct known_certificates {
-	bool is_known;
+struct certificate_cache {
+	bool is_valid;
 	size_t slot, count;
 	struct certificate *certificates;
 };
@@ -108,9 +108,9 @@ struct module {
 	 * wrongly assume that its new sessions are logged in.
 	 */
 	uint64_t n_lost, lost_logins;
-	struct known_key known;
-	struct known_certificates certificates;
-	uint64_t changes; /* Number of times that the caches have been cleared. */
+	struct key_cache last_key;
+	struct certificate_cache certificates;
+	uint64_t cache_generation; /* Number of times that the caches have been cleared. */
 };
 extern struct module module;
 #define SLOT_BIT(slot) (UINT64_C(1) << (slot) % 64)
@@ -165,9 +165,9 @@ struct result operation_check_idle(const struct operation *operation);
 struct result operation_check_length(const struct operation *operation, size_t len, CK_RV code);
 struct result operation_refuse_inactive(void);
 /* Returns the error for a single-part call that follows an Update call. */
-struct result operation_refuse_whole(void);
+struct result operation_refuse_single_part(void);
 /* Returns 'code' as the error for an Update or Final call with a single-part mechanism. */
-struct result operation_refuse_pieces(const struct operation *operation, CK_RV code);
+struct result operation_refuse_multipart(const struct operation *operation, CK_RV code);
 
 /*
  * Opens the key in operation->wanted for a function such as C_SignInit. The caller frees *use with
@@ -196,18 +196,18 @@ struct result slot_find(CK_SLOT_ID id, size_t *slot);
 struct result slot_info(CK_SLOT_INFO *info);
 struct result slot_token_info(size_t slot, CK_TOKEN_INFO *info);
 /* Copies a string into a fixed-length PKCS #11 field, and pads it with spaces. */
-void fill_text(unsigned char *field, size_t size, const char *text);
+void slot_fill_text(unsigned char *field, size_t size, const char *text);
 
 /*
  * Copies data to the application's buffer, following the PKCS #11 convention for output. *out_len
  * is the buffer's size on input, and the data's length on return. If 'out' is NULL, only the length
  * is returned.
  */
-struct result give(const void *data, size_t len, unsigned char *out, CK_ULONG *given);
+struct result output_copy(const void *data, size_t len, unsigned char *out, CK_ULONG *out_len);
 /*
  * Sets *out_len to 'needed', which counts bytes or list elements. Returns CKR_BUFFER_TOO_SMALL if
  * 'out' is not NULL and the original *out_len was less than 'needed'.
  */
-struct result give_length(size_t needed, const void *out, CK_ULONG *given);
+struct result output_length(size_t needed, const void *out, CK_ULONG *out_len);
 
 #endif

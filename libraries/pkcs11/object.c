@@ -17,7 +17,7 @@
 static bool is_certificate(const struct session *session, CK_OBJECT_HANDLE object)
 {
 	return object > FIRST_CERTIFICATE && object - FIRST_CERTIFICATE <= UINT32_MAX &&
-	       store_has(session);
+	       certificate_store_is_enabled(session);
 }
 
 /*
@@ -47,21 +47,21 @@ static struct result refuse_object(
 static const struct key_view *load(
     const struct session *session, CK_OBJECT_HANDLE handle, struct error *err)
 {
-	struct known_key *known = &module.known;
+	struct key_cache *cache = &module.last_key;
 	struct key_view view;
 
-	if (known->is_known && known->slot == session->slot && known->view.reference == handle)
-		return &known->view;
+	if (cache->is_valid && cache->slot == session->slot && cache->view.reference == handle)
+		return &cache->view;
 	/*
 	 * Read into a local variable, because other threads can use the cache while key_get() waits
 	 * for the key to become available.
 	 */
 	if (key_get(session_connection(session), KEY_HANDLE(handle), &view, err) != 0)
 		return NULL;
-	if (known->is_known)
-		key_view_done(&known->view);
-	*known = (struct known_key){true, session->slot, view};
-	return &known->view;
+	if (cache->is_valid)
+		key_view_done(&cache->view);
+	*cache = (struct key_cache){true, session->slot, view};
+	return &cache->view;
 }
 
 static struct result find_key(
@@ -83,14 +83,15 @@ bool object_class(const struct session *session, CK_OBJECT_HANDLE handle, enum k
 	return key != NULL;
 }
 
-bool object_exists(const struct session *session, uint64_t object, bool counts_certificates)
+bool object_exists(const struct session *session, uint64_t object, bool include_certificates)
 {
 	struct error ignored = ERROR_INIT;
 	CK_OBJECT_HANDLE other = 0;
 
 	if (!is_certificate(session, object))
 		return load(session, object, &ignored) != NULL;
-	for (size_t i = 0; counts_certificates && is_ok(store_at(session, i, &other)) && other != 0;
+	for (size_t i = 0; include_certificates &&
+			   is_ok(certificate_store_id_at(session, i, &other)) && other != 0;
 	     i++) {
 		if (other == object)
 			return true;
@@ -102,7 +103,8 @@ bool object_exists(const struct session *session, uint64_t object, bool counts_c
 static struct result read_value(const struct session *session, CK_OBJECT_HANDLE object,
     const struct key_view *key, CK_ATTRIBUTE_TYPE type, struct bytes *value)
 {
-	return key ? attribute_read(key, type, value) : store_read(session, object, type, value);
+	return key ? attribute_read(key, type, value)
+		   : certificate_store_read(session, object, type, value);
 }
 
 /*
@@ -115,13 +117,15 @@ static struct result fill(const struct session *session, CK_OBJECT_HANDLE object
 	struct bytes value = BYTES_INIT;
 	struct result result;
 
-	if (key && template_is_one(attribute->type) && attribute_is_of(key, attribute->type))
-		return template_fill(session, object, attribute);
+	if (key && template_is_nested(attribute->type) &&
+	    attribute_applies_to(key, attribute->type))
+		return template_fill_nested(session, object, attribute);
 	if (key)
 		usage_check_read(key, attribute->type);
 	result = read_value(session, object, key, attribute->type, &value);
 	if (is_ok(result))
-		result = give(value.data, value.len, attribute->pValue, &attribute->ulValueLen);
+		result =
+		    output_copy(value.data, value.len, attribute->pValue, &attribute->ulValueLen);
 	bytes_done(&value);
 	if (!is_ok(result))
 		attribute->ulValueLen = CK_UNAVAILABLE_INFORMATION;
@@ -136,7 +140,8 @@ struct result object_read(
 	    is_certificate(session, handle) ? RESULT_OK : find_key(session, handle, &key);
 
 	if (is_ok(result) && !key)
-		result = with_code(store_count(session, CERTIFICATE_READ), CKR_DEVICE_ERROR);
+		result = with_code(
+		    certificate_store_count_call(session, CERTIFICATE_READ), CKR_DEVICE_ERROR);
 	if (!is_ok(result))
 		return result;
 	/*
@@ -153,11 +158,11 @@ struct result object_read(
 }
 
 struct result object_create(
-    struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *object)
+    struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *object)
 {
-	return template_is_certificate(wanted) && store_has(session)
-		   ? store_create(session, wanted, object)
-		   : make_from_numbers(session, wanted, object);
+	return template_is_certificate(raw) && certificate_store_is_enabled(session)
+		   ? certificate_store_create(session, raw, object)
+		   : make_imported_key(session, raw, object);
 }
 
 /*
@@ -241,13 +246,14 @@ struct result object_change(const struct session *session, CK_OBJECT_HANDLE hand
 	struct result result;
 
 	if (is_certificate(session, handle))
-		return store_change(session, handle, &(struct wanted){template, count});
+		return certificate_store_change(
+		    session, handle, &(struct raw_template){template, count});
 	result = check_session(session, handle);
 	for (CK_ULONG i = 0; i < count && is_ok(result); i++)
 		result = read_change(&template[i], &change);
 	if (!is_ok(result) || count == 0)
 		return result;
-	result = tolerate(LENIENCY_PKCS11_SET_LABEL, CKR_FUNCTION_NOT_SUPPORTED);
+	result = refuse_if_strict(LENIENCY_PKCS11_SET_LABEL, CKR_FUNCTION_NOT_SUPPORTED);
 	cache_clear();
 	return is_ok(result) ? apply_change(session, handle, &change) : result;
 }
@@ -258,7 +264,7 @@ struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle)
 	struct result result;
 
 	if (is_certificate(session, handle))
-		return store_delete(session, handle);
+		return certificate_store_delete(session, handle);
 	result = check_session(session, handle);
 	if (!is_ok(result))
 		return result;
@@ -291,13 +297,13 @@ struct search {
 	CK_ATTRIBUTE_TYPE near_miss_difference;
 };
 
-static void add_class(struct search *search, const CK_ATTRIBUTE *wanted)
+static void add_class(struct search *search, const CK_ATTRIBUTE *attribute)
 {
 	CK_OBJECT_CLASS value = CK_UNAVAILABLE_INFORMATION;
 	enum key_class class = KEY_CLASS_SECRET;
 
-	if (wanted->ulValueLen == sizeof(value))
-		memcpy(&value, wanted->pValue, sizeof(value));
+	if (attribute->ulValueLen == sizeof(value))
+		memcpy(&value, attribute->pValue, sizeof(value));
 	search->has_class = true;
 	search->is_for_keys = key_class_from_pkcs11(value, &class);
 	if (search->is_for_keys)
@@ -309,23 +315,24 @@ static void add_class(struct search *search, const CK_ATTRIBUTE *wanted)
  * Adds a search condition for a label, ID, or class attribute. Returns false if no object could
  * match the attribute's value.
  */
-static bool add(struct search *search, const CK_ATTRIBUTE *wanted)
+static bool add_condition(struct search *search, const CK_ATTRIBUTE *attribute)
 {
-	if (wanted->type == CKA_LABEL && search->label[0] == '\0') {
-		if (wanted->ulValueLen >= sizeof(search->label))
+	if (attribute->type == CKA_LABEL && search->label[0] == '\0') {
+		if (attribute->ulValueLen >= sizeof(search->label))
 			return false;
-		if (wanted->ulValueLen == 0 || memchr(wanted->pValue, 0, wanted->ulValueLen))
+		if (attribute->ulValueLen == 0 ||
+		    memchr(attribute->pValue, 0, attribute->ulValueLen))
 			return true;
-		memcpy(search->label, wanted->pValue, wanted->ulValueLen);
+		memcpy(search->label, attribute->pValue, attribute->ulValueLen);
 		search->conditions[search->count++] =
 		    (struct key_condition){.attribute = ATTR_LABEL, .text = search->label};
-	} else if (wanted->type == CKA_ID && wanted->ulValueLen > 0 && !search->has_id) {
+	} else if (attribute->type == CKA_ID && attribute->ulValueLen > 0 && !search->has_id) {
 		/* The condition points into the application's template, so it must not be freed. */
 		search->conditions[search->count++] = (struct key_condition){.attribute = ATTR_ID,
-		    .binary = {.data = wanted->pValue, .len = wanted->ulValueLen}};
+		    .binary = {.data = attribute->pValue, .len = attribute->ulValueLen}};
 		search->has_id = true;
-	} else if (wanted->type == CKA_CLASS && !search->has_class) {
-		add_class(search, wanted);
+	} else if (attribute->type == CKA_CLASS && !search->has_class) {
+		add_class(search, attribute);
 	}
 	return true;
 }
@@ -342,7 +349,7 @@ static const CK_ATTRIBUTE *find_difference(const struct session *session, CK_OBJ
 
 		bytes_clear(&value);
 		same = (key ? attribute_is_readable(key, template[i].type)
-			    : store_knows(template[i].type)) &&
+			    : certificate_store_has_attribute(template[i].type)) &&
 		       is_ok(read_value(session, object, key, template[i].type, &value)) &&
 		       value.len == template[i].ulValueLen &&
 		       (value.len == 0 || memcmp(value.data, template[i].pValue, value.len) == 0);
@@ -360,7 +367,7 @@ struct matches {
 	struct search *search;
 };
 
-static void take(void *context, const struct key_view *key)
+static void collect_match(void *context, const struct key_view *key)
 {
 	const struct matches *matches = context;
 	struct search *search = matches->search;
@@ -386,14 +393,15 @@ static struct result search_keys(
 	size_t n_candidates = 0;
 	int rc = key_search(connection, filter, &session->found, &n_candidates, &err);
 
-	if (hides_keys(session, (enum error_code)rc) && !store_has(session) &&
+	if (hides_keys(session, (enum error_code)rc) && !certificate_store_is_enabled(session) &&
 	    !guess_holds(GUESS_PKCS11_SEARCH_BEFORE_LOGIN))
 		return refuse(CKR_USER_NOT_LOGGED_IN,
 		    "No user is logged in, and --guess PKCS11_SEARCH_BEFORE_LOGIN makes a search "
 		    "fail in that case" FIX "Call C_Login before you search");
 	/* A search for certificates doesn't require a login. */
 	if (hides_keys(session, (enum error_code)rc) ||
-	    (rc == ERR_USER_REQUIRED && template_is_certificate(&(struct wanted){template, count})))
+	    (rc == ERR_USER_REQUIRED &&
+		template_is_certificate(&(struct raw_template){template, count})))
 		return RESULT_OK;
 	if (rc == 0 && !search->is_for_keys)
 		return RESULT_OK;
@@ -406,7 +414,8 @@ static struct result search_keys(
 	 * that the results fit in session->found.
 	 */
 	if (rc == 0)
-		rc = key_search_each(connection, filter, n_candidates, take, &matches, &err);
+		rc = key_search_each(
+		    connection, filter, n_candidates, collect_match, &matches, &err);
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
 
@@ -422,11 +431,11 @@ static struct result search_certificates(
 	if (!grown)
 		return refuse_memory();
 	session->found = grown;
-	result = store_count(session, CERTIFICATE_READ);
+	result = certificate_store_count_call(session, CERTIFICATE_READ);
 	if (!is_ok(result))
 		return result;
 	for (size_t i = 0; i < CERTIFICATES_MAX; i++) {
-		result = store_at(session, i, &object);
+		result = certificate_store_id_at(session, i, &object);
 		if (!is_ok(result) || object == 0)
 			return result;
 		if (!find_difference(session, object, NULL, template, count))
@@ -443,8 +452,10 @@ static void explain_absence(const struct session *session, struct search *search
     const CK_ATTRIBUTE *template, CK_ULONG count)
 {
 	const bool is_named = search->label[0] != '\0' || search->has_id;
-	const CK_ATTRIBUTE *label = template_find(&(struct wanted){template, count}, CKA_LABEL);
-	const CK_ATTRIBUTE *token = template_find(&(struct wanted){template, count}, CKA_TOKEN);
+	const CK_ATTRIBUTE *label =
+	    template_find(&(struct raw_template){template, count}, CKA_LABEL);
+	const CK_ATTRIBUTE *token =
+	    template_find(&(struct raw_template){template, count}, CKA_TOKEN);
 
 	if (label && label->ulValueLen > 0 && memchr(label->pValue, 0, label->ulValueLen)) {
 		application_warn(&module.application, LOG_MODULE,
@@ -494,12 +505,12 @@ struct result object_find_init(
 	if (!is_ok(result))
 		return result;
 	for (CK_ULONG i = 0; i < count && is_possible; i++)
-		is_possible = add(&search, &template[i]);
+		is_possible = add_condition(&search, &template[i]);
 	session->n_found = session->n_returned = 0;
 	if (is_possible)
 		result = search_keys(session, &search, template, count);
-	if (is_possible && is_ok(result) && store_has(session) &&
-	    template_may_be_certificate(&(struct wanted){template, count}))
+	if (is_possible && is_ok(result) && certificate_store_is_enabled(session) &&
+	    template_may_be_certificate(&(struct raw_template){template, count}))
 		result = search_certificates(session, template, count);
 	if (is_possible && search.is_for_keys && is_ok(result) && session->n_found == 0)
 		explain_absence(session, &search, template, count);
@@ -510,19 +521,19 @@ struct result object_find_init(
 }
 
 struct result object_find(
-    struct session *session, CK_OBJECT_HANDLE *handles, CK_ULONG most, CK_ULONG *count)
+    struct session *session, CK_OBJECT_HANDLE *handles, CK_ULONG max_count, CK_ULONG *count)
 {
 	if (!session->is_finding)
 		return operation_refuse_inactive();
 	if (!handles) {
 		size_t left = session->n_found - session->n_returned;
 
-		*count = most > 0 && most < left ? most : (CK_ULONG)left;
+		*count = max_count > 0 && max_count < left ? max_count : (CK_ULONG)left;
 		return RESULT_OK;
 	}
-	for (*count = 0; *count < most && session->n_returned < session->n_found; (*count)++) {
+	for (*count = 0; *count < max_count && session->n_returned < session->n_found; (*count)++) {
 		struct result result =
-		    handle_give(session, session->found[session->n_returned], &handles[*count]);
+		    handle_issue(session, session->found[session->n_returned], &handles[*count]);
 
 		if (!is_ok(result))
 			return result;

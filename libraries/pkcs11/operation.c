@@ -23,13 +23,13 @@ struct result operation_refuse_inactive(void)
 	    "Call its Init function first. Call it again after the operation completes or fails");
 }
 
-struct result operation_refuse_whole(void)
+struct result operation_refuse_single_part(void)
 {
 	return refuse(CKR_OPERATION_ACTIVE, "A single-part call can't follow an Update call" FIX
 					    "Finish the operation with its Final function");
 }
 
-struct result operation_refuse_pieces(const struct operation *operation, CK_RV code)
+struct result operation_refuse_multipart(const struct operation *operation, CK_RV code)
 {
 	return refuse(code,
 	    "%s is single-part on CloudHSM" FIX
@@ -39,13 +39,13 @@ struct result operation_refuse_pieces(const struct operation *operation, CK_RV c
 
 struct result operation_check_length(const struct operation *operation, size_t len, CK_RV code)
 {
-	size_t most = operation->mechanism->most + operation->overhead;
+	size_t max_len = operation->mechanism->max_len + operation->overhead;
 
-	if (operation->mechanism->most == 0 || len <= most)
+	if (operation->mechanism->max_len == 0 || len <= max_len)
 		return RESULT_OK;
 	return refuse(code,
 	    "%s accepts at most %zu bytes in one call, but the data has %zu bytes" FIX
 	    "Split the data into smaller messages or, if the mechanism supports it, into several "
 	    "Update calls",
-	    mechanism_name(operation->mechanism->type).text, most, len);
+	    mechanism_name(operation->mechanism->type).text, max_len, len);
 }

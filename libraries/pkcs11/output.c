@@ -6,22 +6,22 @@
 
 #include <string.h>
 
-struct result give_length(size_t needed, const void *out, CK_ULONG *given)
+struct result output_length(size_t needed, const void *out, CK_ULONG *out_len)
 {
-	CK_ULONG room = *given;
+	CK_ULONG capacity = *out_len;
 
-	*given = (CK_ULONG)needed;
-	if (!out || room >= needed)
+	*out_len = (CK_ULONG)needed;
+	if (!out || capacity >= needed)
 		return RESULT_OK;
 	return refuse(CKR_BUFFER_TOO_SMALL,
 	    "The output has a length of %zu, but the buffer's length is only %lu" FIX
 	    "Call the function with a NULL buffer first to get the required length",
-	    needed, room);
+	    needed, capacity);
 }
 
-struct result give(const void *data, size_t len, unsigned char *out, CK_ULONG *given)
+struct result output_copy(const void *data, size_t len, unsigned char *out, CK_ULONG *out_len)
 {
-	struct result result = give_length(len, out, given);
+	struct result result = output_length(len, out, out_len);
 
 	if (is_ok(result) && out && len > 0)
 		memcpy(out, data, len);

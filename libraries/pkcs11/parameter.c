@@ -230,7 +230,7 @@ static struct result check_oaep(const CK_RSA_PKCS_OAEP_PARAMS *oaep, enum hash_f
 		return refuse_parameter("CloudHSM does not support OAEP labels" FIX
 					"Set pSourceData to NULL and ulSourceDataLen to 0");
 	if (is_ok(result) && oaep->pSourceData)
-		return tolerate(LENIENCY_PKCS11_OAEP_LABEL, CKR_MECHANISM_PARAM_INVALID);
+		return refuse_if_strict(LENIENCY_PKCS11_OAEP_LABEL, CKR_MECHANISM_PARAM_INVALID);
 	return result;
 }
 
@@ -324,7 +324,7 @@ static struct result check_wrap_iv(const struct mechanism *mechanism, const CK_M
 	if (mechanism->wraps != WRAP_AES_ZERO_PAD && given->ulParameterLen == sizeof(iv) &&
 	    memcmp(given->pParameter, iv, sizeof(iv)) == 0)
 		return RESULT_OK;
-	return tolerate(LENIENCY_PKCS11_WRAP_IV, CKR_MECHANISM_PARAM_INVALID);
+	return refuse_if_strict(LENIENCY_PKCS11_WRAP_IV, CKR_MECHANISM_PARAM_INVALID);
 }
 
 struct result parameter_wrap(const struct mechanism *mechanism, const CK_MECHANISM *given,

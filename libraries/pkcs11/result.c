@@ -130,7 +130,7 @@ static struct translation translate(const struct error *err)
 	return (struct translation){err->code, CKR_FUNCTION_FAILED};
 }
 
-CK_RV code_of(const struct error *err)
+CK_RV result_code_for_error(const struct error *err)
 {
 	application_note_result(&module.application, (int)err->code);
 	return translate(err).code;
@@ -264,23 +264,23 @@ struct result refuse_handle(CK_RV code, uint64_t handle)
 	    "No object that the user can see has the handle 0x%" PRIx64 FIX
 	    "Log in, and get handles from C_FindObjects instead of storing them. Note that a key "
 	    "without CKA_TOKEN is destroyed when its session closes",
-	    handle_shown(handle));
+	    handle_for_log(handle));
 }
 
 struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_TYPE usage)
 {
 	if (err->code == ERR_KEY_NOT_SINGLE)
-		return refuse_handle(code_of(err), handle);
+		return refuse_handle(result_code_for_error(err), handle);
 	if (err->code != ERR_KEY_NOT_PERMITTED)
 		return refuse_error(err);
-	return refuse(code_of(err),
+	return refuse(result_code_for_error(err),
 	    "Key 0x%" PRIx64 " does not permit this operation, because its %s is false" FIX
 	    "Create the key with %s true; on CloudHSM, most usage attributes default to false. For "
 	    "a token key, you can also change the attribute with cloudhsm-cli key set-attribute",
-	    handle_shown(handle), attribute_name(usage).text, attribute_name(usage).text);
+	    handle_for_log(handle), attribute_name(usage).text, attribute_name(usage).text);
 }
 
-struct result tolerate(enum leniency_id leniency, CK_RV code)
+struct result refuse_if_strict(enum leniency_id leniency, CK_RV code)
 {
 	struct error err = ERROR_INIT;
 

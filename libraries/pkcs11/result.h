@@ -88,10 +88,11 @@ static inline struct result with_code(struct result result, CK_RV code)
  * Returns the PKCS #11 return code for an internal error. If the error means that the database
  * connection was lost, the next call reconnects.
  */
-CK_RV code_of(const struct error *err);
+CK_RV result_code_for_error(const struct error *err);
 /* Logs an internal error, along with advice for PKCS #11 users. */
 void log_error(const struct error *err);
-#define refuse_error(err) (log_error(err), (struct result){.logged_code = code_of(err)})
+#define refuse_error(err)                                                                          \
+	(log_error(err), (struct result){.logged_code = result_code_for_error(err)})
 
 #pragma GCC poison logged_code
 
@@ -107,7 +108,7 @@ struct result refuse_handle(CK_RV code, uint64_t handle);
  * Handles a request that localhsm accepts but AWS might reject (see leniencies.def). Returns 'code'
  * in strict mode, and success otherwise.
  */
-struct result tolerate(enum leniency_id leniency, CK_RV code);
+struct result refuse_if_strict(enum leniency_id leniency, CK_RV code);
 
 /*
  * Logs a call's return code in the format that AWS's library uses. A failure is also reported to

@@ -8,12 +8,12 @@
 
 #include <stdlib.h>
 
-#define TURN_SHIFT 16
+#define GENERATION_SHIFT 16
 /*
  * Maximum number of session keys to delete in one transaction. The limit keeps other writers from
  * being blocked for long.
  */
-#define ENDING_MAX 256
+#define DELETE_BATCH_MAX 256
 
 struct owned_key {
 	struct hash_link link; /* The hash value is the key's object ID. */
@@ -33,13 +33,13 @@ void operation_end(struct operation *operation)
 
 static CK_SESSION_HANDLE handle_of(const struct session *session)
 {
-	return (CK_SESSION_HANDLE)session->turn << TURN_SHIFT |
+	return (CK_SESSION_HANDLE)session->generation << GENERATION_SHIFT |
 	       (CK_SESSION_HANDLE)(session - module.sessions + 1);
 }
 
 struct result session_find(CK_SESSION_HANDLE handle, struct session **session)
 {
-	CK_SESSION_HANDLE index = (handle & ((1U << TURN_SHIFT) - 1)) - 1;
+	CK_SESSION_HANDLE index = (handle & ((1U << GENERATION_SHIFT) - 1)) - 1;
 
 	if (index >= SESSIONS_MAX || !module.sessions[index].is_open ||
 	    handle_of(&module.sessions[index]) != handle)
@@ -78,7 +78,7 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 			continue;
 		*session = (struct session){.is_open = true,
 		    .is_rw = (flags & CKF_RW_SESSION) != 0,
-		    .turn = (uint16_t)(session->turn + 1),
+		    .generation = (uint16_t)(session->generation + 1),
 		    .slot = slot};
 		TAILQ_INIT(&session->own);
 		hash_table_add(&module.open, &session->link, slot);
@@ -130,12 +130,12 @@ struct result session_own(struct session *session, uint64_t handle)
  * Removes a batch of the oldest keys from the session's list, and stores their IDs in 'handles'.
  * Returns the number of keys removed.
  */
-static size_t take_keys(struct session *session, uint64_t handles[ENDING_MAX])
+static size_t remove_key_batch(struct session *session, uint64_t handles[DELETE_BATCH_MAX])
 {
 	struct owned_key *key = TAILQ_FIRST(&session->own), *next;
 	size_t count = 0;
 
-	for (; key && count < ENDING_MAX; key = next) {
+	for (; key && count < DELETE_BATCH_MAX; key = next) {
 		next = TAILQ_NEXT(key, in_session);
 		handles[count++] = key->link.hash;
 		handle_forget(session->slot, key->link.hash);
@@ -146,19 +146,19 @@ static size_t take_keys(struct session *session, uint64_t handles[ENDING_MAX])
 
 static void forget_keys(struct session *session)
 {
-	uint64_t handles[ENDING_MAX];
+	uint64_t handles[DELETE_BATCH_MAX];
 
 	while (!TAILQ_EMPTY(&session->own))
-		(void)take_keys(session, handles);
+		(void)remove_key_batch(session, handles);
 }
 
-static void end_keys(struct session *session)
+static void destroy_keys(struct session *session)
 {
-	uint64_t handles[ENDING_MAX];
+	uint64_t handles[DELETE_BATCH_MAX];
 
 	while (!TAILQ_EMPTY(&session->own)) {
 		struct error ignored = ERROR_INIT;
-		const size_t count = take_keys(session, handles);
+		const size_t count = remove_key_batch(session, handles);
 
 		cache_clear();
 		if (key_end_session_keys(session_connection(session), handles, count, &ignored) !=
@@ -179,7 +179,7 @@ void session_drop(struct session *session)
 	operation_end(&session->decrypt);
 	free(session->found);
 	hash_table_remove(&module.open, &session->link);
-	*session = (struct session){.turn = session->turn, .slot = session->slot};
+	*session = (struct session){.generation = session->generation, .slot = session->slot};
 	if (number < module.first_free)
 		module.first_free = number;
 }
@@ -192,7 +192,7 @@ void session_close(struct session *session)
 
 	if (!session->is_open)
 		return;
-	end_keys(session);
+	destroy_keys(session);
 	session_drop(session);
 	if (hash_table_find(&module.open, session->slot))
 		return;

@@ -97,14 +97,14 @@ static int add_to_cipher(
  * Checks the length of one part of a message. The HSM computes HMACs, so on AWS the length limit
  * might apply to the whole message. Strict mode enforces the limit that way.
  */
-static struct result check_piece(struct operation *operation, size_t len)
+static struct result check_part_length(struct operation *operation, size_t len)
 {
 	struct result result = operation_check_length(operation, len, CKR_DATA_LEN_RANGE);
-	size_t most = operation->mechanism->most, before = operation->taken;
+	size_t max_len = operation->mechanism->max_len, before = operation->total_len;
 
-	operation->taken += len;
-	if (is_ok(result) && most > 0 && before <= most && operation->taken > most)
-		return tolerate(LENIENCY_PKCS11_LONG_HMAC, CKR_DATA_LEN_RANGE);
+	operation->total_len += len;
+	if (is_ok(result) && max_len > 0 && before <= max_len && operation->total_len > max_len)
+		return refuse_if_strict(LENIENCY_PKCS11_LONG_HMAC, CKR_DATA_LEN_RANGE);
 	return result;
 }
 
@@ -112,7 +112,7 @@ static struct result check_piece(struct operation *operation, size_t len)
 static struct result add(struct operation *operation, const void *data, size_t len)
 {
 	struct error err = ERROR_INIT;
-	struct result result = check_piece(operation, len);
+	struct result result = check_part_length(operation, len);
 
 	if (is_ok(result) &&
 	    (operation->cipher ? add_to_cipher : add_to_digest)(operation, data, len, &err) != 0)
@@ -122,24 +122,24 @@ static struct result add(struct operation *operation, const void *data, size_t l
 	return result;
 }
 
-static bool takes_pieces(const struct operation *operation)
+static bool is_multipart(const struct operation *operation)
 {
 	return operation->cipher ? cipher_takes_pieces(operation->cipher)
 				 : operation->mechanism->hashes;
 }
 
 /* Checks that the operation is active, and that a single-part or multi-part call is allowed now. */
-static struct result check_order(struct operation *operation, bool is_whole)
+static struct result check_order(struct operation *operation, bool is_single_part)
 {
 	struct result result;
 
 	if (!operation->mechanism)
 		return operation_refuse_inactive();
-	if (is_whole && operation->has_begun)
-		return operation_refuse_whole();
-	if (is_whole || takes_pieces(operation))
+	if (is_single_part && operation->has_updates)
+		return operation_refuse_single_part();
+	if (is_single_part || is_multipart(operation))
 		return RESULT_OK;
-	result = operation_refuse_pieces(operation, CKR_FUNCTION_NOT_SUPPORTED);
+	result = operation_refuse_multipart(operation, CKR_FUNCTION_NOT_SUPPORTED);
 	operation_end(operation);
 	return result;
 }
@@ -157,7 +157,7 @@ struct result operation_update(struct operation *operation, const void *data, si
 	result = check_order(operation, false);
 	if (!is_ok(result))
 		return result;
-	operation->has_begun = true;
+	operation->has_updates = true;
 	return add(operation, data, len);
 }
 
@@ -166,14 +166,14 @@ struct result operation_update(struct operation *operation, const void *data, si
  * Otherwise, only checks the length of the data.
  */
 static struct result finish_message(struct operation *operation, const void **data, size_t *len,
-    bool is_whole, unsigned char value[DIGEST_MAX])
+    bool is_single_part, unsigned char value[DIGEST_MAX])
 {
 	struct error err = ERROR_INIT;
 	struct result result;
 
 	if (!operation->mechanism->hashes)
 		return operation_check_length(operation, *len, CKR_DATA_LEN_RANGE);
-	result = add(operation, *data, is_whole ? *len : 0);
+	result = add(operation, *data, is_single_part ? *len : 0);
 	if (!is_ok(result))
 		return result;
 	if (digest_end(operation->digest, value, &err) != 0) {
@@ -185,22 +185,22 @@ static struct result finish_message(struct operation *operation, const void **da
 	return RESULT_OK;
 }
 
-struct result operation_digest(struct session *session, const void *data, size_t len, bool is_whole,
-    unsigned char *digest, CK_ULONG *digest_len)
+struct result operation_digest(struct session *session, const void *data, size_t len,
+    bool is_single_part, unsigned char *digest, CK_ULONG *digest_len)
 {
 	struct operation *operation = &session->digest;
 	unsigned char value[DIGEST_MAX];
-	struct result result = check_order(operation, is_whole);
+	struct result result = check_order(operation, is_single_part);
 	size_t value_len;
 
 	if (!is_ok(result))
 		return result;
 	value_len = digest_length(operation->mechanism->hash);
 	if (!digest || *digest_len < value_len)
-		return give_length(value_len, digest, digest_len);
-	result = finish_message(operation, &data, &len, is_whole, value);
+		return output_length(value_len, digest, digest_len);
+	result = finish_message(operation, &data, &len, is_single_part, value);
 	if (is_ok(result))
-		result = give(data, len, digest, digest_len);
+		result = output_copy(data, len, digest, digest_len);
 	operation_end(operation);
 	return result;
 }
@@ -217,20 +217,20 @@ static size_t signature_length(const struct operation *operation)
  */
 static struct operation detach(struct operation *operation)
 {
-	struct operation taken = *operation;
+	struct operation detached = *operation;
 
 	*operation = (struct operation){.mechanism = NULL};
-	return taken;
+	return detached;
 }
 
 /* Computes a signature or MAC. The mutex isn't held during this call. */
-static int make(const struct operation *operation, const void *data, size_t len, bool is_whole,
-    struct bytes *signature, struct error *err)
+static int compute_signature(const struct operation *operation, const void *data, size_t len,
+    bool is_single_part, struct bytes *signature, struct error *err)
 {
 	if (!operation->cipher)
 		return key_use_sign(operation->use, data, len, signature, err);
-	return is_whole ? cipher_whole(operation->cipher, data, len, signature, err)
-			: cipher_end(operation->cipher, signature, err);
+	return is_single_part ? cipher_whole(operation->cipher, data, len, signature, err)
+			      : cipher_end(operation->cipher, signature, err);
 }
 
 /*
@@ -246,33 +246,33 @@ static struct result refuse_signing(const struct error *err)
 	return refuse_error(err);
 }
 
-struct result operation_sign(struct session *session, const void *data, size_t len, bool is_whole,
-    unsigned char *signature, CK_ULONG *signature_len)
+struct result operation_sign(struct session *session, const void *data, size_t len,
+    bool is_single_part, unsigned char *signature, CK_ULONG *signature_len)
 {
-	struct operation *operation = &session->sign, taken;
-	struct bytes made = BYTES_INIT;
+	struct operation *operation = &session->sign, detached;
+	struct bytes output = BYTES_INIT;
 	struct error err = ERROR_INIT;
 	unsigned char value[DIGEST_MAX];
 	struct result result = cache_recheck_key(session, operation);
 	int rc;
 
 	if (is_ok(result))
-		result = check_order(operation, is_whole);
+		result = check_order(operation, is_single_part);
 	if (!is_ok(result))
 		return result;
 	if (!signature || *signature_len < signature_length(operation))
-		return give_length(signature_length(operation), signature, signature_len);
-	result = finish_message(operation, &data, &len, is_whole, value);
-	taken = detach(operation);
+		return output_length(signature_length(operation), signature, signature_len);
+	result = finish_message(operation, &data, &len, is_single_part, value);
+	detached = detach(operation);
 	if (is_ok(result)) {
 		application_unlock(&module.application);
-		rc = make(&taken, data, len, is_whole, &made, &err);
+		rc = compute_signature(&detached, data, len, is_single_part, &output, &err);
 		application_lock(&module.application);
-		result = rc == 0 ? give(made.data, made.len, signature, signature_len)
+		result = rc == 0 ? output_copy(output.data, output.len, signature, signature_len)
 				 : refuse_signing(&err);
 	}
-	operation_end(&taken);
-	bytes_done(&made);
+	operation_end(&detached);
+	bytes_done(&output);
 	return result;
 }
 
@@ -280,42 +280,42 @@ struct result operation_sign(struct session *session, const void *data, size_t l
  * Verifies a MAC or a raw RSA signature. For a MAC, we recompute the MAC and compare it. For raw
  * RSA, we recover the message from the signature and compare that.
  */
-static int compare(const struct operation *operation, const void *data, size_t len, bool is_whole,
-    const void *signature, size_t signature_len, struct error *err)
+static int verify_with_cipher(const struct operation *operation, const void *data, size_t len,
+    bool is_single_part, const void *signature, size_t signature_len, struct error *err)
 {
-	struct bytes made = BYTES_INIT;
-	const unsigned char *wanted = signature;
-	size_t wanted_len = signature_len, gap = 0;
+	struct bytes output = BYTES_INIT;
+	const unsigned char *expected = signature;
+	size_t expected_len = signature_len, padding_len = 0;
 	int rc;
 
 	if (operation->mechanism->cipher == CIPHER_RSA_RAW) {
-		rc = cipher_whole(operation->cipher, signature, signature_len, &made, err);
-		wanted = data;
-		wanted_len = len;
-		gap = made.len > len ? made.len - len : 0;
+		rc = cipher_whole(operation->cipher, signature, signature_len, &output, err);
+		expected = data;
+		expected_len = len;
+		padding_len = output.len > len ? output.len - len : 0;
 	} else {
-		rc = make(operation, data, len, is_whole, &made, err);
+		rc = compute_signature(operation, data, len, is_single_part, &output, err);
 	}
-	for (size_t i = 0; rc == 0 && i < gap; i++)
-		rc = made.data[i] == 0 ? 0 : error_raise(err, ERR_SIGNATURE);
-	if (rc == 0 && (made.len - gap != wanted_len ||
-			   !secret_bytes_equal(made.data + gap, wanted, wanted_len)))
+	for (size_t i = 0; rc == 0 && i < padding_len; i++)
+		rc = output.data[i] == 0 ? 0 : error_raise(err, ERR_SIGNATURE);
+	if (rc == 0 && (output.len - padding_len != expected_len ||
+			   !secret_bytes_equal(output.data + padding_len, expected, expected_len)))
 		rc = error_raise(err, ERR_SIGNATURE);
-	bytes_done(&made);
+	bytes_done(&output);
 	return rc;
 }
 
-struct result operation_verify(struct session *session, const void *data, size_t len, bool is_whole,
-    const void *signature, size_t signature_len)
+struct result operation_verify(struct session *session, const void *data, size_t len,
+    bool is_single_part, const void *signature, size_t signature_len)
 {
-	struct operation *operation = &session->verify, taken;
+	struct operation *operation = &session->verify, detached;
 	struct error err = ERROR_INIT;
 	unsigned char value[DIGEST_MAX];
 	struct result result = cache_recheck_key(session, operation);
 	int rc;
 
 	if (is_ok(result))
-		result = check_order(operation, is_whole);
+		result = check_order(operation, is_single_part);
 	if (!is_ok(result))
 		return result;
 	if (signature_len != signature_length(operation))
@@ -327,16 +327,17 @@ struct result operation_verify(struct session *session, const void *data, size_t
 			? "Pass the signature as r followed by s, not DER"
 			: "Pass the complete signature, and check that the key is the right one");
 	else
-		result = finish_message(operation, &data, &len, is_whole, value);
-	taken = detach(operation);
+		result = finish_message(operation, &data, &len, is_single_part, value);
+	detached = detach(operation);
 	if (is_ok(result)) {
 		application_unlock(&module.application);
-		rc = taken.cipher
-			 ? compare(&taken, data, len, is_whole, signature, signature_len, &err)
-			 : key_use_verify(taken.use, data, len, signature, signature_len, &err);
+		rc = detached.cipher
+			 ? verify_with_cipher(
+			       &detached, data, len, is_single_part, signature, signature_len, &err)
+			 : key_use_verify(detached.use, data, len, signature, signature_len, &err);
 		application_lock(&module.application);
 		result = rc == 0 ? RESULT_OK : refuse_error(&err);
 	}
-	operation_end(&taken);
+	operation_end(&detached);
 	return result;
 }

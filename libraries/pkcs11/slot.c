@@ -16,7 +16,7 @@
 #define PIN_MIN 8
 #define PIN_MAX 32
 
-void fill_text(unsigned char *field, size_t size, const char *text)
+void slot_fill_text(unsigned char *field, size_t size, const char *text)
 {
 	size_t len = strnlen(text, size);
 
@@ -39,8 +39,8 @@ struct result slot_find(CK_SLOT_ID id, size_t *slot)
 struct result slot_info(CK_SLOT_INFO *info)
 {
 	*info = (CK_SLOT_INFO){.flags = CKF_TOKEN_PRESENT | CKF_HW_SLOT};
-	fill_text(info->slotDescription, sizeof(info->slotDescription), TOKEN_LABEL);
-	fill_text(info->manufacturerID, sizeof(info->manufacturerID), "CloudHSM");
+	slot_fill_text(info->slotDescription, sizeof(info->slotDescription), TOKEN_LABEL);
+	slot_fill_text(info->manufacturerID, sizeof(info->manufacturerID), "CloudHSM");
 	return RESULT_OK;
 }
 
@@ -54,10 +54,10 @@ struct result slot_info(CK_SLOT_INFO *info)
 /* Copies an HSM's vendor, model, serial number, and versions into the token information. */
 static void describe(const struct hsm_info *hsm, CK_TOKEN_INFO *info)
 {
-	fill_text(info->manufacturerID, sizeof(info->manufacturerID), hsm->vendor);
-	fill_text(info->model, sizeof(info->model),
+	slot_fill_text(info->manufacturerID, sizeof(info->manufacturerID), hsm->vendor);
+	slot_fill_text(info->model, sizeof(info->model),
 	    strncmp(hsm->model, HSM2_INFO, strlen(HSM2_INFO)) == 0 ? HSM2_MODEL : hsm->model);
-	fill_text(info->serialNumber, sizeof(info->serialNumber), hsm->serial_number);
+	slot_fill_text(info->serialNumber, sizeof(info->serialNumber), hsm->serial_number);
 	info->hardwareVersion.major = (unsigned char)strtoul(hsm->hardware_version_major, NULL, 10);
 	info->hardwareVersion.minor = (unsigned char)strtoul(hsm->hardware_version_minor, NULL, 10);
 	info->firmwareVersion.major = (unsigned char)strtoul(hsm->firmware_version_major, NULL, 10);
@@ -97,8 +97,8 @@ struct result slot_token_info(size_t slot, CK_TOKEN_INFO *info)
 	    .ulTotalPrivateMemory = CK_UNAVAILABLE_INFORMATION,
 	    .ulFreePrivateMemory = CK_UNAVAILABLE_INFORMATION,
 	};
-	fill_text(info->label, sizeof(info->label), token_label(slot));
-	fill_text(info->utcTime, sizeof(info->utcTime), "");
+	slot_fill_text(info->label, sizeof(info->label), token_label(slot));
+	slot_fill_text(info->utcTime, sizeof(info->utcTime), "");
 	if (count > 0)
 		describe(&hsms[0], info);
 	free(hsms);

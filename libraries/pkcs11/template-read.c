@@ -5,7 +5,7 @@
  */
 #include "libraries/pkcs11/template.h"
 
-bool template_is_one(CK_ATTRIBUTE_TYPE type)
+bool template_is_nested(CK_ATTRIBUTE_TYPE type)
 {
 	return type == CKA_WRAP_TEMPLATE || type == CKA_UNWRAP_TEMPLATE;
 }
@@ -45,7 +45,7 @@ static struct result fill_element(const struct key_condition *condition, CK_ATTR
 	element->type = key_attribute_rows[condition->attribute].pkcs11;
 	result = bytes_failed(&value)
 		     ? refuse_memory()
-		     : give(value.data, value.len, element->pValue, &element->ulValueLen);
+		     : output_copy(value.data, value.len, element->pValue, &element->ulValueLen);
 	bytes_done(&value);
 	return result;
 }
@@ -57,7 +57,7 @@ static struct result fill(const struct key_filter *conditions, CK_ATTRIBUTE *att
 	struct result result = RESULT_OK;
 
 	if (elements && attribute->ulValueLen < needed) {
-		result = give_length(needed, elements, &attribute->ulValueLen);
+		result = output_length(needed, elements, &attribute->ulValueLen);
 		attribute->ulValueLen = CK_UNAVAILABLE_INFORMATION;
 		return result;
 	}
@@ -71,7 +71,7 @@ static struct result fill(const struct key_filter *conditions, CK_ATTRIBUTE *att
 	return result;
 }
 
-struct result template_fill(
+struct result template_fill_nested(
     const struct session *session, CK_OBJECT_HANDLE key, CK_ATTRIBUTE *attribute)
 {
 	struct key_filter conditions = KEY_FILTER_INIT;

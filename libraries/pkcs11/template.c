@@ -23,17 +23,17 @@ static struct result read_number(const CK_ATTRIBUTE *attribute, CK_ULONG *number
 	return copy_value(attribute, number, sizeof(*number), "CK_ULONG");
 }
 
-static struct result expect_number(const CK_ATTRIBUTE *attribute, CK_ULONG wanted)
+static struct result expect_number(const CK_ATTRIBUTE *attribute, CK_ULONG expected)
 {
 	CK_ULONG number = 0;
 	struct result result = read_number(attribute, &number);
 
-	if (!is_ok(result) || number == wanted)
+	if (!is_ok(result) || number == expected)
 		return result;
 	return refuse(CKR_TEMPLATE_INCONSISTENT,
 	    "%s must be 0x%lx for this mechanism and key, not 0x%lx" FIX
 	    "Correct the attribute, or remove it from the template",
-	    attribute_name(attribute->type).text, wanted, number);
+	    attribute_name(attribute->type).text, expected, number);
 }
 
 static struct result read_flag(const CK_ATTRIBUTE *attribute, bool *flag)
@@ -70,16 +70,16 @@ static struct result read_type(const CK_ATTRIBUTE *attribute, enum key_type *typ
 	    number);
 }
 
-struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG most)
+struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG max_len)
 {
 	if (attribute->ulValueLen > 0 && !attribute->pValue)
 		return refuse_value("For %s, pValue is NULL, but ulValueLen is not 0" FIX
 				    "Pass a valid pointer, or set the length to 0",
 		    attribute_name(attribute->type).text);
-	if (attribute->ulValueLen > most)
+	if (attribute->ulValueLen > max_len)
 		return refuse_value("%s can have at most %lu bytes, not %lu" FIX
 				    "Use a shorter value",
-		    attribute_name(attribute->type).text, most, attribute->ulValueLen);
+		    attribute_name(attribute->type).text, max_len, attribute->ulValueLen);
 	return RESULT_OK;
 }
 
@@ -140,7 +140,7 @@ static struct result read_curve(const CK_ATTRIBUTE *attribute, enum key_curve *c
 	    "Ed25519. CloudHSM doesn't accept curve names or explicit parameters");
 }
 
-static struct result take_number(const CK_ATTRIBUTE *attribute, struct key_number *number)
+static struct result read_component(const CK_ATTRIBUTE *attribute, struct key_number *number)
 {
 	if (!attribute->pValue || attribute->ulValueLen == 0)
 		return refuse_value("%s must not be empty" FIX "Set it to the key's value",
@@ -168,18 +168,18 @@ static struct attribute_value *next_value(struct template *template, enum key_at
 	return value;
 }
 
-static struct result refuse_twice(const CK_ATTRIBUTE *attribute)
+static struct result refuse_duplicate(const CK_ATTRIBUTE *attribute)
 {
 	return refuse(CKR_TEMPLATE_INCONSISTENT,
 	    "The template has %s twice" FIX "Remove the duplicate",
 	    attribute_name(attribute->type).text);
 }
 
-static struct result take_id(const CK_ATTRIBUTE *attribute, struct template *template)
+static struct result read_id(const CK_ATTRIBUTE *attribute, struct template *template)
 {
 	struct attribute_value *value = next_value(template, ATTR_ID);
 	struct result result =
-	    value ? template_check_length(attribute, KEY_ID_MAX) : refuse_twice(attribute);
+	    value ? template_check_length(attribute, KEY_ID_MAX) : refuse_duplicate(attribute);
 
 	if (!value || !is_ok(result))
 		return result;
@@ -187,7 +187,7 @@ static struct result take_id(const CK_ATTRIBUTE *attribute, struct template *tem
 	return bytes_failed(&value->binary) ? refuse_memory() : RESULT_OK;
 }
 
-static struct result take_flag(
+static struct result set_flag(
     const CK_ATTRIBUTE *attribute, enum key_attribute flag, struct template *template)
 {
 	struct attribute_value *value;
@@ -211,7 +211,7 @@ static struct result take_flag(
 		    "Set the attribute only in the private key's template");
 	value = next_value(template, flag);
 	if (!value)
-		return refuse_twice(attribute);
+		return refuse_duplicate(attribute);
 	value->flag = on;
 	return RESULT_OK;
 }
@@ -284,7 +284,7 @@ static struct result read_conditions(const CK_ATTRIBUTE *attribute, struct condi
 	struct result result = RESULT_OK;
 
 	if (conditions->filter.count > 0)
-		return with_code(refuse_twice(attribute), CKR_ATTRIBUTE_VALUE_INVALID);
+		return with_code(refuse_duplicate(attribute), CKR_ATTRIBUTE_VALUE_INVALID);
 	if (attribute->ulValueLen % sizeof(*list) != 0 || count > TEMPLATE_FLAGS_MAX ||
 	    (count > 0 && !list))
 		return refuse_value("%s has an invalid length" FIX
@@ -308,15 +308,16 @@ static void conditions_done(struct conditions *conditions)
  * Returns true if the template sets CKA_SENSITIVE to false for a generated private key. Such keys
  * must always be sensitive.
  */
-static bool is_open_pair(const CK_ATTRIBUTE *sensitive, enum making making, enum key_class class)
+static bool is_nonsensitive_private_key(
+    const CK_ATTRIBUTE *sensitive, enum origin origin, enum key_class class)
 {
-	return making == MADE_GENERATED && class == KEY_CLASS_PRIVATE &&
+	return origin == ORIGIN_GENERATED && class == KEY_CLASS_PRIVATE &&
 	       *(const CK_BBOOL *)sensitive->pValue == CK_FALSE;
 }
 
 /* Reads an attribute that contains key material or a key generation parameter. */
-static struct result take_material(
-    const CK_ATTRIBUTE *attribute, enum making making, struct template *template)
+static struct result read_material(
+    const CK_ATTRIBUTE *attribute, enum origin origin, struct template *template)
 {
 	struct key_numbers *numbers = &template->numbers;
 
@@ -328,22 +329,23 @@ static struct result take_material(
 	case CKA_CLOUDHSM_PARAMETER_SET:
 		return read_number(attribute, &template->parameter_set);
 	case CKA_PUBLIC_EXPONENT:
-		return making == MADE_GENERATED ? read_exponent(attribute, template)
-						: take_number(attribute, &numbers->public_exponent);
+		return origin == ORIGIN_GENERATED
+			   ? read_exponent(attribute, template)
+			   : read_component(attribute, &numbers->public_exponent);
 	case CKA_EC_PARAMS:
 		return read_curve(attribute, &numbers->curve);
 	case CKA_EC_POINT:
-		return take_number(attribute, &numbers->ec_point);
+		return read_component(attribute, &numbers->ec_point);
 	case CKA_VALUE:
-		return take_number(attribute, &numbers->value);
+		return read_component(attribute, &numbers->value);
 	case CKA_MODULUS:
-		return take_number(attribute, &numbers->modulus);
+		return read_component(attribute, &numbers->modulus);
 	case CKA_PRIVATE_EXPONENT:
-		return take_number(attribute, &numbers->private_exponent);
+		return read_component(attribute, &numbers->private_exponent);
 	case CKA_PRIME_1:
-		return take_number(attribute, &numbers->primes[0]);
+		return read_component(attribute, &numbers->primes[0]);
 	case CKA_PRIME_2:
-		return take_number(attribute, &numbers->primes[1]);
+		return read_component(attribute, &numbers->primes[1]);
 	case CKA_EXPONENT_1:
 	case CKA_EXPONENT_2:
 	case CKA_COEFFICIENT:
@@ -355,18 +357,18 @@ static struct result take_material(
 	}
 }
 
-static struct result take(const CK_ATTRIBUTE *attribute, enum making making, enum key_type type,
-    enum key_class class, struct template *template)
+static struct result read_attribute(const CK_ATTRIBUTE *attribute, enum origin origin,
+    enum key_type type, enum key_class class, struct template *template)
 {
 	enum key_attribute flag = attribute_flag(attribute->type);
-	struct result result = attribute_may_be_given(attribute->type, making, type, class);
+	struct result result = attribute_check_allowed(attribute->type, origin, type, class);
 
 	if (!is_ok(result))
 		return result;
 	if (flag != ATTR_COUNT) {
-		result = take_flag(attribute, flag, template);
+		result = set_flag(attribute, flag, template);
 		if (is_ok(result) && flag == ATTR_SENSITIVE &&
-		    is_open_pair(attribute, making, class))
+		    is_nonsensitive_private_key(attribute, origin, class))
 			return refuse_value(
 			    "CKA_SENSITIVE can't be false for a generated private key" FIX
 			    "Set it to true, or omit it");
@@ -382,23 +384,23 @@ static struct result take(const CK_ATTRIBUTE *attribute, enum making making, enu
 	case CKA_LABEL:
 		return read_label(attribute, template);
 	case CKA_ID:
-		return take_id(attribute, template);
+		return read_id(attribute, template);
 	case CKA_WRAP_TEMPLATE:
 		return read_conditions(attribute, &template->wraps);
 	case CKA_UNWRAP_TEMPLATE:
 		return read_conditions(attribute, &template->unwraps);
 	default:
-		return take_material(attribute, making, template);
+		return read_material(attribute, origin, template);
 	}
 }
 
 /* Returns false if an earlier attribute in the template has the same type but a different value. */
-static bool is_consistent(const struct wanted *wanted, CK_ULONG index)
+static bool is_consistent(const struct raw_template *raw, CK_ULONG index)
 {
-	const CK_ATTRIBUTE *one = &wanted->attributes[index];
+	const CK_ATTRIBUTE *one = &raw->attributes[index];
 
 	for (CK_ULONG i = 0; i < index; i++) {
-		const CK_ATTRIBUTE *other = &wanted->attributes[i];
+		const CK_ATTRIBUTE *other = &raw->attributes[i];
 
 		if (other->type == one->type &&
 		    (other->ulValueLen != one->ulValueLen ||
@@ -409,7 +411,7 @@ static bool is_consistent(const struct wanted *wanted, CK_ULONG index)
 	return true;
 }
 
-struct result template_read(const struct wanted *wanted, enum making making, enum key_type type,
+struct result template_read(const struct raw_template *raw, enum origin origin, enum key_type type,
     enum key_class class, struct template *template)
 {
 	struct result result = RESULT_OK;
@@ -420,10 +422,10 @@ struct result template_read(const struct wanted *wanted, enum making making, enu
 	template->engine.attributes = &template->list;
 	template->engine.wrap_template = &template->wraps.filter;
 	template->engine.unwrap_template = &template->unwraps.filter;
-	for (CK_ULONG i = 0; i < wanted->count && is_ok(result); i++)
-		result = is_consistent(wanted, i)
-			     ? take(&wanted->attributes[i], making, type, class, template)
-			     : refuse_twice(&wanted->attributes[i]);
+	for (CK_ULONG i = 0; i < raw->count && is_ok(result); i++)
+		result = is_consistent(raw, i)
+			     ? read_attribute(&raw->attributes[i], origin, type, class, template)
+			     : refuse_duplicate(&raw->attributes[i]);
 	return result;
 }
 
@@ -435,19 +437,19 @@ void template_done(struct template *template)
 	conditions_done(&template->unwraps);
 }
 
-const CK_ATTRIBUTE *template_find(const struct wanted *wanted, CK_ATTRIBUTE_TYPE type)
+const CK_ATTRIBUTE *template_find(const struct raw_template *raw, CK_ATTRIBUTE_TYPE type)
 {
-	for (CK_ULONG i = 0; i < wanted->count; i++) {
-		if (wanted->attributes[i].type == type)
-			return &wanted->attributes[i];
+	for (CK_ULONG i = 0; i < raw->count; i++) {
+		if (raw->attributes[i].type == type)
+			return &raw->attributes[i];
 	}
 	return NULL;
 }
 
 /* Returns the template's CKA_CLASS, or 'otherwise' if that attribute is missing or malformed. */
-static CK_OBJECT_CLASS class_of(const struct wanted *wanted, CK_OBJECT_CLASS otherwise)
+static CK_OBJECT_CLASS class_of(const struct raw_template *raw, CK_OBJECT_CLASS otherwise)
 {
-	const CK_ATTRIBUTE *class = template_find(wanted, CKA_CLASS);
+	const CK_ATTRIBUTE *class = template_find(raw, CKA_CLASS);
 	CK_OBJECT_CLASS number = otherwise;
 
 	if (class && class->pValue && class->ulValueLen == sizeof(number))
@@ -455,18 +457,19 @@ static CK_OBJECT_CLASS class_of(const struct wanted *wanted, CK_OBJECT_CLASS oth
 	return number;
 }
 
-struct result template_kind(const struct wanted *wanted, enum key_type *type, enum key_class *class)
+struct result template_read_kind(
+    const struct raw_template *raw, enum key_type *type, enum key_class *class)
 {
-	const CK_ATTRIBUTE *given = template_find(wanted, CKA_CLASS);
+	const CK_ATTRIBUTE *given = template_find(raw, CKA_CLASS);
 	struct result result;
 
 	/* These return codes were observed on AWS. */
-	if (class_of(wanted, CKO_SECRET_KEY) == CKO_DATA)
+	if (class_of(raw, CKO_SECRET_KEY) == CKO_DATA)
 		return refuse(CKR_TEMPLATE_INCOMPLETE,
 		    "CloudHSM does not support CKO_DATA objects, only keys and certificates" FIX
 		    "Store the data outside the HSM, and encrypt it with an HSM key if it is "
 		    "secret");
-	if (template_is_certificate(wanted))
+	if (template_is_certificate(raw))
 		return refuse(CKR_FUNCTION_FAILED,
 		    "A CKO_CERTIFICATE can be created only with C_CreateObject, and only if "
 		    "certificate storage is enabled" FIX
@@ -475,16 +478,16 @@ struct result template_kind(const struct wanted *wanted, enum key_type *type, en
 	result = given ? read_class(given, class) : refuse_missing(CKA_CLASS);
 	if (!is_ok(result))
 		return result;
-	given = template_find(wanted, CKA_KEY_TYPE);
+	given = template_find(raw, CKA_KEY_TYPE);
 	return given ? read_type(given, type) : refuse_missing(CKA_KEY_TYPE);
 }
 
-bool template_is_certificate(const struct wanted *wanted)
+bool template_is_certificate(const struct raw_template *raw)
 {
-	return class_of(wanted, CKO_SECRET_KEY) == CKO_CERTIFICATE;
+	return class_of(raw, CKO_SECRET_KEY) == CKO_CERTIFICATE;
 }
 
-bool template_may_be_certificate(const struct wanted *wanted)
+bool template_may_be_certificate(const struct raw_template *raw)
 {
-	return class_of(wanted, CKO_CERTIFICATE) == CKO_CERTIFICATE;
+	return class_of(raw, CKO_CERTIFICATE) == CKO_CERTIFICATE;
 }

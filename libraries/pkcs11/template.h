@@ -22,7 +22,7 @@ _Static_assert(TEMPLATE_FLAGS_MAX >= ATTR_COUNT, "a template cannot hold all att
 	    attribute_name(type).text)
 
 /* An unparsed template, as the application passed it. */
-struct wanted {
+struct raw_template {
 	const CK_ATTRIBUTE *attributes;
 	CK_ULONG count;
 };
@@ -56,31 +56,31 @@ struct template
  * Parses the application's attributes for a new key of the given type and class. Don't copy or move
  * the result, because it contains pointers to itself. Call template_done() even if parsing fails.
  */
-struct result template_read(const struct wanted *wanted, enum making making, enum key_type type,
+struct result template_read(const struct raw_template *raw, enum origin origin, enum key_type type,
     enum key_class class, struct template *template);
 void template_done(struct template *template);
 /*
  * Reads CKA_KEY_TYPE and CKA_CLASS from a template, for operations whose mechanism doesn't imply
  * them. Fails if either attribute is missing or invalid.
  */
-struct result template_kind(
-    const struct wanted *wanted, enum key_type *type, enum key_class *class);
+struct result template_read_kind(
+    const struct raw_template *raw, enum key_type *type, enum key_class *class);
 /*
  * Checks that an attribute's value has at most 'max_len' bytes, and that its pointer isn't NULL
  * unless the value is empty.
  */
-struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG most);
+struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG max_len);
 struct result template_copy_label(const CK_ATTRIBUTE *attribute, char label[KEY_LABEL_SIZE]);
 /* Returns the template's first attribute of the given type, or NULL if there is none. */
-const CK_ATTRIBUTE *template_find(const struct wanted *wanted, CK_ATTRIBUTE_TYPE type);
-bool template_is_certificate(const struct wanted *wanted);
+const CK_ATTRIBUTE *template_find(const struct raw_template *raw, CK_ATTRIBUTE_TYPE type);
+bool template_is_certificate(const struct raw_template *raw);
 /* Returns true if the template's class is CKO_CERTIFICATE or is unspecified. */
-bool template_may_be_certificate(const struct wanted *wanted);
+bool template_may_be_certificate(const struct raw_template *raw);
 
 /* Returns true if the attribute type is CKA_WRAP_TEMPLATE or CKA_UNWRAP_TEMPLATE. */
-bool template_is_one(CK_ATTRIBUTE_TYPE type);
+bool template_is_nested(CK_ATTRIBUTE_TYPE type);
 /* Fills in a key's CKA_WRAP_TEMPLATE or CKA_UNWRAP_TEMPLATE for C_GetAttributeValue. */
-struct result template_fill(
+struct result template_fill_nested(
     const struct session *session, CK_OBJECT_HANDLE key, CK_ATTRIBUTE *attribute);
 
 /* Checks that the session can create keys. The session must be read-write and logged in. */
@@ -89,21 +89,21 @@ struct result make_check_session(const struct session *session);
  * Completes a key creation whose internal result is 'rc'. If 'rc' is 0, this function sets *key to
  * the new key's handle and frees 'view'. Otherwise, it converts 'err' to a PKCS #11 error.
  */
-struct result make_answer(struct session *session, const struct template *template, int rc,
+struct result make_finish_key(struct session *session, const struct template *template, int rc,
     struct key_view *view, const struct error *err, CK_OBJECT_HANDLE *key);
-struct result make_key(struct session *session, const CK_MECHANISM *mechanism,
-    const struct wanted *wanted, CK_OBJECT_HANDLE *key);
-struct result make_pair(struct session *session, const CK_MECHANISM *mechanism,
-    const struct wanted *public_wanted, const struct wanted *private_wanted,
+struct result make_secret_key(struct session *session, const CK_MECHANISM *mechanism,
+    const struct raw_template *raw, CK_OBJECT_HANDLE *key);
+struct result make_key_pair(struct session *session, const CK_MECHANISM *mechanism,
+    const struct raw_template *public_raw, const struct raw_template *private_raw,
     CK_OBJECT_HANDLE *public_key, CK_OBJECT_HANDLE *private_key);
 /* Imports a key from the plaintext key material in the template. */
-struct result make_from_numbers(
-    struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *key);
+struct result make_imported_key(
+    struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *key);
 
 /* Implements C_CreateObject, which imports a plaintext key or stores a certificate. */
 
 struct result object_create(
-    struct session *session, const struct wanted *wanted, CK_OBJECT_HANDLE *object);
+    struct session *session, const struct raw_template *raw, CK_OBJECT_HANDLE *object);
 
 /* These two functions implement C_WrapKey and C_UnwrapKey. */
 
@@ -111,11 +111,11 @@ struct result wrap_key(struct session *session, const CK_MECHANISM *given,
     CK_OBJECT_HANDLE wrapping, CK_OBJECT_HANDLE key, unsigned char *out, CK_ULONG *out_len);
 struct result unwrap_key(struct session *session, const CK_MECHANISM *given,
     CK_OBJECT_HANDLE unwrapping, const unsigned char *wrapped, CK_ULONG wrapped_len,
-    const struct wanted *wanted, CK_OBJECT_HANDLE *key);
+    const struct raw_template *raw, CK_OBJECT_HANDLE *key);
 
 /* Implements C_DeriveKey. */
 
 struct result derive_key(struct session *session, const CK_MECHANISM *mechanism,
-    CK_OBJECT_HANDLE base, const struct wanted *wanted, CK_OBJECT_HANDLE *key);
+    CK_OBJECT_HANDLE base, const struct raw_template *raw, CK_OBJECT_HANDLE *key);
 
 #endif

@@ -20,7 +20,8 @@ static bool is_usage(CK_ATTRIBUTE_TYPE type)
 
 static bool permits(const struct key_view *key, CK_ATTRIBUTE_TYPE usage)
 {
-	return attribute_is_of(key, usage) && key_view_flag(key, key_attribute_from_pkcs11(usage));
+	return attribute_applies_to(key, usage) &&
+	       key_view_flag(key, key_attribute_from_pkcs11(usage));
 }
 
 /*
@@ -48,7 +49,7 @@ static void warn_if_unusable(const struct key_view *key)
 	if (has_intended_usage(key))
 		return;
 	for (size_t i = 0; i < ARRAY_LENGTH(usages); i++) {
-		if (attribute_is_of(key, usages[i]) && !permits(key, usages[i]))
+		if (attribute_applies_to(key, usages[i]) && !permits(key, usages[i]))
 			bytes_append_format(&missing, "%s%s", missing.len > 0 ? ", " : "",
 			    attribute_name(usages[i]).text);
 	}

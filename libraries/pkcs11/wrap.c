@@ -10,21 +10,22 @@
  * The application's buffers for a wrapped key and its IV. If the wrapped key doesn't fit, the
  * export is canceled and isn't recorded.
  */
-struct room {
+struct wrap_output {
 	unsigned char *out, *iv;
 	CK_ULONG *out_len;
 	struct result result;
 };
 
-static int keep(void *context, const struct wrapped_key *wrapped, struct error *err)
+static int copy_wrapped_key(void *context, const struct wrapped_key *wrapped, struct error *err)
 {
-	struct room *room = context;
+	struct wrap_output *output = context;
 
-	room->result = give(wrapped->data.data, wrapped->data.len, room->out, room->out_len);
-	if (!is_ok(room->result) || !room->out)
+	output->result =
+	    output_copy(wrapped->data.data, wrapped->data.len, output->out, output->out_len);
+	if (!is_ok(output->result) || !output->out)
 		return error_raise(err, ERR_INTERRUPTED);
-	if (room->iv)
-		memcpy(room->iv, wrapped->iv, WRAP_IV_LEN);
+	if (output->iv)
+		memcpy(output->iv, wrapped->iv, WRAP_IV_LEN);
 	return 0;
 }
 
@@ -75,8 +76,8 @@ struct result wrap_key(struct session *session, const CK_MECHANISM *given,
     CK_OBJECT_HANDLE wrapping, CK_OBJECT_HANDLE key, unsigned char *out, CK_ULONG *out_len)
 {
 	const struct mechanism *mechanism = find_wrapping(session, given->mechanism);
-	struct room room = {.result = RESULT_OK};
-	const struct wrap_keeper keeper = {keep, &room};
+	struct wrap_output output = {.result = RESULT_OK};
+	const struct wrap_keeper keeper = {copy_wrapped_key, &output};
 	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
 	struct wrap_parameters parameters;
 	struct error err = ERROR_INIT;
@@ -85,16 +86,16 @@ struct result wrap_key(struct session *session, const CK_MECHANISM *given,
 
 	if (!mechanism)
 		return mechanism_refuse(given->mechanism, USE_WRAP);
-	room.out = out;
-	room.out_len = out_len;
-	result = parameter_wrap(mechanism, given, true, &parameters, &room.iv);
+	output.out = out;
+	output.out_len = out_len;
+	result = parameter_wrap(mechanism, given, true, &parameters, &output.iv);
 	if (!is_ok(result))
 		return result;
 	rc = key_wrap(session_connection(session), &parameters, KEY_HANDLE(key),
 	    KEY_HANDLE(wrapping), NULL, &keeper, &wrapped, &err);
 	wrapped_key_done(&wrapped);
 	if (rc == ERR_INTERRUPTED)
-		return room.result;
+		return output.result;
 	return rc == 0 ? RESULT_OK : refuse_wrapping(session, wrapping, key, &err);
 }
 
@@ -116,13 +117,13 @@ static struct result unwrap(struct session *session, const struct wrap_parameter
 	case ERR_KEY_NOT_PERMITTED:
 		return refuse_key(&err, unwrapping, CKA_UNWRAP);
 	default:
-		return make_answer(session, template, rc, &view, &err, key);
+		return make_finish_key(session, template, rc, &view, &err, key);
 	}
 }
 
 struct result unwrap_key(struct session *session, const CK_MECHANISM *given,
     CK_OBJECT_HANDLE unwrapping, const unsigned char *wrapped, CK_ULONG wrapped_len,
-    const struct wanted *wanted, CK_OBJECT_HANDLE *key)
+    const struct raw_template *raw, CK_OBJECT_HANDLE *key)
 {
 	const struct mechanism *mechanism = find_wrapping(session, given->mechanism);
 	enum key_class class = KEY_CLASS_SECRET;
@@ -138,14 +139,14 @@ struct result unwrap_key(struct session *session, const CK_MECHANISM *given,
 	if (is_ok(result))
 		result = parameter_wrap(mechanism, given, false, &parameters, &iv);
 	if (is_ok(result))
-		result = template_kind(wanted, &type, &class);
+		result = template_read_kind(raw, &type, &class);
 	if (is_ok(result) && (class == KEY_CLASS_PUBLIC || type == KEY_ML_DSA))
 		result = refuse_value(
 		    "Only secret keys and RSA or EC private keys can be unwrapped" FIX
 		    "Check CKA_CLASS and CKA_KEY_TYPE. To import a public key, use C_CreateObject");
 	if (!is_ok(result))
 		return result;
-	result = template_read(wanted, MADE_UNWRAPPED, type, class, &template);
+	result = template_read(raw, ORIGIN_UNWRAPPED, type, class, &template);
 	if (is_ok(result))
 		result =
 		    unwrap(session, &parameters, unwrapping, wrapped, wrapped_len, &template, key);

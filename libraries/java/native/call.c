@@ -21,7 +21,7 @@ enum need {
 	 * No other call may run concurrently, because the operation changes the list of sessions or
 	 * temporary directories.
 	 */
-	NEEDS_SOLITUDE,
+	NEEDS_EXCLUSIVE_LOCK,
 	NEEDS_SESSION,
 	/* The operation needs a connected session, and runs with the session's mutex held. */
 	NEEDS_CONNECTION,
@@ -66,10 +66,10 @@ static const struct operation {
     {"report", NEEDS_NOTHING, run_report},
     {"check-leniency", NEEDS_SESSION, run_check_leniency},
     {"is-configured", NEEDS_NOTHING, run_is_configured},
-    {"open", NEEDS_SOLITUDE, run_open},
-    {"close", NEEDS_SOLITUDE, run_close},
-    {"make-scratch", NEEDS_SOLITUDE, run_make_scratch},
-    {"remove-scratch", NEEDS_SOLITUDE, run_remove_scratch},
+    {"open", NEEDS_EXCLUSIVE_LOCK, run_open},
+    {"close", NEEDS_EXCLUSIVE_LOCK, run_close},
+    {"make-scratch", NEEDS_EXCLUSIVE_LOCK, run_make_scratch},
+    {"remove-scratch", NEEDS_EXCLUSIVE_LOCK, run_remove_scratch},
     {"make-estate", NEEDS_NOTHING, run_make_estate},
     {"load-estate", NEEDS_NOTHING, run_load_estate},
     {"lacks-user", NEEDS_NOTHING, run_lacks_user},
@@ -136,7 +136,7 @@ static int run(const struct operation *operation, struct call *call)
 	void *before;
 	int rc;
 
-	if (operation->need == NEEDS_SOLITUDE)
+	if (operation->need == NEEDS_EXCLUSIVE_LOCK)
 		pthread_rwlock_wrlock(&calls);
 	else
 		pthread_rwlock_rdlock(&calls);
@@ -158,23 +158,23 @@ static int run_named(const char *name, struct call *call)
 	return error_raise(&call->err, ERR_INTERNAL, "the native library is not that of this jar");
 }
 
-void call_run(const void *request, size_t len, struct bytes *answer)
+void call_run(const void *request, size_t len, struct bytes *response)
 {
-	struct call call = {.answer = answer, .err = ERROR_INIT};
+	struct call call = {.response = response, .err = ERROR_INIT};
 	const char *name;
 
 	bytes_reader_init(&call.request, request, len);
-	name = take_text(&call);
-	call.session = take_number(&call);
-	give_text(&call, "");
+	name = call_read_text(&call);
+	call.session = call_read_number(&call);
+	call_write_text(&call, "");
 	if (run_named(name, &call) == 0)
 		return;
 	failure_advise(&call.err);
-	bytes_wipe(answer);
-	give_text(&call, error_name(call.err.code));
-	give_text(&call, call.err.text);
-	give_text(&call, call.err.hint);
-	bytes_append_u64(answer, hint_names_tool(&call.err));
+	bytes_wipe(response);
+	call_write_text(&call, error_name(call.err.code));
+	call_write_text(&call, call.err.text);
+	call_write_text(&call, call.err.hint);
+	bytes_append_u64(response, hint_names_tool(&call.err));
 }
 
 void call_end_all(void)

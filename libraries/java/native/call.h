@@ -26,7 +26,7 @@
 
 struct call {
 	struct bytes_reader request;
-	struct bytes *answer;
+	struct bytes *response;
 	uint64_t session;
 	/* The session's connection state, or NULL if the operation doesn't need a session. */
 	struct application *application;
@@ -34,7 +34,7 @@ struct call {
 };
 
 /* Runs a request from Java, and appends the result to 'response'. This function is thread-safe. */
-void call_run(const void *request, size_t len, struct bytes *answer);
+void call_run(const void *request, size_t len, struct bytes *response);
 /*
  * Shuts down the library at process exit. It blocks new calls, closes all sessions, and removes the
  * temporary directories.
@@ -54,7 +54,7 @@ void failure_report(
 
 #define LIST_MAX 64
 struct list {
-	const char *words[LIST_MAX];
+	const char *strings[LIST_MAX];
 	size_t count;
 };
 /*
@@ -62,28 +62,28 @@ struct list {
  * the request. If an argument is missing or invalid, the function returns a safe default value, and
  * call_check() fails later.
  */
-uint64_t take_number(struct call *call);
-struct key_number take_blob(struct call *call);
-const char *take_text(struct call *call);
-void take_list(struct call *call, struct list *list);
+uint64_t call_read_number(struct call *call);
+struct key_number call_read_blob(struct call *call);
+const char *call_read_text(struct call *call);
+void call_read_list(struct call *call, struct list *list);
 /* Reads a string, and returns its index in 'names'. The array may contain NULL entries. */
-unsigned take_word(struct call *call, const char *const *names, size_t count);
-#define TAKE_WORD(call, names) take_word((call), (names), ARRAY_LENGTH(names))
-enum hash_function take_hash(struct call *call);
-enum key_type take_type(struct call *call);
-enum key_class take_class(struct call *call);
-enum key_curve take_curve(struct call *call); /* An empty string means CURVE_NONE. */
+unsigned call_read_choice(struct call *call, const char *const *names, size_t count);
+#define CALL_READ_CHOICE(call, names) call_read_choice((call), (names), ARRAY_LENGTH(names))
+enum hash_function call_read_hash(struct call *call);
+enum key_type call_read_type(struct call *call);
+enum key_class call_read_class(struct call *call);
+enum key_curve call_read_curve(struct call *call); /* An empty string means CURVE_NONE. */
 /*
  * Reads a hash function, an IV, and additional authenticated data. A mechanism ignores the values
  * that it doesn't need.
  */
-struct cipher_parameters take_cipher_parameters(struct call *call);
+struct cipher_parameters call_read_cipher_parameters(struct call *call);
 /*
  * Fails if any argument was invalid or remains unread. Call this function after reading the last
  * argument.
  */
 MUST_CHECK int call_check(struct call *call);
-void give_text(struct call *call, const char *text);
+void call_write_text(struct call *call, const char *text);
 
 /*
  * The signature of an operation that Java can call. The comment on each operation's definition
@@ -111,7 +111,7 @@ operation_fn run_find, run_labels, run_delete, run_persist, run_extract;
  * Appends a key's description to the response. The fields are the key reference, class, type,
  * label, curve or parameter set, length in bytes, and SubjectPublicKeyInfo.
  */
-MUST_CHECK int give_key(struct call *call, uint64_t handle);
+MUST_CHECK int call_write_key(struct call *call, uint64_t handle);
 
 /* Operations that create and wrap keys, implemented in make.c. */
 operation_fn run_has_size, run_generate, run_generate_pair, run_import, run_agree,

@@ -30,19 +30,19 @@ JNIEXPORT jbyteArray JNICALL Java_localhsm_internal_Native_run(
 {
 	jsize len = (*env)->GetArrayLength(env, given);
 	struct secret request = SECRET_INIT;
-	struct bytes answer = BYTES_INIT;
+	struct bytes response = BYTES_INIT;
 	jbyteArray result = NULL;
 
 	if (secret_resize(&request, (size_t)len) != 0)
 		return NULL;
 	(*env)->GetByteArrayRegion(env, given, 0, len, (jbyte *)request.data);
-	call_run(request.data, request.len, &answer);
-	if (!bytes_failed(&answer) && answer.len <= INT32_MAX)
-		result = (*env)->NewByteArray(env, (jsize)answer.len);
+	call_run(request.data, request.len, &response);
+	if (!bytes_failed(&response) && response.len <= INT32_MAX)
+		result = (*env)->NewByteArray(env, (jsize)response.len);
 	if (result)
 		(*env)->SetByteArrayRegion(
-		    env, result, 0, (jsize)answer.len, (const jbyte *)answer.data);
+		    env, result, 0, (jsize)response.len, (const jbyte *)response.data);
 	secret_done(&request);
-	bytes_wipe(&answer);
+	bytes_wipe(&response);
 	return result;
 }

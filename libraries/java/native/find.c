@@ -20,7 +20,7 @@ static bool is_visible(const struct key_view *key)
 	return key->type != KEY_DSA;
 }
 
-int give_key(struct call *call, uint64_t handle)
+int call_write_key(struct call *call, uint64_t handle)
 {
 	struct bytes spki = BYTES_INIT;
 	struct key_view key;
@@ -31,13 +31,13 @@ int give_key(struct call *call, uint64_t handle)
 		rc = error_raise(&call->err, ERR_KEY_NOT_SINGLE, "0");
 	}
 	if (rc == 0) {
-		bytes_append_u64(call->answer, handle);
-		give_text(call, key_class_name(key.class));
-		give_text(call, key_type_name(key.type));
-		give_text(call, key.label);
-		give_text(call, parameter_of(&key));
-		bytes_append_u64(call->answer, key.key_length_bytes);
-		bytes_append_blob(call->answer, spki.data, spki.len);
+		bytes_append_u64(call->response, handle);
+		call_write_text(call, key_class_name(key.class));
+		call_write_text(call, key_type_name(key.type));
+		call_write_text(call, key.label);
+		call_write_text(call, parameter_of(&key));
+		bytes_append_u64(call->response, key.key_length_bytes);
+		bytes_append_blob(call->response, spki.data, spki.len);
 		key_view_done(&key);
 	}
 	bytes_done(&spki);
@@ -56,17 +56,17 @@ int run_find(struct call *call)
 	size_t count = 0;
 	int rc;
 
-	take_list(call, &list);
+	call_read_list(call, &list);
 	rc = call_check(call);
 	if (rc == 0)
-		rc = key_filter_parse(list.words, list.count, &filter, &call->err);
+		rc = key_filter_parse(list.strings, list.count, &filter, &call->err);
 	if (rc == 0)
 		rc = key_find(call->application->connection, &filter, &handles, &count, &call->err);
 	if (rc == 0 && count == 0)
 		application_explain_empty_search(
 		    call->application, call->application->connection, &filter);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		rc = give_key(call, handles[i]);
+		rc = call_write_key(call, handles[i]);
 		/* Skip a key that is hidden, or that another process deleted after the search. */
 		if (rc == ERR_KEY_NOT_SINGLE)
 			rc = 0;
@@ -76,10 +76,10 @@ int run_find(struct call *call)
 	return rc;
 }
 
-static void give_label(void *call, const struct key_view *key)
+static void write_label(void *call, const struct key_view *key)
 {
 	if (key->label[0] != '\0' && is_visible(key))
-		give_text(call, key->label);
+		call_write_text(call, key->label);
 }
 
 /* Returns the labels of all keys that have one. */
@@ -88,14 +88,14 @@ int run_labels(struct call *call)
 	const struct key_filter all = KEY_FILTER_INIT;
 	struct key_page page = {.keys = NULL};
 
-	return key_list_each(call->application->connection, &all, 0, UINT32_MAX, give_label, call,
+	return key_list_each(call->application->connection, &all, 0, UINT32_MAX, write_label, call,
 	    &page, &call->err);
 }
 
 /* Deletes a key. The only argument is the key reference. */
 int run_delete(struct call *call)
 {
-	uint64_t handle = take_number(call);
+	uint64_t handle = call_read_number(call);
 
 	use_cache_clear(&call->application->keys);
 	return key_delete(call->application->connection, KEY_HANDLE(handle), &call->err);
@@ -106,7 +106,7 @@ int run_persist(struct call *call)
 {
 	static const struct attribute_value token = {.attribute = ATTR_TOKEN, .flag = true};
 	struct connection *connection = call->application->connection;
-	uint64_t handle = take_number(call);
+	uint64_t handle = call_read_number(call);
 	struct key_view key;
 	int rc = key_get(connection, KEY_HANDLE(handle), &key, &call->err);
 
@@ -126,8 +126,9 @@ int run_extract(struct call *call)
 
 	if (!config_clear_key_extraction(call->application->host.config, 0))
 		return error_raise(&call->err, ERR_KEY_NOT_EXTRACTABLE);
-	rc = key_extract(call->application->connection, take_number(call), &material, &call->err);
-	bytes_append_blob(call->answer, material.data, material.len);
+	rc = key_extract(
+	    call->application->connection, call_read_number(call), &material, &call->err);
+	bytes_append_blob(call->response, material.data, material.len);
 	secret_done(&material);
 	return rc;
 }

@@ -11,7 +11,7 @@
 #include <string.h>
 
 struct new_key {
-	struct list words;
+	struct list strings;
 	struct attribute_list attributes;
 	struct key_template template;
 	struct key_view view;
@@ -21,21 +21,21 @@ struct new_key {
  * Reads a template. It consists of a label (or ""), a flag that is set for a token key, and a list
  * of attributes in cloudhsm-cli syntax.
  */
-static void take_template(struct call *call, struct new_key *key)
+static void read_template(struct call *call, struct new_key *key)
 {
-	const char *label = take_text(call);
+	const char *label = call_read_text(call);
 
 	*key = (struct new_key){.attributes = ATTRIBUTE_LIST_INIT};
 	key->template.label = label[0] != '\0' ? label : NULL;
-	key->template.session = take_number(call) == 0;
+	key->template.session = call_read_number(call) == 0;
 	key->template.attributes = &key->attributes;
-	take_list(call, &key->words);
+	call_read_list(call, &key->strings);
 }
 
 static int read_attributes(struct call *call, struct new_key *key)
 {
 	return attribute_list_parse(
-	    key->words.words, key->words.count, &key->attributes, &call->err);
+	    key->strings.strings, key->strings.count, &key->attributes, &call->err);
 }
 
 /*
@@ -46,7 +46,7 @@ static int begin(struct call *call, struct new_key *key)
 {
 	int rc;
 
-	take_template(call, key);
+	read_template(call, key);
 	rc = call_check(call);
 	return rc == 0 ? read_attributes(call, key) : rc;
 }
@@ -54,7 +54,7 @@ static int begin(struct call *call, struct new_key *key)
 static int finish(struct call *call, struct new_key *key, int rc)
 {
 	if (rc == 0)
-		rc = give_key(call, key->view.reference);
+		rc = call_write_key(call, key->view.reference);
 	key_view_done(&key->view);
 	attribute_list_done(&key->attributes);
 	return rc;
@@ -71,11 +71,11 @@ int run_has_size(struct call *call)
 	    [KEY_DES3] = &limits->des3,
 	    [KEY_GENERIC_SECRET] = &limits->generic_secret,
 	    [KEY_RSA] = &limits->rsa};
-	enum key_type type = take_type(call);
-	uint64_t size = take_number(call);
+	enum key_type type = call_read_type(call);
+	uint64_t size = call_read_number(call);
 
 	bytes_append_u64(
-	    call->answer, type < ARRAY_LENGTH(sizes) && hsm_has_size(sizes[type], size));
+	    call->response, type < ARRAY_LENGTH(sizes) && hsm_has_size(sizes[type], size));
 	return call_check(call);
 }
 
@@ -83,8 +83,8 @@ int run_has_size(struct call *call)
 int run_generate(struct call *call)
 {
 	struct connection *connection = call->application->connection;
-	enum key_type type = take_type(call);
-	uint64_t length = take_number(call);
+	enum key_type type = call_read_type(call);
+	uint64_t length = call_read_number(call);
 	struct new_key key;
 	int rc = begin(call, &key);
 
@@ -102,14 +102,14 @@ int run_generate(struct call *call)
 int run_generate_pair(struct call *call)
 {
 	struct connection *connection = call->application->connection;
-	const char *parameter = take_text(call);
-	uint64_t bits = take_number(call);
-	uint64_t exponent = take_number(call);
+	const char *parameter = call_read_text(call);
+	uint64_t bits = call_read_number(call);
+	uint64_t exponent = call_read_number(call);
 	struct new_key public, private;
 	struct key_spec spec = {KEY_RSA, bits, exponent};
 	int rc;
 
-	take_template(call, &public);
+	read_template(call, &public);
 	rc = begin(call, &private);
 	if (rc == 0)
 		rc = read_attributes(call, &public);
@@ -133,9 +133,9 @@ int run_generate_pair(struct call *call)
  */
 int run_import(struct call *call)
 {
-	enum key_type type = take_type(call);
-	enum key_class class = take_class(call);
-	struct key_numbers numbers = {.curve = take_curve(call)};
+	enum key_type type = call_read_type(call);
+	enum key_class class = call_read_class(call);
+	struct key_numbers numbers = {.curve = call_read_curve(call)};
 	struct key_number *const all[] = {&numbers.encoded, &numbers.value, &numbers.ec_point,
 	    &numbers.modulus, &numbers.public_exponent, &numbers.private_exponent,
 	    &numbers.primes[0], &numbers.primes[1]};
@@ -143,7 +143,7 @@ int run_import(struct call *call)
 	int rc;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(all); i++)
-		*all[i] = take_blob(call);
+		*all[i] = call_read_blob(call);
 	rc = begin(call, &key);
 	if (rc == 0)
 		rc = key_create(call->application->connection, &key.template, type, class, &numbers,
@@ -157,9 +157,9 @@ int run_import(struct call *call)
  */
 static int derive(struct call *call, const struct derive_parameters *parameters)
 {
-	uint64_t base = take_number(call);
-	enum key_type type = take_type(call);
-	uint64_t length = take_number(call);
+	uint64_t base = call_read_number(call);
+	enum key_type type = call_read_type(call);
+	uint64_t length = call_read_number(call);
 	struct new_key key;
 	int rc = begin(call, &key);
 
@@ -175,10 +175,10 @@ static int derive(struct call *call, const struct derive_parameters *parameters)
  */
 int run_agree(struct call *call)
 {
-	bool has_kdf = take_number(call) != 0;
-	enum hash_function hash = take_hash(call);
-	struct key_number point = take_blob(call);
-	struct key_number info = take_blob(call);
+	bool has_kdf = call_read_number(call) != 0;
+	enum hash_function hash = call_read_hash(call);
+	struct key_number point = call_read_blob(call);
+	struct key_number info = call_read_blob(call);
 	const struct derive_parameters parameters = {.mechanism = DERIVE_ECDH,
 	    .point = point.data,
 	    .point_len = point.len,
@@ -196,9 +196,9 @@ int run_agree(struct call *call)
  */
 int run_agree_in_clear(struct call *call)
 {
-	struct key_number point = take_blob(call);
-	uint64_t base = take_number(call);
-	uint64_t length = take_number(call);
+	struct key_number point = call_read_blob(call);
+	uint64_t base = call_read_number(call);
+	uint64_t length = call_read_number(call);
 	const struct derive_parameters parameters = {
 	    .mechanism = DERIVE_ECDH, .point = point.data, .point_len = point.len};
 	struct secret shared = SECRET_INIT;
@@ -207,7 +207,7 @@ int run_agree_in_clear(struct call *call)
 	if (rc == 0)
 		rc = key_derive_material(
 		    call->application->connection, &parameters, base, length, &shared, &call->err);
-	bytes_append_blob(call->answer, shared.data, shared.len);
+	bytes_append_blob(call->response, shared.data, shared.len);
 	secret_done(&shared);
 	return rc;
 }
@@ -218,9 +218,9 @@ int run_agree_in_clear(struct call *call)
  */
 int run_derive(struct call *call)
 {
-	uint64_t bits = take_number(call);
-	struct key_number before = take_blob(call);
-	struct key_number after = take_blob(call);
+	uint64_t bits = call_read_number(call);
+	struct key_number before = call_read_blob(call);
+	struct key_number after = call_read_blob(call);
 	const struct derive_parameters parameters = {.mechanism = DERIVE_COUNTER,
 	    .prf = CIPHER_AES_CMAC,
 	    .before = before.data,
@@ -239,7 +239,8 @@ int run_derive(struct call *call)
  * Reads the wrapping mechanism, hash function, IV, and additional authenticated data. The IV is
  * copied to the caller's buffer 'iv', which the result points to.
  */
-static struct wrap_parameters take_wrapping(struct call *call, unsigned char iv[CIPHER_IV_MAX])
+static struct wrap_parameters read_wrap_parameters(
+    struct call *call, unsigned char iv[CIPHER_IV_MAX])
 {
 	static const char *const mechanisms[] = {
 	    [WRAP_AES_GCM] = "aes-gcm",
@@ -251,8 +252,8 @@ static struct wrap_parameters take_wrapping(struct call *call, unsigned char iv[
 	    [WRAP_RSA_PKCS] = "rsa-pkcs",
 	    [WRAP_AES_CBC] = "aes-cbc",
 	};
-	enum wrap_mechanism mechanism = TAKE_WORD(call, mechanisms);
-	struct cipher_parameters given = take_cipher_parameters(call);
+	enum wrap_mechanism mechanism = CALL_READ_CHOICE(call, mechanisms);
+	struct cipher_parameters given = call_read_cipher_parameters(call);
 
 	memcpy(iv, given.iv, CIPHER_IV_MAX);
 	return (struct wrap_parameters){.mechanism = mechanism,
@@ -271,17 +272,17 @@ static struct wrap_parameters take_wrapping(struct call *call, unsigned char iv[
 int run_wrap(struct call *call)
 {
 	unsigned char iv[CIPHER_IV_MAX];
-	const struct wrap_parameters parameters = take_wrapping(call, iv);
-	uint64_t wrapping = take_number(call);
-	uint64_t payload = take_number(call);
+	const struct wrap_parameters parameters = read_wrap_parameters(call, iv);
+	uint64_t wrapping = call_read_number(call);
+	uint64_t payload = call_read_number(call);
 	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
 	int rc = call_check(call);
 
 	if (rc == 0)
 		rc = key_wrap(call->application->connection, &parameters, KEY_HANDLE(payload),
 		    KEY_HANDLE(wrapping), NULL, NULL, &wrapped, &call->err);
-	bytes_append_blob(call->answer, wrapped.data.data, wrapped.data.len);
-	bytes_append_blob(call->answer, wrapped.iv, sizeof(wrapped.iv));
+	bytes_append_blob(call->response, wrapped.data.data, wrapped.data.len);
+	bytes_append_blob(call->response, wrapped.iv, sizeof(wrapped.iv));
 	wrapped_key_done(&wrapped);
 	return rc;
 }
@@ -293,11 +294,11 @@ int run_wrap(struct call *call)
 int run_unwrap(struct call *call)
 {
 	unsigned char iv[CIPHER_IV_MAX];
-	const struct wrap_parameters parameters = take_wrapping(call, iv);
-	uint64_t unwrapping = take_number(call);
-	struct key_number wrapped = take_blob(call);
-	enum key_type type = take_type(call);
-	enum key_class class = take_class(call);
+	const struct wrap_parameters parameters = read_wrap_parameters(call, iv);
+	uint64_t unwrapping = call_read_number(call);
+	struct key_number wrapped = call_read_blob(call);
+	enum key_type type = call_read_type(call);
+	enum key_class class = call_read_class(call);
 	struct new_key key;
 	int rc = begin(call, &key);
 

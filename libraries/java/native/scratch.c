@@ -24,7 +24,7 @@ static struct entry {
 /* Creates a temporary directory and returns its path. The argument is the parent directory. */
 int run_make_scratch(struct call *call)
 {
-	const char *parent = take_text(call);
+	const char *parent = call_read_text(call);
 	struct entry *entry;
 	int rc = call_check(call);
 
@@ -42,15 +42,15 @@ int run_make_scratch(struct call *call)
 	}
 	entry->next = entries;
 	entries = entry;
-	give_text(call, entry->scratch.path);
+	call_write_text(call, entry->scratch.path);
 	return 0;
 }
 
-static void remove_at(struct entry **place)
+static void remove_at(struct entry **link)
 {
-	struct entry *entry = *place;
+	struct entry *entry = *link;
 
-	*place = entry->next;
+	*link = entry->next;
 	(void)scratch_remove(&entry->scratch);
 	scratch_done(&entry->scratch);
 	free(entry);
@@ -59,13 +59,13 @@ static void remove_at(struct entry **place)
 /* Removes a temporary directory. The argument is a path that run_make_scratch() returned. */
 int run_remove_scratch(struct call *call)
 {
-	const char *path = take_text(call);
-	struct entry **place = &entries;
+	const char *path = call_read_text(call);
+	struct entry **link = &entries;
 
-	while (*place && strcmp((*place)->scratch.path, path) != 0)
-		place = &(*place)->next;
-	if (*place)
-		remove_at(place);
+	while (*link && strcmp((*link)->scratch.path, path) != 0)
+		link = &(*link)->next;
+	if (*link)
+		remove_at(link);
 	return 0;
 }
 

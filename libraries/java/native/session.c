@@ -37,9 +37,9 @@ int run_is_configured(struct call *call)
 
 	host_init(&host, find_prefix);
 	host.program = CONFIG_JCE;
-	bytes_append_u64(call->answer, host_find(&host, HOME_READ, &call->err) == 0 &&
-					   config_exists_for(CONFIG_JCE, host.home.client) &&
-					   !host_is_orphaned(&host));
+	bytes_append_u64(call->response, host_find(&host, HOME_READ, &call->err) == 0 &&
+					     config_exists_for(CONFIG_JCE, host.home.client) &&
+					     !host_is_orphaned(&host));
 	host_close(&host);
 	return 0;
 }
@@ -66,13 +66,13 @@ static int set_option(struct config *config, const char *name, const char *value
 
 static int apply(const struct settings *settings, struct config *config, struct error *err)
 {
-	const char *const *options = settings->options.words, *const *logging =
-								  settings->logging.words;
+	const char *const *options = settings->options.strings, *const *logging =
+								    settings->logging.strings;
 	int rc = 0;
 
 	if (settings->servers.count > 0)
 		rc = config_set_servers(
-		    config, settings->servers.words, settings->servers.count, err);
+		    config, settings->servers.strings, settings->servers.count, err);
 	if (rc == 0 && settings->ca_file[0] != '\0')
 		rc = config_set_ca_file(config, 0, settings->ca_file, err);
 	for (size_t i = 0; rc == 0 && i + 1 < settings->options.count; i += 2)
@@ -110,8 +110,8 @@ static int read_availability_option(
 
 	application_begin(application);
 	for (size_t i = 0; rc == 0 && i + 1 < options->count; i += 2) {
-		if (strcmp(options->words[i], name) == 0 &&
-		    strcmp(options->words[i + 1], "false") == 0 &&
+		if (strcmp(options->strings[i], name) == 0 &&
+		    strcmp(options->strings[i + 1], "false") == 0 &&
 		    leniency_allows(LENIENCY_JCE_AVAILABILITY_OPTION))
 			rc = config_set_option_flag(application->host.config, 0, name, true, err);
 	}
@@ -143,11 +143,11 @@ static void session_free(struct session *session)
 	free(session);
 }
 
-static void give_options(struct call *call, const struct config *config)
+static void write_options(struct call *call, const struct config *config)
 {
-	bytes_append_u64(call->answer, config_clear_key_extraction(config, 0));
-	bytes_append_u64(call->answer, config_ecdh_without_kdf(config, 0));
-	bytes_append_u64(call->answer, config_validate_key_at_init(config, 0));
+	bytes_append_u64(call->response, config_clear_key_extraction(config, 0));
+	bytes_append_u64(call->response, config_ecdh_without_kdf(config, 0));
+	bytes_append_u64(call->response, config_validate_key_at_init(config, 0));
 }
 
 /*
@@ -157,15 +157,15 @@ static void give_options(struct call *call, const struct config *config)
  */
 int run_open(struct call *call)
 {
-	const char *directory = take_text(call);
+	const char *directory = call_read_text(call);
 	struct settings settings;
 	struct session *session;
 	int rc;
 
-	take_list(call, &settings.servers);
-	settings.ca_file = take_text(call);
-	take_list(call, &settings.options);
-	take_list(call, &settings.logging);
+	call_read_list(call, &settings.servers);
+	settings.ca_file = call_read_text(call);
+	call_read_list(call, &settings.options);
+	call_read_list(call, &settings.logging);
 	rc = call_check(call);
 	if (rc != 0)
 		return rc;
@@ -182,39 +182,39 @@ int run_open(struct call *call)
 	session->number = call->session;
 	session->next = sessions;
 	sessions = session;
-	give_options(call, session->application.host.config);
+	write_options(call, session->application.host.config);
 	return 0;
 }
 
-static struct session **place_of(uint64_t number)
+static struct session **find_link(uint64_t number)
 {
-	struct session **place = &sessions;
+	struct session **link = &sessions;
 
-	while (*place && (*place)->number != number)
-		place = &(*place)->next;
-	return place;
+	while (*link && (*link)->number != number)
+		link = &(*link)->next;
+	return link;
 }
 
 struct application *session_find(uint64_t number)
 {
-	struct session *session = *place_of(number);
+	struct session *session = *find_link(number);
 
 	return session ? &session->application : NULL;
 }
 
-static void close_at(struct session **place)
+static void close_at(struct session **link)
 {
-	struct session *session = *place;
+	struct session *session = *link;
 
 	if (!session)
 		return;
-	*place = session->next;
+	*link = session->next;
 	session_free(session);
 }
 
 int run_close(struct call *call)
 {
-	close_at(place_of(call->session));
+	close_at(find_link(call->session));
 	return 0;
 }
 
@@ -227,8 +227,8 @@ void session_close_all(void)
 /* Logs in as a crypto user. The arguments are the username and the password. */
 int run_login(struct call *call)
 {
-	const char *user = take_text(call);
-	struct key_number given = take_blob(call);
+	const char *user = call_read_text(call);
+	struct key_number given = call_read_blob(call);
 	struct secret password = SECRET_INIT;
 	int rc = call_check(call);
 
@@ -257,7 +257,7 @@ int run_check_leniency(struct call *call)
 {
 	static const char *const names[] = {[LENIENCY_JCE_SECOND_PROVIDER] = "second-provider",
 	    [LENIENCY_JCE_SOFTWARE_KEY] = "software-key"};
-	enum leniency_id leniency = TAKE_WORD(call, names);
+	enum leniency_id leniency = CALL_READ_CHOICE(call, names);
 	int rc = call_check(call);
 
 	return rc == 0 ? leniency_check(leniency, &call->err) : rc;
@@ -275,7 +275,7 @@ int run_log(struct call *call)
 		return 0;
 	application_begin(application);
 	application_lock(application);
-	ports_log(&application->host.ports, LOG_LEVEL_INFO, LOG_MODULE, "%s", take_text(call));
+	ports_log(&application->host.ports, LOG_LEVEL_INFO, LOG_MODULE, "%s", call_read_text(call));
 	application_unlock(application);
 	application_end(application);
 	return 0;
@@ -288,13 +288,13 @@ int run_log(struct call *call)
  */
 int run_report(struct call *call)
 {
-	const char *method = take_text(call);
+	const char *method = call_read_text(call);
 	struct error rejection = ERROR_INIT;
 	struct application *application;
 	int rc;
 
-	error_raise(&rejection, ERR_LAB, take_text(call));
-	error_set_hint(&rejection, take_text(call));
+	error_raise(&rejection, ERR_LAB, call_read_text(call));
+	error_set_hint(&rejection, call_read_text(call));
 	rc = call_check(call);
 	if (rc != 0 || !sessions)
 		return rc;

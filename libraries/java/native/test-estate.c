@@ -25,17 +25,18 @@
  * The path of a marker directory. While the marker exists, the next login from any JVM creates its
  * crypto user.
  */
-struct mark {
+struct marker {
 	char path[PATH_MAX];
 };
 
-static struct mark mark_of(const char *directory)
+static struct marker marker_of(const char *directory)
 {
-	struct mark mark;
+	struct marker marker;
 
-	if (snprintf(mark.path, sizeof(mark.path), "%s/client/lacks-user", directory) >= PATH_MAX)
-		mark.path[0] = '\0';
-	return mark;
+	if (snprintf(marker.path, sizeof(marker.path), "%s/client/lacks-user", directory) >=
+	    PATH_MAX)
+		marker.path[0] = '\0';
+	return marker;
 }
 
 /*
@@ -60,9 +61,9 @@ static int open_lab(struct host *host, struct lab *lab, struct error *err)
 	return rc;
 }
 
-static int enter_first(void *taker, const struct cluster_view *cluster, struct error *err)
+static int enter_first(void *context, const struct cluster_view *cluster, struct error *err)
 {
-	const struct lab *lab = taker;
+	const struct lab *lab = context;
 	char *ca_file = NULL;
 	int rc = 0;
 
@@ -119,12 +120,12 @@ static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, 
  */
 int run_make_estate(struct call *call)
 {
-	const char *directory = take_text(call);
-	const char *mode = take_text(call);
-	uint64_t hsms = take_number(call);
+	const char *directory = call_read_text(call);
+	const char *mode = call_read_text(call);
+	uint64_t hsms = call_read_number(call);
 	struct host host;
 	struct lab lab;
-	const struct mark mark = mark_of(directory);
+	const struct marker marker = marker_of(directory);
 	int rc = begin(call, directory, &host);
 
 	if (rc == 0)
@@ -132,11 +133,11 @@ int run_make_estate(struct call *call)
 	if (rc == 0 && config_is_template(host.config))
 		rc = enter_first_cluster(&lab, &call->err);
 	if (rc == 0 && config_is_template(host.config)) {
-		rc = mkdir(mark.path, S_IRWXU) == 0 || errno == EEXIST
+		rc = mkdir(marker.path, S_IRWXU) == 0 || errno == EEXIST
 			 ? make_cluster(&lab, mode, hsms, &call->err)
 			 : error_raise(&call->err, ERR_HOME_UNUSABLE, directory, strerror(errno));
 		if (rc != 0)
-			(void)rmdir(mark.path);
+			(void)rmdir(marker.path);
 	}
 	host_close(&host);
 	return rc;
@@ -148,8 +149,8 @@ int run_make_estate(struct call *call)
  */
 int run_load_estate(struct call *call)
 {
-	const char *directory = take_text(call);
-	const char *path = take_text(call);
+	const char *directory = call_read_text(call);
+	const char *path = call_read_text(call);
 	struct snapshot_contents contents;
 	struct error *err = &call->err;
 	struct host host;
@@ -175,17 +176,17 @@ int run_load_estate(struct call *call)
 /* Returns true to Java if the next login should create its crypto user. */
 int run_lacks_user(struct call *call)
 {
-	const struct mark mark = mark_of(take_text(call));
+	const struct marker marker = marker_of(call_read_text(call));
 
-	bytes_append_u64(call->answer, access(mark.path, F_OK) == 0);
+	bytes_append_u64(call->response, access(marker.path, F_OK) == 0);
 	return call_check(call);
 }
 
 static int add_user(struct call *call, const char *directory)
 {
-	const struct mark mark = mark_of(directory);
-	const char *user = take_text(call), *warning = NULL;
-	struct key_number given = take_blob(call);
+	const struct marker marker = marker_of(directory);
+	const char *user = call_read_text(call), *warning = NULL;
+	struct key_number given = call_read_blob(call);
 	struct secret admin = SECRET_INIT, password = SECRET_INIT;
 	struct connection *connection = NULL;
 	struct error *err = &call->err;
@@ -204,7 +205,7 @@ static int add_user(struct call *call, const char *directory)
 	if (rc == 0)
 		rc = user_create(connection, user, ROLE_CRYPTO_USER, &password, NULL, err);
 	if (rc == 0)
-		(void)rmdir(mark.path);
+		(void)rmdir(marker.path);
 	secret_done(&admin);
 	secret_done(&password);
 	host_close(&host);
@@ -214,7 +215,7 @@ static int add_user(struct call *call, const char *directory)
 /* Creates a crypto user. The arguments are the directory, the username, and the password. */
 int run_add_user(struct call *call)
 {
-	return add_user(call, take_text(call));
+	return add_user(call, call_read_text(call));
 }
 
 /*
@@ -223,8 +224,8 @@ int run_add_user(struct call *call)
  */
 int run_add_first_user(struct call *call)
 {
-	const char *directory = take_text(call);
-	const struct mark mark = mark_of(directory);
+	const char *directory = call_read_text(call);
+	const struct marker marker = marker_of(directory);
 	struct host host;
 	int rc;
 
@@ -232,14 +233,14 @@ int run_add_first_user(struct call *call)
 	rc = host_choose(&host, directory, &call->err);
 	if (rc == 0)
 		rc = host_edit_config(&host, &call->err);
-	if (rc == 0 && access(mark.path, F_OK) == 0) {
+	if (rc == 0 && access(marker.path, F_OK) == 0) {
 		rc = add_user(call, directory);
 		/*
 		 * Someone may have created the user or changed the admin password with
 		 * cloudhsm-cli. Ignore these errors, and let the login succeed or fail on its own.
 		 */
 		if (rc == ERR_USER_EXISTS || rc == ERR_CREDENTIALS) {
-			(void)rmdir(mark.path);
+			(void)rmdir(marker.path);
 			rc = 0;
 		}
 	}
@@ -253,9 +254,9 @@ struct fault {
 	uint64_t hsms;
 };
 
-static int set_fault(void *taker, const struct cluster_view *cluster, struct error *err)
+static int set_fault(void *context, const struct cluster_view *cluster, struct error *err)
 {
-	const struct fault *fault = taker;
+	const struct fault *fault = context;
 	struct fault_request request = fault->request;
 	int rc = 0;
 
@@ -284,10 +285,11 @@ int run_set_fault(struct call *call)
 	    [FAULT_THROTTLED] = "THROTTLED",
 	    [FAULT_LOST_ANSWER] = "LOST_ANSWER",
 	    [FAULT_REFUSES] = "REFUSES"};
-	const char *directory = take_text(call);
-	enum fault_kind kind = TAKE_WORD(call, kinds);
-	const struct fault_request request = {.kind = kind, .amount = (uint32_t)take_number(call)};
-	uint64_t hsms = take_number(call);
+	const char *directory = call_read_text(call);
+	enum fault_kind kind = CALL_READ_CHOICE(call, kinds);
+	const struct fault_request request = {
+	    .kind = kind, .amount = (uint32_t)call_read_number(call)};
+	uint64_t hsms = call_read_number(call);
 	struct host host;
 	int rc = begin(call, directory, &host);
 
@@ -304,7 +306,7 @@ int run_clear_faults(struct call *call)
 {
 	struct host host;
 	size_t cleared;
-	int rc = begin(call, take_text(call), &host);
+	int rc = begin(call, call_read_text(call), &host);
 
 	if (rc == 0)
 		rc = host_open_estate(&host, false, &call->err);
@@ -317,8 +319,8 @@ int run_clear_faults(struct call *call)
 /* Turns strict mode on or off. The arguments are the directory and either "on" or "off". */
 int run_set_strict(struct call *call)
 {
-	const char *directory = take_text(call);
-	const char *value = take_text(call);
+	const char *directory = call_read_text(call);
+	const char *value = call_read_text(call);
 	struct host host;
 	int rc = begin(call, directory, &host);
 

@@ -25,8 +25,8 @@ static int open_key(struct call *call, struct key_wanted *wanted, struct key_use
 	    [KEY_TO_DECRYPT] = "decrypt"};
 	int rc;
 
-	wanted->purpose = TAKE_WORD(call, purposes);
-	wanted->handle = take_number(call);
+	wanted->purpose = CALL_READ_CHOICE(call, purposes);
+	wanted->handle = call_read_number(call);
 	rc = call->request.failed ? call_check(call)
 				  : application_use(call->application, wanted, use, &call->err);
 	return rc == 0 && !bytes_reader_at_end(&call->request) ? send_request(call) : rc;
@@ -35,11 +35,11 @@ static int open_key(struct call *call, struct key_wanted *wanted, struct key_use
 /* Reads the data to sign from the request, and appends the signature to the response. */
 static int sign(struct call *call, const struct key_use *use)
 {
-	struct key_number data = take_blob(call);
+	struct key_number data = call_read_blob(call);
 	struct bytes signature = BYTES_INIT;
 	int rc = key_use_sign(use, data.data, data.len, &signature, &call->err);
 
-	bytes_append_blob(call->answer, signature.data, signature.len);
+	bytes_append_blob(call->response, signature.data, signature.len);
 	bytes_done(&signature);
 	return rc;
 }
@@ -50,12 +50,12 @@ static int sign(struct call *call, const struct key_use *use)
  */
 static int verify(struct call *call, const struct key_use *use)
 {
-	struct key_number data = take_blob(call);
-	struct key_number signature = take_blob(call);
+	struct key_number data = call_read_blob(call);
+	struct key_number signature = call_read_blob(call);
 	int rc =
 	    key_use_verify(use, data.data, data.len, signature.data, signature.len, &call->err);
 
-	bytes_append_u64(call->answer, rc == 0);
+	bytes_append_u64(call->response, rc == 0);
 	return rc == ERR_SIGNATURE ? 0 : rc;
 }
 
@@ -81,10 +81,10 @@ int run_signature(struct call *call)
 	struct key_use *use = NULL;
 	int rc;
 
-	wanted.sign.mechanism = TAKE_WORD(call, mechanisms);
-	wanted.sign.data_type = TAKE_WORD(call, data);
-	wanted.sign.hash = wanted.sign.mgf = take_hash(call);
-	wanted.sign.salt_length = take_number(call);
+	wanted.sign.mechanism = CALL_READ_CHOICE(call, mechanisms);
+	wanted.sign.data_type = CALL_READ_CHOICE(call, data);
+	wanted.sign.hash = wanted.sign.mgf = call_read_hash(call);
+	wanted.sign.salt_length = call_read_number(call);
 	rc = open_key(call, &wanted, &use);
 	if (rc == 0 && !bytes_reader_at_end(&call->request))
 		rc = wanted.purpose == KEY_TO_SIGN ? sign(call, use) : verify(call, use);
@@ -99,7 +99,7 @@ int run_signature(struct call *call)
 static int transform(
     struct call *call, struct key_use *use, const struct cipher_parameters *parameters)
 {
-	struct key_number data = take_blob(call);
+	struct key_number data = call_read_blob(call);
 	struct bytes result = BYTES_INIT;
 	struct cipher *cipher = NULL;
 	int rc = cipher_begin(use, parameters, &cipher, &call->err);
@@ -107,8 +107,8 @@ static int transform(
 	if (rc == 0)
 		rc = cipher_whole(cipher, data.data, data.len, &result, &call->err);
 	if (rc == 0) {
-		bytes_append_blob(call->answer, result.data, result.len);
-		bytes_append_blob(call->answer, cipher_iv(cipher), WRAP_IV_LEN);
+		bytes_append_blob(call->response, result.data, result.len);
+		bytes_append_blob(call->response, cipher_iv(cipher), WRAP_IV_LEN);
 	}
 	bytes_wipe(&result);
 	cipher_free(cipher);
@@ -134,8 +134,8 @@ int run_cipher(struct call *call)
 	    [CIPHER_HMAC] = "hmac",
 	    [CIPHER_AES_CMAC] = "aes-cmac",
 	};
-	struct key_wanted wanted = {.cipher = TAKE_WORD(call, mechanisms)};
-	const struct cipher_parameters parameters = take_cipher_parameters(call);
+	struct key_wanted wanted = {.cipher = CALL_READ_CHOICE(call, mechanisms)};
+	const struct cipher_parameters parameters = call_read_cipher_parameters(call);
 	struct key_use *use = NULL;
 	int rc = open_key(call, &wanted, &use);
 
@@ -149,11 +149,11 @@ int run_cipher(struct call *call)
 int run_random(struct call *call)
 {
 	struct secret data = SECRET_INIT;
-	int rc = secret_resize(&data, (size_t)take_number(call)) == 0
+	int rc = secret_resize(&data, (size_t)call_read_number(call)) == 0
 		     ? ports_random(&call->application->host.ports, data.data, data.len, &call->err)
 		     : error_raise(&call->err, ERR_MEMORY);
 
-	bytes_append_blob(call->answer, data.data, data.len);
+	bytes_append_blob(call->response, data.data, data.len);
 	secret_done(&data);
 	return rc;
 }
