@@ -87,7 +87,7 @@ static int compute_key(unsigned char **secret, size_t *len, const EC_POINT *peer
 
 	if (!ec_is_reference(key, &number))
 		return compute_key_unguarded(secret, len, peer, key);
-	return hsm_result(hsm_unsupported(&err, "ECDH", "the PKCS #11 library"), &err);
+	return hsm_result(hsm_unsupported(&err, "ECDH", "Use the PKCS #11 library."), &err);
 }
 
 EC_KEY_METHOD *ec_method_with(ecdsa_sign_fn *replacement, ecdsa_sign_fn **replaced)

@@ -23,8 +23,8 @@ static int choose_mechanism(int padding, struct key_wanted *wanted, struct error
 	} else if (padding != RSA_PKCS1_PADDING) {
 		/* AWS's engine doesn't support OAEP either. */
 		return hsm_unsupported(err, "this padding",
-		    wanted->purpose == KEY_TO_DECRYPT ? "the PKCS #11 library for OAEP"
-						      : "PKCS #1 v1.5 or PSS");
+		    wanted->purpose == KEY_TO_DECRYPT ? "Use the PKCS #11 library for OAEP."
+						      : "Use PKCS #1 v1.5 or PSS padding.");
 	} else if (wanted->purpose == KEY_TO_DECRYPT) {
 		wanted->cipher = CIPHER_RSA_PKCS;
 	} else {

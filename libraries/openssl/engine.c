@@ -30,8 +30,8 @@ static int explain_bypass(struct error *err)
 	if (rc != 0)
 		return rc;
 	return hsm_unsupported(err, "keys that were loaded while it was not the default engine",
-	    "'-engine cloudhsm' or 'default_algorithms = ALL', and start the program while an HSM "
-	    "answers");
+	    "Use '-engine cloudhsm', or set 'default_algorithms = ALL' in the OpenSSL "
+	    "configuration. An HSM must be reachable when the program starts.");
 }
 
 const struct front_end front_end = {

@@ -103,9 +103,9 @@ static int explain_open(int rc, struct error *err)
 	if (rc != 0 && !application.is_usable && estate &&
 	    faccessat(AT_FDCWD, estate, R_OK | W_OK | X_OK, AT_EACCESS) != 0 && errno == EACCES)
 		return error_raisef(err, ERR_LAB,
-		    "User %lu may not use the estate at %s. Run 'localhsm set access --group "
-		    "<GROUP>' with a group of that user, and let the group search the directories "
-		    "above it",
+		    "The user with UID %lu doesn't have permission to open the estate at %s. Run "
+		    "'localhsm set access --group <GROUP>' with a group that the user belongs to. "
+		    "That group also needs search (x) permission on the parent directories",
 		    (unsigned long)geteuid(), estate);
 	return rc;
 }
@@ -138,8 +138,8 @@ static int enter_as_user(struct error *err)
 	if (rc != 0 || connection_role(application.connection) != ROLE_NONE)
 		return rc;
 	if (front_end.refuses_hsm1 && connection_has_hsm1(application.connection))
-		return hsm_unsupported(
-		    err, "hsm1.medium", "the engine, or a cluster of hsm2m.medium");
+		return hsm_unsupported(err, "hsm1.medium",
+		    "Use the OpenSSL engine instead, or use an hsm2m.medium cluster.");
 	return login_from_environment(application.connection, err);
 }
 
@@ -210,13 +210,13 @@ static int run(job_fn *work, void *job, struct error *err)
 static int check_curve(enum key_curve curve, struct error *err)
 {
 	const enum key_curve *known = front_end.curves;
-	char instead[64];
+	char advice[96];
 
 	if (curve == known[0] || curve == known[1] || curve == known[2])
 		return 0;
-	(void)snprintf(instead, sizeof(instead), "a key on %s, %s or %s", key_curve_name(known[0]),
-	    key_curve_name(known[1]), key_curve_name(known[2]));
-	return hsm_unsupported(err, key_curve_name(curve), instead);
+	(void)snprintf(advice, sizeof(advice), "Use a key on the curve %s, %s, or %s.",
+	    key_curve_name(known[0]), key_curve_name(known[1]), key_curve_name(known[2]));
+	return hsm_unsupported(err, key_curve_name(curve), advice);
 }
 
 static int open_key(const struct reference *reference, struct key_wanted wanted,
@@ -321,7 +321,7 @@ int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_
 	while (*function < HASH_SHA512 && digest_length(*function) != len)
 		++*function;
 	if (digest_length(*function) != len)
-		return hsm_unsupported(err, "a hash of this length", "SHA-1 or SHA-2");
+		return hsm_unsupported(err, "a hash of this length", "Use a SHA-1 or SHA-2 hash.");
 	rc = hsm_request(key, &request, r_and_s, &r_and_s_len, err);
 	return rc == 0 ? build_signature(r_and_s, r_and_s_len / 2, signature, err) : rc;
 }
@@ -361,10 +361,10 @@ int hsm_generate_rsa(uint64_t bits, uint64_t exponent, struct key_view *key, str
 	return run(generate, &(struct generate_job){bits, exponent, key}, err);
 }
 
-int hsm_unsupported(struct error *err, const char *what, const char *instead)
+int hsm_unsupported(struct error *err, const char *what, const char *advice)
 {
 	error_raisef(err, ERR_LAB, "The %s does not support %s", front_end.name, what);
-	error_advise(err, "Use %s.", instead);
+	error_advise(err, "%s", advice);
 	return ERR_LAB;
 }
 

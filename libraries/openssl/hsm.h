@@ -77,6 +77,6 @@ int hsm_result(int rc, struct error *err);
  * Sets an error saying that the library doesn't support 'what'. 'advice' is a complete sentence
  * that tells the user what to do instead.
  */
-int hsm_unsupported(struct error *err, const char *what, const char *instead);
+int hsm_unsupported(struct error *err, const char *what, const char *advice);
 
 #endif

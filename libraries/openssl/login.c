@@ -55,9 +55,9 @@ static int log_in_unless_rejected(struct connection *connection, const char *pin
 	if (rc == ERR_CREDENTIALS) {
 		memcpy(login_state->rejected_pin_digest, digest, sizeof(digest));
 		error_add_hint(err, err->hint[0] != '\0' ? " " : "");
-		error_add_hint(err,
-		    "Set CLOUDHSM_PIN to <USERNAME>:<PASSWORD> of a crypto user who is not "
-		    "locked, and restart the application: it does not try this PIN again.");
+		error_add_hint(err, "Set CLOUDHSM_PIN to <USERNAME>:<PASSWORD> for a crypto user "
+				    "who is not locked. Then restart the application, because it "
+				    "does not try this PIN again.");
 	}
 	pthread_mutex_unlock(&login_state->lock);
 	secret_wipe(digest, sizeof(digest));
@@ -74,7 +74,7 @@ int login_from_environment(struct connection *connection, struct error *err)
 	if (!pin || !strchr(pin, ':')) {
 		error_raise(
 		    err, ERR_LAB, pin ? "CLOUDHSM_PIN has no colon" : "CLOUDHSM_PIN is not set");
-		error_set_hint(err, "Set it to <USERNAME>:<PASSWORD> of a crypto user.");
+		error_set_hint(err, "Set CLOUDHSM_PIN to <USERNAME>:<PASSWORD> for a crypto user.");
 		if (!pin)
 			error_add_hint(err, " For nginx, also add the line 'env CLOUDHSM_PIN;'.");
 		return ERR_LAB;

@@ -22,7 +22,7 @@ static int begin(void *exchange, void *data, const OSSL_PARAM *params)
 	struct error err = ERROR_INIT;
 
 	if (key->is_in_hsm)
-		return hsm_result(hsm_unsupported(&err, "ECDH", "the PKCS #11 library"), &err);
+		return hsm_result(hsm_unsupported(&err, "ECDH", "Use the PKCS #11 library."), &err);
 	return KEYEXCH(init, INIT)(exchange, key->software, params);
 }
 

@@ -40,7 +40,8 @@ int request_check(const OSSL_PARAM *params, struct error *err)
 {
 	for (; params && params->key; params++) {
 		if (is_unsupported(params))
-			return hsm_unsupported(err, params->key, "the default of this parameter");
+			return hsm_unsupported(
+			    err, params->key, "Leave this parameter at its default value.");
 	}
 	return 0;
 }
@@ -59,7 +60,7 @@ int request_find_hash(const char *name, enum hash_function *hash, struct error *
 			return 0;
 		}
 	}
-	return hsm_unsupported(err, name, "SHA-1, SHA-224, SHA-256, SHA-384 or SHA-512");
+	return hsm_unsupported(err, name, "Use SHA-1, SHA-224, SHA-256, SHA-384, or SHA-512.");
 }
 
 /* The OpenSSL parameters of an operation. Fields that don't apply to the operation are 0. */
@@ -108,7 +109,8 @@ static int choose_pss(const struct settings *settings, size_t modulus_len,
 	int rc = request_find_hash(settings->mgf, &sign->mgf, err);
 
 	if (rc == 0 && sign->mgf != sign->hash)
-		return hsm_unsupported(err, "PSS with two hash functions", "the same one for MGF1");
+		return hsm_unsupported(err, "PSS with two hash functions",
+		    "Use the same hash function for the message and for MGF1.");
 	sign->mechanism = SIGN_RSA_PKCS_PSS;
 	if (settings->salt == RSA_PSS_SALTLEN_MAX || settings->salt == RSA_PSS_SALTLEN_AUTO)
 		sign->salt_length = modulus_len - hash_len - 2;
@@ -127,7 +129,7 @@ static int choose_rsa(const struct settings *settings, size_t modulus_len,
 	if (settings->padding == RSA_NO_PADDING)
 		wanted->cipher = CIPHER_RSA_RAW;
 	else if (settings->padding != RSA_PKCS1_PADDING)
-		return hsm_unsupported(err, "this padding", "PKCS #1 v1.5 or PSS");
+		return hsm_unsupported(err, "this padding", "Use PKCS #1 v1.5 or PSS padding.");
 	return 0;
 }
 
@@ -221,7 +223,7 @@ static int choose_oaep(const struct settings *settings, struct request *request,
 
 	request->wanted.cipher = CIPHER_RSA_OAEP;
 	if (rc == 0 && settings->has_label)
-		rc = hsm_unsupported(err, "OAEP with a label", "an empty one");
+		rc = hsm_unsupported(err, "OAEP with a label", "Use an empty label.");
 	return rc == 0 ? request_find_hash(settings->mgf, &request->cipher.mgf, err) : rc;
 }
 
@@ -245,6 +247,6 @@ int request_decryption(const struct operation *operation, const unsigned char *d
 	else if (settings.padding == RSA_PKCS1_PADDING)
 		request.wanted.cipher = CIPHER_RSA_PKCS;
 	else if (settings.padding != RSA_NO_PADDING)
-		rc = hsm_unsupported(err, "this padding", "OAEP or PKCS #1 v1.5");
+		rc = hsm_unsupported(err, "this padding", "Use OAEP or PKCS #1 v1.5 padding.");
 	return rc == 0 ? hsm_request(key, &request, out, out_len, err) : rc;
 }

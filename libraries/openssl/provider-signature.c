@@ -108,8 +108,9 @@ static int sign_init(void *operation, void *key, const OSSL_PARAM *params)
 	struct error err = ERROR_INIT;
 
 	if (is_in_hsm(operation) && !signs_hashes(operation))
-		return hsm_result(
-		    hsm_unsupported(&err, "signing a hash with this key", "the message"), &err);
+		return hsm_result(hsm_unsupported(&err, "signing a hash with this key",
+				      "Pass the whole message instead of its hash."),
+		    &err);
 	return accepts(operation, params) &&
 	       FORWARD(operation, sign_init, SIGN_INIT, wrapped, params);
 }

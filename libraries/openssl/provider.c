@@ -18,9 +18,9 @@
 
 static int explain_bypass(struct error *err)
 {
-	return hsm_unsupported(err,
-	    "signing with a reference through another provider or an EC_KEY",
-	    "EVP_DigestSign, and a file of 'key generate-file --encoding cloudhsm-reference-pem'");
+	return hsm_unsupported(err, "signing with an HSM key through another provider or an EC_KEY",
+	    "Sign with EVP_DigestSign. Create the key file with 'cloudhsm-cli key generate-file "
+	    "--encoding cloudhsm-reference-pem'.");
 }
 
 const struct front_end front_end = {

@@ -152,8 +152,9 @@ static int try_all(struct application *application, struct lookup *lookup, struc
 	free(handles);
 	if (lookup->is_found)
 		ports_log(&application->host.ports, LOG_LEVEL_WARN, front_end.log_name,
-		    "The key file names key 0x%016" PRIx64
-		    ", but its public key is that of 0x%016" PRIx64 ", which is used instead",
+		    "The key file refers to key 0x%016" PRIx64
+		    ", but its public key matches key 0x%016" PRIx64
+		    ". The matching key is used instead",
 		    lookup->reference.number, lookup->key.handle);
 	return rc;
 }
@@ -213,7 +214,8 @@ static int refuse_absent(
 		return ERR_LAB;
 	}
 	error_append(err,
-	    ". The key was deleted, is not shared, or is in another cluster (the estate is %s)",
+	    ". The key was deleted, is not shared with this user, or is in another cluster (the "
+	    "estate is %s)",
 	    application->host.home.estate);
 	error_set_hint(err, "Generate the file again with 'cloudhsm-cli key generate-file'.");
 	return ERR_LAB;

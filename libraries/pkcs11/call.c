@@ -55,7 +55,7 @@ struct result call_enter(enum call_kind kind)
 	if (module.is_open)
 		return refuse(CKR_CRYPTOKI_NOT_INITIALIZED,
 		    "The library was initialized in a parent process, before fork()" FIX
-		    "Call C_Initialize and log in again in the child process");
+		    "In the child process, call C_Initialize and log in again");
 	return refuse(CKR_CRYPTOKI_NOT_INITIALIZED,
 	    "The library is not initialized" FIX "Call C_Initialize, and check its return code");
 }

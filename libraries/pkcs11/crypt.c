@@ -70,22 +70,22 @@ static const char *length_advice(enum cipher_mechanism cipher)
 	case CIPHER_AES_ECB:
 	case CIPHER_AES_CBC:
 	case CIPHER_AES_CBC_PAD:
-		return "pass whole blocks of 16 bytes. To encrypt data of any length, use "
+		return "Pass whole blocks of 16 bytes. To encrypt data of any length, use "
 		       "CKM_AES_CBC_PAD";
 	case CIPHER_DES3_ECB:
 	case CIPHER_DES3_CBC:
 	case CIPHER_DES3_CBC_PAD:
-		return "pass whole blocks of 8 bytes. To encrypt data of any length, use "
+		return "Pass whole blocks of 8 bytes. To encrypt data of any length, use "
 		       "CKM_DES3_CBC_PAD";
 	case CIPHER_AES_CTR:
-		return "increase ulCounterBits so that the counter can number every block";
+		return "Increase ulCounterBits so that the counter doesn't overflow";
 	case CIPHER_AES_GCM:
 	case CIPHER_CLOUDHSM_AES_GCM:
-		return "append the authentication tag to the ciphertext";
+		return "Append the authentication tag to the ciphertext";
 	default:
-		return "the plaintext and its padding must fit in the modulus, and the ciphertext "
-		       "must "
-		       "be exactly as long as the modulus";
+		return "To encrypt, pass plaintext that fits in the RSA modulus along with its "
+		       "padding. To decrypt, pass ciphertext that is exactly as long as the "
+		       "modulus";
 	}
 }
 
@@ -94,7 +94,7 @@ static struct result refuse_data(
 {
 	if (err->code != ERR_DATA_LENGTH)
 		return refuse_error(err);
-	return refuse(length_code(purpose), "%s" FIX "With %s, %s", err->text,
+	return refuse(length_code(purpose), "%s. The mechanism is %s" FIX "%s", err->text,
 	    mechanism_name(operation->mechanism->type).text,
 	    length_advice(operation->mechanism->cipher));
 }

@@ -43,8 +43,8 @@ static struct result initialize(const CK_C_INITIALIZE_ARGS *args, bool is_initia
 	if (is_initialized)
 		return refuse(CKR_CRYPTOKI_ALREADY_INITIALIZED,
 		    "The library is already initialized" FIX
-		    "Call C_Initialize only once in each process, or ignore this return code, as "
-		    "most language bindings do");
+		    "Call C_Initialize only once in each process. You can also ignore this return "
+		    "code, as most language bindings do");
 	return module_open();
 }
 

@@ -81,9 +81,9 @@ static struct result read_length_field(const CK_PRF_DATA_PARAM *field, struct kd
 
 	if (!parse_length_format(field, &width))
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "The length field is invalid" FIX
-		    "Pass a CK_SP800_108_DKM_LENGTH_FORMAT whose dkmLengthMethod is "
-		    "SP800_108_DKM_LENGTH_SUM_OF_KEYS and whose ulWidthInBits is 8, 16, 32, or 64");
+		    "The length field in pDataParams is invalid" FIX
+		    "Pass a CK_SP800_108_DKM_LENGTH_FORMAT. Set its dkmLengthMethod to "
+		    "SP800_108_DKM_LENGTH_SUM_OF_KEYS, and its ulWidthInBits to 8, 16, 32, or 64");
 	for (CK_ULONG shift = width; shift > 0; shift -= 8)
 		bytes_append_u8(
 		    current_buffer(input), (uint8_t)(input->length_bits >> (shift - 8)));
@@ -176,7 +176,8 @@ static struct result read_fixed_layout(
 	if (!counter || !length)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "pDataParams is missing a required field" FIX
-		    "Include both SP800_108_COUNTER_FORMAT and SP800_108_DKM_FORMAT, or "
+		    "For the fixed layout, include both SP800_108_COUNTER_FORMAT and "
+		    "SP800_108_DKM_FORMAT. For a custom layout, include "
 		    "CK_SP800_108_ITERATION_VARIABLE");
 	result = read_counter_field(counter, input);
 	if (is_ok(result) && label)

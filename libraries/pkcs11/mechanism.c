@@ -194,8 +194,8 @@ struct result mechanism_refuse(CK_MECHANISM_TYPE type, unsigned use)
 		    "CloudHSM does not support %s%s" FIX
 		    "Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD (RFC 3394), "
 		    "CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, or CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD. "
-		    "To keep your code unchanged, map the mechanism to one of these with "
-		    "{configure-setting} --aes-key-wrap-mapping.",
+		    "To keep your code unchanged, map CKM_AES_KEY_WRAP to a supported mechanism "
+		    "with {configure-setting} --aes-key-wrap-mapping.",
 		    mechanism_name(type).text, name_of_use(use));
 	return refuse(CKR_MECHANISM_INVALID, "CloudHSM does not support %s%s" FIX "%s",
 	    mechanism_name(type).text, name_of_use(use), alternative_to(type));

@@ -185,8 +185,8 @@ static struct result refuse_change(CK_ATTRIBUTE_TYPE type)
 	return refuse(CKR_FUNCTION_NOT_SUPPORTED,
 	    "On CloudHSM, C_SetAttributeValue can't change a key's %s" FIX "%s",
 	    attribute_name(type).text,
-	    cli_can ? "Set the attribute when you create the key or, for a token key, use "
-		      "cloudhsm-cli key set-attribute"
+	    cli_can ? "Set the attribute when you create the key. For a token key, you can also "
+		      "use cloudhsm-cli key set-attribute"
 		    : "Create a new key, because this attribute is fixed when a key is created");
 }
 
@@ -396,8 +396,8 @@ static struct result search_keys(
 	if (hides_keys(session, (enum error_code)rc) && !certificate_store_is_enabled(session) &&
 	    !guess_holds(GUESS_PKCS11_SEARCH_BEFORE_LOGIN))
 		return refuse(CKR_USER_NOT_LOGGED_IN,
-		    "No user is logged in, and --guess PKCS11_SEARCH_BEFORE_LOGIN makes a search "
-		    "fail in that case" FIX "Call C_Login before you search");
+		    "The search failed because no user is logged in. This behavior is enabled by "
+		    "--guess PKCS11_SEARCH_BEFORE_LOGIN" FIX "Call C_Login before you search");
 	/* A search for certificates doesn't require a login. */
 	if (hides_keys(session, (enum error_code)rc) ||
 	    (rc == ERR_USER_REQUIRED &&
@@ -459,8 +459,9 @@ static void explain_absence(const struct session *session, struct search *search
 
 	if (label && label->ulValueLen > 0 && memchr(label->pValue, 0, label->ulValueLen)) {
 		application_warn(&module.application, LOG_MODULE,
-		    KEY_NOT_FOUND "The CKA_LABEL in the search template contains a NUL byte, which "
-				  "no label has. Compute its length with strlen, not sizeof.");
+		    KEY_NOT_FOUND
+		    "The CKA_LABEL in the search template contains a NUL byte, so it can't match "
+		    "any label. Compute the label's length with strlen, not sizeof.");
 		return;
 	}
 	if (is_named && search->has_near_miss) {

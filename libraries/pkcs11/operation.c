@@ -11,8 +11,8 @@ struct result operation_check_idle(const struct operation *operation)
 		return RESULT_OK;
 	return refuse(CKR_OPERATION_ACTIVE,
 	    "An operation with %s is still active in this session" FIX
-	    "Finish that operation first; a call that only queries the output length doesn't "
-	    "finish it. Use a separate session for each thread",
+	    "Finish the active operation first. A call that only queries the output length doesn't "
+	    "finish an operation. Use a separate session for each thread",
 	    mechanism_name(operation->mechanism->type).text);
 }
 
@@ -20,7 +20,8 @@ struct result operation_refuse_inactive(void)
 {
 	return refuse(CKR_OPERATION_NOT_INITIALIZED,
 	    "This operation is not active in the session" FIX
-	    "Call its Init function first. Call it again after the operation completes or fails");
+	    "Call the operation's Init function first. You must call the Init function again after "
+	    "an operation completes or fails");
 }
 
 struct result operation_refuse_single_part(void)
@@ -32,7 +33,7 @@ struct result operation_refuse_single_part(void)
 struct result operation_refuse_multipart(const struct operation *operation, CK_RV code)
 {
 	return refuse(code,
-	    "%s is single-part on CloudHSM" FIX
+	    "On CloudHSM, %s supports only single-part operations" FIX
 	    "Pass all the data in one call instead of calling the Update and Final functions",
 	    mechanism_name(operation->mechanism->type).text);
 }
@@ -45,7 +46,7 @@ struct result operation_check_length(const struct operation *operation, size_t l
 		return RESULT_OK;
 	return refuse(code,
 	    "%s accepts at most %zu bytes in one call, but the data has %zu bytes" FIX
-	    "Split the data into smaller messages or, if the mechanism supports it, into several "
-	    "Update calls",
+	    "Split the data into smaller messages. If the mechanism supports multi-part "
+	    "operations, you can use several Update calls instead",
 	    mechanism_name(operation->mechanism->type).text, max_len, len);
 }

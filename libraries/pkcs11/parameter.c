@@ -17,8 +17,9 @@ struct result parameter_copy(
     const CK_MECHANISM *given, void *parameter, size_t size, const char *what)
 {
 	if (!given->pParameter || given->ulParameterLen != size)
-		return refuse_parameter("The parameter for %s has %lu bytes" FIX
-					"Set pParameter to %s (%zu bytes)",
+		return refuse_parameter(
+		    "The parameter for %s has %lu bytes, which is the wrong length" FIX
+		    "Set pParameter to %s (%zu bytes)",
 		    mechanism_name(given->mechanism).text,
 		    given->pParameter ? given->ulParameterLen : 0, what, size);
 	memcpy(parameter, given->pParameter, size);
@@ -124,7 +125,8 @@ static struct result read_ctr(const CK_MECHANISM *given, struct cipher_parameter
 	if (!is_ok(result))
 		return result;
 	if (ctr.ulCounterBits == 0 || ctr.ulCounterBits > CTR_BITS_MAX)
-		return refuse_parameter("ulCounterBits is %lu" FIX "Use a value from 1 to %d",
+		return refuse_parameter("ulCounterBits is %lu, which is out of range" FIX
+					"Use a value from 1 to %d",
 		    ctr.ulCounterBits, CTR_BITS_MAX);
 	parameters->counter_bits = (unsigned)ctr.ulCounterBits;
 	memcpy(parameters->iv, ctr.cb, sizeof(ctr.cb));
@@ -155,7 +157,8 @@ static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 		return refuse_parameter("pAAD is NULL, but ulAADLen is not 0" FIX
 					"Pass a valid pointer, or set the length to 0");
 	if (gcm->ulTagBits < GCM_TAG_MIN || gcm->ulTagBits > GCM_TAG_MAX || gcm->ulTagBits % 8 != 0)
-		return refuse_parameter("ulTagBits is %lu" FIX "Use a multiple of 8 from %d to %d",
+		return refuse_parameter("ulTagBits is %lu, which is not a supported tag length" FIX
+					"Use a multiple of 8 from %d to %d",
 		    gcm->ulTagBits, GCM_TAG_MIN, GCM_TAG_MAX);
 	if (given->mechanism != CKM_AES_GCM && gcm->ulIvLen != 0)
 		return refuse_parameter(
@@ -164,8 +167,8 @@ static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 	if (given->mechanism == CKM_AES_GCM && (!gcm->pIv || gcm->ulIvLen != WRAP_IV_LEN))
 		return refuse_parameter(
 		    "CKM_AES_GCM requires a %d-byte IV, but the IV has %lu bytes" FIX
-		    "Pass a buffer of the required length in pIv. For encryption, fill it with "
-		    "zeros; the HSM replaces them with the IV that it generates",
+		    "Pass a buffer of the required length in pIv. For encryption, fill the buffer "
+		    "with zeros. The HSM replaces the zeros with the IV that it generates",
 		    WRAP_IV_LEN, gcm->pIv ? gcm->ulIvLen : 0);
 	return RESULT_OK;
 }
@@ -178,8 +181,9 @@ static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 {
 	if (gcm->ulIvBits != 0 && gcm->ulIvBits != WRAP_IV_LEN * 8UL)
-		return refuse_parameter(
-		    "ulIvBits is %lu" FIX "Set it to 0 or %d", gcm->ulIvBits, WRAP_IV_LEN * 8);
+		return refuse_parameter("ulIvBits is %lu, which is not a supported IV length" FIX
+					"Set it to 0 or %d",
+		    gcm->ulIvBits, WRAP_IV_LEN * 8);
 	if (!is_zero(gcm->pIv, WRAP_IV_LEN))
 		return refuse_parameter(
 		    "The application supplied its own IV for CKM_AES_GCM, but on CloudHSM the HSM "
@@ -282,8 +286,10 @@ static struct result read_rsa_aes(const CK_MECHANISM *given, struct wrap_paramet
 
 	if (is_ok(result) && wrap.ulAESKeyBits != 128 && wrap.ulAESKeyBits != 192 &&
 	    wrap.ulAESKeyBits != 256)
-		result = refuse_parameter(
-		    "ulAESKeyBits is %lu" FIX "Use 128, 192, or 256", wrap.ulAESKeyBits);
+		result =
+		    refuse_parameter("ulAESKeyBits is %lu, which is not a valid AES key size" FIX
+				     "Use 128, 192, or 256",
+			wrap.ulAESKeyBits);
 	if (is_ok(result))
 		result = wrap.pOAEPParams ? check_oaep(wrap.pOAEPParams, &parameters->hash)
 					  : refuse_parameter("pOAEPParams must not be NULL" FIX

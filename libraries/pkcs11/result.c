@@ -80,7 +80,7 @@ static const struct translation {
 	"To be able to wrap a key, create it with CKA_EXTRACTABLE true"},
     {ERR_WRAP_TRUSTED, CKR_KEY_NOT_WRAPPABLE,
 	"The key has CKA_WRAP_WITH_TRUSTED set, so the wrapping key must have CKA_TRUSTED set. An "
-	"admin can set that attribute on a token key with cloudhsm-cli key set-attribute"},
+	"admin can set CKA_TRUSTED on a token key with cloudhsm-cli key set-attribute"},
     {ERR_WRAP_TEMPLATE, CKR_KEY_HANDLE_INVALID,
 	"Wrap only keys that match every attribute in the wrapping key's CKA_WRAP_TEMPLATE"},
     {ERR_UNWRAP_TEMPLATE, CKR_TEMPLATE_INCONSISTENT,
@@ -90,8 +90,8 @@ static const struct translation {
     {ERR_WRAP_LENGTH, CKR_KEY_SIZE_RANGE, PAD},
     {ERR_WRAP_SHORT, CKR_KEY_SIZE_RANGE, PAD},
     {ERR_UNWRAP_FAILED, CKR_WRAPPED_KEY_INVALID,
-	"Use the key, mechanism, and parameters that correspond to those used for wrapping, and "
-	"set CKA_KEY_TYPE to the type of the wrapped key"},
+	"Unwrap with the matching key, and with the same mechanism and parameters that were used "
+	"for wrapping. Set CKA_KEY_TYPE to the type of the wrapped key"},
     {ERR_DECRYPTION, CKR_ENCRYPTED_DATA_INVALID},
     {ERR_DERIVE, CKR_MECHANISM_PARAM_INVALID},
     {ERR_SALT_LENGTH, CKR_MECHANISM_PARAM_INVALID, "Change sLen in CK_RSA_PKCS_PSS_PARAMS"},
@@ -103,21 +103,20 @@ static const struct {
 	enum error_code error;
 	const char *advice;
 } fallbacks[] = {
-    {ERR_POLICY,
-	"Use an algorithm that this cluster permits; see localhsm-policy(7). If your real cluster "
-	"is not in FIPS mode, create the test cluster with --mode NON_FIPS"},
+    {ERR_POLICY, "Use an algorithm that this cluster permits. For the permitted algorithms, see "
+		 "localhsm-policy(7). If your real cluster is not in FIPS mode, create the test "
+		 "cluster with --mode NON_FIPS"},
     {ERR_ATTRIBUTE_VALUE, "Remove the attribute from the template, or change its value"},
     {ERR_KEY_SIZE, "Use a key of a supported size"},
     {ERR_KEY_NUMBERS,
-	"Import a key of a supported type and size. If yours is supported, check that the "
+	"Import a key of a supported type and size. If your key is supported, check that the "
 	"template's integers are unsigned and big-endian"},
     {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the mechanism"},
     {ERR_DATA_LENGTH,
 	"Check the length of the input. Mechanisms such as CKM_ECDSA and CKM_RSA_PKCS_PSS expect a "
 	"hash, not the message"},
-    {ERR_DECRYPTION,
-	"Use the key and parameters that correspond to those used for encryption, and check that "
-	"the ciphertext is complete"},
+    {ERR_DECRYPTION, "Decrypt with the matching key, and with the same parameters that were used "
+		     "for encryption. Check that the ciphertext is complete"},
     {ERR_DERIVE, "Check the mechanism's parameters and the CKA_VALUE_LEN of the new key"},
 };
 
@@ -261,7 +260,8 @@ void log_return(const char *name, struct result result)
 struct result refuse_handle(CK_RV code, uint64_t handle)
 {
 	return refuse(code,
-	    "No object that the user can see has the handle 0x%" PRIx64 FIX
+	    "The handle 0x%" PRIx64
+	    " doesn't refer to an object that the current user can access" FIX
 	    "Log in, and get handles from C_FindObjects instead of storing them. Note that a key "
 	    "without CKA_TOKEN is destroyed when its session closes",
 	    handle_for_log(handle));
@@ -275,7 +275,7 @@ struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_
 		return refuse_error(err);
 	return refuse(result_code_for_error(err),
 	    "Key 0x%" PRIx64 " does not permit this operation, because its %s is false" FIX
-	    "Create the key with %s true; on CloudHSM, most usage attributes default to false. For "
+	    "Create the key with %s true. On CloudHSM, most usage attributes default to false. For "
 	    "a token key, you can also change the attribute with cloudhsm-cli key set-attribute",
 	    handle_for_log(handle), attribute_name(usage).text, attribute_name(usage).text);
 }

@@ -45,9 +45,9 @@ struct result session_find(CK_SESSION_HANDLE handle, struct session **session)
 	    handle_of(&module.sessions[index]) != handle)
 		return refuse(CKR_SESSION_HANDLE_INVALID,
 		    "No open session has the handle 0x%lx" FIX
-		    "Open a new session with C_OpenSession. Sessions also become invalid after "
-		    "C_Finalize or fork(), when a snapshot is loaded, and when the database "
-		    "connection is lost",
+		    "Open a new session with C_OpenSession. Session handles become invalid after "
+		    "C_Finalize or fork(). Loading a snapshot or losing the database connection "
+		    "also closes all sessions",
 		    handle);
 	*session = &module.sessions[index];
 	return RESULT_OK;
@@ -234,8 +234,8 @@ struct result session_login(
 
 	if (type != CKU_USER)
 		return refuse(CKR_USER_TYPE_INVALID,
-		    "userType is %lu, but CloudHSM supports only CKU_USER and has no security "
-		    "officer (SO)" FIX
+		    "userType is %lu, but CloudHSM supports only CKU_USER. It has no security "
+		    "officer (SO) role" FIX
 		    "Log in as a crypto user with CKU_USER. For admin tasks, use cloudhsm-cli",
 		    type);
 	if (connection_role(connection) != ROLE_NONE)

@@ -29,8 +29,8 @@ struct result slot_find(CK_SLOT_ID id, size_t *slot)
 	if (slot_index(id) >= module.application.n_clusters)
 		return refuse(CKR_SLOT_ID_INVALID,
 		    "No slot has the ID 0x%lx" FIX
-		    "Get slot IDs from C_GetSlotList. They are not indexes: the first one is "
-		    "0x%lx. For SunPKCS11, set slotListIndex instead of slot",
+		    "Get slot IDs from C_GetSlotList. Slot IDs are not indexes. The first slot's "
+		    "ID is 0x%lx. For SunPKCS11, set slotListIndex instead of slot",
 		    id, slot_id(0));
 	*slot = slot_index(id);
 	return RESULT_OK;

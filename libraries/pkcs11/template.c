@@ -52,7 +52,7 @@ static struct result read_class(const CK_ATTRIBUTE *attribute, enum key_class *c
 
 	if (!is_ok(result) || key_class_from_pkcs11(number, class))
 		return result;
-	return refuse_value("CloudHSM does not support the CKA_CLASS 0x%lx here" FIX
+	return refuse_value("CloudHSM does not support the CKA_CLASS 0x%lx in this template" FIX
 			    "Use CKO_SECRET_KEY, CKO_PRIVATE_KEY, or CKO_PUBLIC_KEY",
 	    number);
 }
@@ -65,8 +65,8 @@ static struct result read_type(const CK_ATTRIBUTE *attribute, enum key_type *typ
 	if (!is_ok(result) || key_type_from_pkcs11(number, type))
 		return result;
 	return refuse_value("CloudHSM does not support the CKA_KEY_TYPE 0x%lx" FIX
-			    "Use CKK_AES, CKK_DES3, CKK_RSA, CKK_EC, or CKK_GENERIC_SECRET, which "
-			    "is also the type for HMAC keys",
+			    "Use CKK_AES, CKK_DES3, CKK_RSA, CKK_EC, or CKK_GENERIC_SECRET. For "
+			    "HMAC keys, use CKK_GENERIC_SECRET",
 	    number);
 }
 
@@ -473,8 +473,8 @@ struct result template_read_kind(
 		return refuse(CKR_FUNCTION_FAILED,
 		    "A CKO_CERTIFICATE can be created only with C_CreateObject, and only if "
 		    "certificate storage is enabled" FIX
-		    "Run {configure-setting} --enable-certificate-storage or, in estate.json, set "
-		    "\"certificate-storage\" to true.");
+		    "Run {configure-setting} --enable-certificate-storage. If you use estate.json, "
+		    "set \"certificate-storage\" to true.");
 	result = given ? read_class(given, class) : refuse_missing(CKA_CLASS);
 	if (!is_ok(result))
 		return result;

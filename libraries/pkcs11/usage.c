@@ -57,9 +57,8 @@ static void warn_if_unusable(const struct key_view *key)
 		application_warn(&module.application, LOG_MODULE,
 		    "The %s %s%s%s permits no operation%s, because these usage attributes are "
 		    "false: %s. Unlike SoftHSM, CloudHSM does not set them to true by default. Set "
-		    "the ones that you need in the key's template or, for an existing token key, "
-		    "with "
-		    "'cloudhsm-cli key set-attribute'.",
+		    "the attributes that you need in the key's template. For an existing token "
+		    "key, use 'cloudhsm-cli key set-attribute'.",
 		    key_kind_name(key->type, key->class).text, has_label ? "\"" : "without a label",
 		    key->label, has_label ? "\"" : "",
 		    permits(key, CKA_SIGN) || permits(key, CKA_VERIFY) ? " other than CMAC" : "",

@@ -142,7 +142,7 @@ dd if=other.der of=ec.der bs=1 skip=48 seek=31 count=8 conv=notrunc status=none
 openssl ec -inform DER -in ec.der -out moved.key
 cp ec.pub moved.pub
 signs moved
-grep -q 'which is used instead' "$LOCALHSM_HOME/client/run/cloudhsm-$program.log"*
+grep -q 'The matching key is used instead' "$LOCALHSM_HOME/client/run/cloudhsm-$program.log"*
 reference=$(CLOUDHSM_ROLE=crypto-user cloudhsm-cli key list --filter attr.label=rsa attr.class=private-key |
 	jq -r '.data.matched_keys[0]."key-reference"')
 

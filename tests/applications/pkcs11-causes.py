@@ -193,7 +193,7 @@ class CauseTest(p.Pkcs11Case):
              encrypt(Mechanism(p.GCM, structure(buffer(bytes(12)), 12, None, 0, 128)))),
             (PARAMETER, "CKM_AES_CBC has 0 bytes.*an IV .16 bytes", encrypt(Mechanism(p.CBC))),
             (ck.DATA_LEN_RANGE, "blocks of 16 bytes.*CKM_AES_CBC_PAD", encrypt(Mechanism(p.ECB), b"short")),
-            (ck.MECHANISM_INVALID, "CKM_AES_GCM is single-part",
+            (ck.MECHANISM_INVALID, "CKM_AES_GCM supports only single-part",
              lambda: session.run_in_pieces("Encrypt", p.gcm(), self.key, bytes(32), 16)),
             (ck.MECHANISM_INVALID, "CKM_AES_CCM for encryption", encrypt(Mechanism(0x1088))),
             (ck.MECHANISM_INVALID, "CKM_AES_KEY_WRAP for wrapping.*--aes-key-wrap-mapping",

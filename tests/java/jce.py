@@ -112,7 +112,7 @@ class Estates(JavaTest):
             with self.subTest(end):
                 done = self.java(f"-Dend={end}", "Life")
                 self.assertEqual(printed, done.stdout)
-                self.assertIn(f"localhsm uses a throw-away estate in {self.temporary}/", done.stderr)
+                self.assertIn(f"temporary estate (simulated AWS account) in {self.temporary}/", done.stderr)
                 self.assertEqual([], os.listdir(self.temporary) + os.listdir(self.home))
 
     def waiting(self):
@@ -129,7 +129,7 @@ class Estates(JavaTest):
         living = self.waiting()
         own = os.listdir(self.temporary)
         log, = glob.glob(f"{self.temporary}/*/estate/client/run/cloudhsm-jce.log*")
-        self.assertIn(b"throw-away estate", self.estate.read(log))
+        self.assertIn(b"temporary estate", self.estate.read(log))
         killed = self.waiting()
         killed.kill()
         killed.wait()
@@ -379,7 +379,7 @@ class Systems(JavaTest):
         musl = shutil.copy(self.library.with_name(self.needs["beside"]), self.estate.path("ld-musl-x86_64.so.1"))
         for options, env, cause in ((["-Dos.name=Windows 11"], {}, "This system is Windows 11 on "),
                                     (["-Dos.arch=riscv32"], {}, "This system is Linux on riscv32. "),
-                                    ([], {"LD_PRELOAD": musl}, "This system has the C library musl")):
+                                    ([], {"LD_PRELOAD": musl}, "This system uses the musl C library")):
             with self.subTest(cause):
                 text = self.refusal(*options, env=env)
                 self.assertIn(cause, text)
@@ -388,7 +388,7 @@ class Systems(JavaTest):
     def test_older_glibc(self):
         self.patch(self.library, b"GLIBC_2.34\0", b"GLIBC_9.99\0")
         text = self.refusal()
-        self.assertIn("The glibc of this system is too old", text)
+        self.assertIn("This system's glibc is too old", text)
         self.assert_names_needs(text)
 
     def test_missing_temporary_directory(self):

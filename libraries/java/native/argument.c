@@ -111,7 +111,7 @@ int call_check(struct call *call)
 	 * An application can cause a malformed request only by passing a string that contains NUL.
 	 */
 	return error_raise(&call->err, ERR_USAGE,
-	    "Invalid argument: names, labels and paths must not contain the character U+0000");
+	    "Invalid argument: names, labels, and paths must not contain the character U+0000");
 }
 
 void call_write_text(struct call *call, const char *text)

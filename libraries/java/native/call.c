@@ -155,7 +155,8 @@ static int run_named(const char *name, struct call *call)
 		if (strcmp(operations[i].name, name) == 0)
 			return run(&operations[i], call);
 	}
-	return error_raise(&call->err, ERR_INTERNAL, "the native library is not that of this jar");
+	return error_raise(
+	    &call->err, ERR_INTERNAL, "the native library's version doesn't match this JAR file");
 }
 
 void call_run(const void *request, size_t len, struct bytes *response)

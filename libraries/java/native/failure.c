@@ -18,16 +18,16 @@ static const struct advice {
     {ERR_CRYPTO_USER_REQUIRED, LOG_IN},
     {ERR_CONFIG_HOSTNAME, CHOOSE_CLUSTER},
     {ERR_MANY_CLUSTERS, CHOOSE_CLUSTER},
-    {ERR_POLICY,
-	"Use an algorithm that this cluster permits; see localhsm-policy(7). If your real cluster "
-	"is not in FIPS mode, create the test cluster with --mode NON_FIPS or, if the provider "
-	"creates it, set -Dlocalhsm.jce.mode=NON_FIPS."},
+    {ERR_POLICY, "Use an algorithm that this cluster permits. For the permitted algorithms, see "
+		 "localhsm-policy(7). If your real cluster is not in FIPS mode, create the test "
+		 "cluster with --mode NON_FIPS. If the "
+		 "provider creates the test cluster, set -Dlocalhsm.jce.mode=NON_FIPS."},
     {ERR_MECHANISM,
 	"In FIPS mode, the hash function must be at least as strong as the curve. Use a stronger "
-	"one, or run {configure} --enable-ecdsa-with-weak-hash-function."},
-    {ERR_KEY_NOT_PERMITTED,
-	"Set that KeyAttribute to true when you create the key. In keys that other tools create, "
-	"most usage attributes default to false; set them with cloudhsm-cli key set-attribute."},
+	"hash function, or run {configure} --enable-ecdsa-with-weak-hash-function."},
+    {ERR_KEY_NOT_PERMITTED, "Set the required KeyAttribute to true when you create the key. If "
+			    "another tool created the key, most usage attributes default to false. "
+			    "You can change them with cloudhsm-cli key set-attribute."},
     {ERR_KEY_NOT_SINGLE,
 	"The key was deleted or unshared, or it was a session key from an earlier login. Look up "
 	"the key again, or create a new one."},
@@ -39,9 +39,8 @@ static const struct advice fallbacks[] = {
     {ERR_KEY_NOT_EXTRACTABLE, "Create the key with KeyAttribute.EXTRACTABLE set to true."},
     {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the algorithm."},
     {ERR_ATTRIBUTE_VALUE, "Remove the KeyAttribute, or change its value."},
-    {ERR_DECRYPTION,
-	"Use the key and parameters that correspond to those used for encryption, and check that "
-	"the ciphertext is complete."},
+    {ERR_DECRYPTION, "Decrypt with the matching key, and with the same parameters that were used "
+		     "for encryption. Check that the ciphertext is complete."},
 };
 
 static void apply(const struct advice *table, size_t count, struct error *err)

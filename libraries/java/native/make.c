@@ -231,7 +231,7 @@ int run_derive(struct call *call)
 
 	if (bits == 0 || bits > 32 || bits % 8 != 0)
 		return error_raise(
-		    &call->err, ERR_DERIVE, "the counter must have 8, 16, 24 or 32 bits");
+		    &call->err, ERR_DERIVE, "the counter must have 8, 16, 24, or 32 bits");
 	return derive(call, &parameters);
 }
 

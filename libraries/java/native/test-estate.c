@@ -167,7 +167,7 @@ int run_load_estate(struct call *call)
 	if (rc == 0 && config_is_template(host.config))
 		rc = error_raisef(err, ERR_LAB,
 		    "The snapshot %s has no cluster with an HSM. Run 'localhsm up' before you save "
-		    "it",
+		    "the snapshot",
 		    path);
 	host_close(&host);
 	return rc;

@@ -56,7 +56,7 @@ class Blocks extends Program {
         same(expected, cipher.doFinal(input));
         same(expected, new CipherInputStream(new ByteArrayInputStream(input), cipher).readAllBytes());
         byte[] output = new byte[expected.length];
-        refused(ShortBufferException.class, "room", () -> cipher.doFinal(input, 0, input.length, output, 1));
+        refused(ShortBufferException.class, "must have space", () -> cipher.doFinal(input, 0, input.length, output, 1));
         int done = 0;
         for (int at = 0, piece = 1; at < input.length; at += piece++) {
             done += cipher.update(input, at, Math.min(piece, input.length - at), output, done);

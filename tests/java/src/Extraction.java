@@ -35,7 +35,7 @@ class Extraction extends Program {
             agree(curve);
         }
         forbidden("derive", () -> agreement(hsm(), p256(), software("EC"), null).generateSecret());
-        refused(InvalidAlgorithmParameterException.class, "ECDH takes",
+        refused(InvalidAlgorithmParameterException.class, "ECDH accepts",
                 () -> agreement(hsm(), p256(), software("EC"), new EcdhWithX963KdfParamSpec(DATA, map())));
     }
 
@@ -58,7 +58,7 @@ class Extraction extends Program {
 
         KeyAgreement intoBuffer = agreement(hsm(), ours, theirs, null);
         byte[] output = new byte[secret.length];
-        refused(ShortBufferException.class, "room", () -> intoBuffer.generateSecret(output, 1));
+        refused(ShortBufferException.class, "must have space", () -> intoBuffer.generateSecret(output, 1));
         same(secret.length, intoBuffer.generateSecret(output, 0));
         same(secret, output);
         refused(IllegalStateException.class, "doPhase", intoBuffer::generateSecret);

@@ -43,7 +43,7 @@ class Gcm extends Program {
             same(new byte[length], opener.doFinal(sealed));
         }
         refused(IllegalBlockSizeException.class, "at most 16000", () -> ours.doFinal(new byte[16001]));
-        refused(InvalidAlgorithmParameterException.class, "128 bits",
+        refused(InvalidAlgorithmParameterException.class, "128-bit",
                 () -> ours.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(96, new byte[12])));
         forbidden("encrypt",
                 () -> ours.init(Cipher.ENCRYPT_MODE, generate(hsm(), "AES", "SIZE", 128, "ENCRYPT", false)));

@@ -67,8 +67,8 @@ class Generation extends Program {
     }
 
     private void refusals() throws Exception {
-        refused(AddAttributeException.class, "SIZE takes a value of type Integer", () -> map("SIZE", "256"));
-        refused(InvalidParameterException.class, "32 bits", () -> KeyGenerator.getInstance("AES", HSM).init(32));
+        refused(AddAttributeException.class, "SIZE requires a value of type Integer", () -> map("SIZE", "256"));
+        refused(InvalidParameterException.class, "32-bit", () -> KeyGenerator.getInstance("AES", HSM).init(32));
         refused(InvalidAlgorithmParameterException.class, "SIZE is required", () -> generate(hsm(), "AES"));
         refused(InvalidParameterException.class, "1024",
                 () -> KeyPairGenerator.getInstance("RSA", HSM).initialize(1024));

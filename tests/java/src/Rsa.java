@@ -70,7 +70,7 @@ class Rsa extends Program {
         PSSParameterSpec spec = new PSSParameterSpec("SHA-384", "MGF1", MGF1ParameterSpec.SHA384, 20, 1);
         Signature signer = Signature.getInstance("RSASSA-PSS", "CloudHSM");
         signer.initSign(ours.getPrivate());
-        refused(SignatureException.class, "needs parameters", signer::sign);
+        refused(SignatureException.class, "requires parameters", signer::sign);
         signer.setParameter(spec);
         signer.update(DATA);
         byte[] signed = signer.sign();

@@ -26,7 +26,7 @@ public final class Native {
         byte[] result = run(request);
         Arrays.fill(request, (byte) 0);
         if (result == null) {
-            throw new OutOfMemoryError("The native library of the provider has run out of memory");
+            throw new OutOfMemoryError("The provider's native library ran out of memory");
         }
         Answer answer = new Answer(result);
         String error = answer.text();

@@ -19,8 +19,8 @@ import java.util.Properties;
  */
 final class NativeLibrary {
     private static final String NAME = "libcloudhsm_jce.so";
-    private static final String USE_A_CONTAINER = "Run the JVM in a Linux container that has these: see"
-            + " docs/containers.md in the manual of localhsm";
+    private static final String USE_A_CONTAINER = "Run the JVM in a Linux container that meets these requirements."
+            + " See docs/containers.md in the localhsm manual";
 
     /**
      * The reason that loading failed, or null on success. We save the message because only the first caller would see
@@ -50,7 +50,7 @@ final class NativeLibrary {
         }
 
         String describe() {
-            return "This jar of localhsm needs Linux on " + Build.ARCHITECTURE
+            return "This localhsm JAR file needs Linux on " + Build.ARCHITECTURE
                     + (glibc.isEmpty() ? "" : " with glibc " + glibc + " or later")
                     + (libraries.isEmpty() ? "" : ", and " + libraries.replace(" ", ", "));
         }
@@ -61,7 +61,8 @@ final class NativeLibrary {
         try {
             needs = Needs.read();
         } catch (IOException e) {
-            return loadInstalled() ? null : e.getMessage() + ". Keep the folder native when you repack the jar";
+            return loadInstalled() ? null
+                    : e.getMessage() + ". Keep the 'native' directory when you repackage the JAR file";
         }
         String system = otherSystem(needs);
         if (system != null) {
@@ -85,7 +86,7 @@ final class NativeLibrary {
         if (!name.equals("Linux") || !architecture.equals(Build.ARCHITECTURE)) {
             return "is " + name + " on " + architecture;
         }
-        return !needs.glibc().isEmpty() && hasMusl() ? "has the C library musl, as Alpine does" : null;
+        return !needs.glibc().isEmpty() && hasMusl() ? "uses the musl C library, as Alpine Linux does" : null;
     }
 
     private static boolean hasMusl() {
@@ -104,14 +105,14 @@ final class NativeLibrary {
             return "The library cannot be unpacked into " + directory + ": " + error + useAnother;
         }
         if (text.contains("GLIBC_")) {
-            return "The glibc of this system is too old. " + needs.describe() + ". " + USE_A_CONTAINER + " (" + text
+            return "This system's glibc is too old. " + needs.describe() + ". " + USE_A_CONTAINER + " (" + text
                     + ")";
         }
         if (text.contains("failed to map segment")) {
             return "Libraries cannot run from " + directory + ", which is probably mounted noexec" + useAnother + " ("
                     + text + ")";
         }
-        return text + ". " + needs.describe() + ", and a " + directory + " that is not mounted noexec. "
+        return text + ". " + needs.describe() + ". Also, " + directory + " must not be mounted noexec. "
                 + USE_A_CONTAINER;
     }
 

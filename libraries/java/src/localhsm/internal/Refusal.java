@@ -53,7 +53,7 @@ public final class Refusal extends Exception {
         if (file.isEmpty() || file.endsWith("/etc/cloudhsm-jce.cfg")) {
             return "";
         }
-        return " configure-jce does not edit " + file + ": change it by hand, or use the default file.";
+        return " configure-jce does not edit " + file + ". Edit that file by hand, or use the default file.";
     }
 
     public static Refusal of(RuntimeException thrown) {

@@ -46,7 +46,7 @@ public final class ThrowAwayEstate extends Estate {
     /** Creates a temporary simulated account that all new providers use until stop() is called. */
     public static synchronized ThrowAwayEstate start() {
         if (started != null) {
-            throw new IllegalStateException("A LocalHsm is running already. Close it, or call its reset()");
+            throw new IllegalStateException("A LocalHsm is already running. Close it, or call reset() on it");
         }
         started = new ThrowAwayEstate(null);
         return started;
@@ -66,8 +66,9 @@ public final class ThrowAwayEstate extends Estate {
     }
 
     private String notice() {
-        return "localhsm uses a throw-away estate in " + directory + ". Its keys end with this JVM. To keep them, set"
-                + " LOCALHSM_HOME, or the property " + PROPERTY + ", to a directory";
+        return "localhsm is using a temporary estate (simulated AWS account) in " + directory
+                + ". Its keys are deleted when this JVM exits. To keep the keys, set LOCALHSM_HOME or the system"
+                + " property " + PROPERTY + " to a directory";
     }
 
     private void fill() {

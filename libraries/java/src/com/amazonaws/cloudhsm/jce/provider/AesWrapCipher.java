@@ -25,7 +25,8 @@ final class AesWrapCipher extends CloudHsmCipher {
     @Override
     void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (spec != null) {
-            throw reported(new InvalidAlgorithmParameterException("AESWrap takes only a KeyAttributesMap, to unwrap"));
+            throw reported(new InvalidAlgorithmParameterException(
+                    "AESWrap doesn't accept parameters, except for a KeyAttributesMap when you unwrap a key"));
         }
     }
 

@@ -131,7 +131,7 @@ final class Attributes {
                     value instanceof ECPoint point ? Der.element(Der.OCTET_STRING, curve().encode(point)) : value);
             case VALUE, PRIVATE_EXPONENT, PRIME_P, PRIME_Q, PRIME_EXPONENT_P, PRIME_EXPONENT_Q, CRT_COEFFICIENT ->
                 throw reported(new InvalidKeySpecException(
-                        "Keys cannot be found by the secret attribute " + attribute));
+                        "You can't search for keys by the secret attribute " + attribute));
             default -> word(attribute) + "=" + text(value);
         };
     }

@@ -51,7 +51,7 @@ final class BlockCipher extends CloudHsmCipher {
     void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (mode == Mode.ECB) {
             if (spec != null) {
-                throw reported(new InvalidAlgorithmParameterException("ECB takes no parameters"));
+                throw reported(new InvalidAlgorithmParameterException("ECB mode doesn't accept parameters"));
             }
         } else if (spec instanceof IvParameterSpec given && given.getIV().length == block) {
             firstIv = given.getIV();
@@ -59,7 +59,7 @@ final class BlockCipher extends CloudHsmCipher {
             firstIv = session.call("random", block).blob();
         } else {
             throw reported(new InvalidAlgorithmParameterException(
-                    mode + " needs an IvParameterSpec of " + block + " bytes"));
+                    mode + " mode requires an IvParameterSpec of " + block + " bytes"));
         }
     }
 
@@ -126,7 +126,7 @@ final class BlockCipher extends CloudHsmCipher {
         }
         if (!isRight) {
             throw reported(badData(
-                    "Decryption failed: the padding is wrong. Check the key, the IV and the transformation"));
+                    "Decryption failed: the padding is wrong. Check the key, the IV, and the transformation"));
         }
         return Arrays.copyOf(padded, padded.length - count);
     }

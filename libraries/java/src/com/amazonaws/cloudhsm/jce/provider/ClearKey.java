@@ -23,7 +23,7 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
             throw reported(new InvalidKeyException("The key is null"));
         }
         if (kind == null) {
-            throw reported(new InvalidKeyException("HSMs do not take keys of the algorithm " + key.getAlgorithm()));
+            throw reported(new InvalidKeyException("CloudHSM doesn't support the key algorithm " + key.getAlgorithm()));
         }
         // Like the JDK's providers, accept a secret key of any algorithm as an HMAC key.
         if (kind.isSecret() != key instanceof SecretKey
@@ -33,7 +33,7 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
         byte[] bytes = key.getEncoded();
         if (bytes == null) {
             throw reported(
-                    new InvalidKeyException("The key belongs to another provider, which does not give it in clear"),
+                    new InvalidKeyException("The key belongs to another provider and can't be exported in plaintext"),
                     "Use the key with the provider that created it.");
         }
         if (kind.isSecret()) {

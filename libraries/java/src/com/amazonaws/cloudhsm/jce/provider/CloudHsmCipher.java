@@ -67,7 +67,8 @@ abstract class CloudHsmCipher extends CipherSpi {
     }
 
     static String tooLong(int length, String algorithm, int limit) {
-        return "Invalid data length: the data has " + length + " bytes, and " + algorithm + " takes at most " + limit;
+        return "Invalid data length: the data has " + length + " bytes, but " + algorithm + " accepts at most " + limit
+                + " bytes";
     }
 
     /** Returns the mechanism arguments for the next native operation. */
@@ -216,7 +217,7 @@ abstract class CloudHsmCipher extends CipherSpi {
 
     static void checkRoom(int needed, byte[] output, int at) throws ShortBufferException {
         if (needed > 0 && (output == null || needed > output.length - at)) {
-            throw new ShortBufferException("The output needs room for " + needed + " bytes");
+            throw new ShortBufferException("The output buffer must have space for " + needed + " bytes");
         }
     }
 
@@ -233,7 +234,7 @@ abstract class CloudHsmCipher extends CipherSpi {
     protected byte[] engineWrap(Key given) throws IllegalBlockSizeException, InvalidKeyException {
         if (!(given instanceof CloudHsmKey payload) || payload.session != session) {
             throw reported(new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.",
-                    new InvalidKeyException("Import the key with translateKey of this provider, and wrap the result")),
+                    new InvalidKeyException("Import the key with this provider's translateKey, and wrap the result")),
                     "Import the key with translateKey, and wrap the imported key.");
         }
         try {
@@ -250,11 +251,11 @@ abstract class CloudHsmCipher extends CipherSpi {
             throws InvalidKeyException, NoSuchAlgorithmException {
         Kind inside = Kind.named(algorithm);
         if (inside == null) {
-            throw reported(new NoSuchAlgorithmException("HSMs have no keys of the algorithm " + algorithm));
+            throw reported(new NoSuchAlgorithmException("CloudHSM doesn't support the key algorithm " + algorithm));
         }
         ObjectClassType keyClass = inside.isSecret() ? ObjectClassType.SECRET_KEY : ObjectClassType.PRIVATE_KEY;
         if (type != (inside.isSecret() ? Cipher.SECRET_KEY : Cipher.PRIVATE_KEY)) {
-            throw reported(new InvalidKeyException("Unwrap " + algorithm + " keys as Cipher." + keyClass));
+            throw reported(new InvalidKeyException("To unwrap " + algorithm + " keys, pass Cipher." + keyClass));
         }
         return CloudHsmKey.read(session, key.useChecked(reference -> session.call("unwrap", mechanism(), reference,
                 wrapped, inside.word, Attributes.word(keyClass), unwrapped.template(inside, keyClass))));
@@ -281,11 +282,11 @@ abstract class CloudHsmCipher extends CipherSpi {
 
     @Override
     protected void engineSetMode(String mode) throws NoSuchAlgorithmException {
-        throw new NoSuchAlgorithmException("The mode is part of the transformation");
+        throw new NoSuchAlgorithmException("Specify the mode in the transformation name");
     }
 
     @Override
     protected void engineSetPadding(String padding) throws NoSuchPaddingException {
-        throw new NoSuchPaddingException("The padding is part of the transformation");
+        throw new NoSuchPaddingException("Specify the padding in the transformation name");
     }
 }

@@ -38,7 +38,7 @@ public class CloudHsmClusterBuilder {
         if (value instanceof Boolean flag) {
             return withOptions(option, flag.booleanValue());
         }
-        throw new IllegalArgumentException("The option " + option + " takes true or false");
+        throw new IllegalArgumentException("The option " + option + " must be true or false");
     }
 
     public CloudHsmClusterBuilder withServer(CloudHsmServer server) {

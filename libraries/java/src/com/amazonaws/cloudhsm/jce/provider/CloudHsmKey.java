@@ -52,7 +52,8 @@ public abstract class CloudHsmKey implements Key, Destroyable {
      */
     static void noteDefault(Session session, Attributes attributes) {
         if (attributes.get(KeyAttribute.TOKEN) == null) {
-            session.note("New keys are session keys, and end with the login. Set KeyAttribute.TOKEN to keep them");
+            session.note("New keys are session keys by default, so they are deleted at logout."
+                    + " Set KeyAttribute.TOKEN to true to keep them");
         }
     }
 
@@ -136,6 +137,7 @@ public abstract class CloudHsmKey implements Key, Destroyable {
         if (this instanceof PublicKey) {
             return new KeyRep(KeyRep.Type.PUBLIC, getAlgorithm(), getFormat(), getEncoded());
         }
-        throw reported(new NotSerializableException("A key in an HSM cannot be serialized. Keep its label instead"));
+        throw reported(new NotSerializableException(
+                "A key in an HSM cannot be serialized. Store the key's label instead"));
     }
 }

@@ -71,18 +71,18 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
             sharedInfo = x963.getSharedInfo();
         } else {
             throw reported(new InvalidAlgorithmParameterException(hash == null
-                    ? "ECDH takes a KeyAttributesMap, or no parameters"
-                    : "The agreement needs a KeyAttributesMap or an EcdhWithX963KdfParamSpec"));
+                    ? "ECDH accepts only a KeyAttributesMap, or no parameters"
+                    : "This key agreement requires a KeyAttributesMap or an EcdhWithX963KdfParamSpec"));
         }
     }
 
     @Override
     protected Key engineDoPhase(Key other, boolean isLast) throws InvalidKeyException {
         if (key == null || !isLast) {
-            throw reported(new IllegalStateException("Call init, and then doPhase once, with lastPhase true"));
+            throw reported(new IllegalStateException("Call init first. Then call doPhase once, with lastPhase true"));
         }
         if (!(other instanceof ECPublicKey peer) || Curve.of(peer.getParams(), InvalidKeyException::new) != curve) {
-            throw reported(new InvalidKeyException("The other key must be an EC public key on " + curve.word));
+            throw reported(new InvalidKeyException("The peer's key must be an EC public key on " + curve.word));
         }
         point = curve.encode(peer.getW());
         return null;
@@ -100,7 +100,7 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
         Kind kind = Kind.named(algorithm);
         if (kind == null || !kind.isSecret()) {
             throw reported(new NoSuchAlgorithmException(
-                    "The algorithm must be AES, DESede or GenericSecret, not " + algorithm));
+                    "The algorithm must be AES, DESede, or GenericSecret, not " + algorithm));
         }
         int length = attributes.length(kind, InvalidKeyException::new);
         Object[] kdf = hash == null ? new Object[] {0, Hash.SHA1.name()} : new Object[] {1, hash.name()};
@@ -113,7 +113,7 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
     private void requireClearSecret() {
         if (hash != null) {
             throw reported(new UnsupportedOperationException(
-                    "The secret stays in the HSM. Call generateSecret(\"AES\")"));
+                    "The derived secret can't leave the HSM. Call generateSecret(\"AES\") to get it as a key"));
         }
         requirePhase();
     }

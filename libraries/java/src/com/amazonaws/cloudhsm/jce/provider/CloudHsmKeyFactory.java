@@ -84,8 +84,9 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
             return numbers.with(KeyAttribute.EC_PARAMS, ec.getParams()).with(KeyAttribute.VALUE, ec.getS());
         }
         throw reported(new InvalidKeySpecException(
-                "The key cannot be made from " + (spec == null ? null : spec.getClass())
-                + ". Use a KeyAttributesMap, X509EncodedKeySpec for a public key, or PKCS8EncodedKeySpec"));
+                "A key cannot be created from " + (spec == null ? null : spec.getClass())
+                + ". Use a KeyAttributesMap, an X509EncodedKeySpec (public keys),"
+                + " or a PKCS8EncodedKeySpec (private keys)"));
     }
 
     private ClearKey fromNumbers(ObjectClassType keyClass, Attributes given) throws InvalidKeySpecException {
@@ -116,7 +117,7 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
             return wanted.cast(whole);
         }
         if (kind == Kind.ML_DSA) {
-            throw reported(new InvalidKeySpecException("An ML-DSA key has only an X509EncodedKeySpec"));
+            throw reported(new InvalidKeySpecException("An ML-DSA key can be converted only to an X509EncodedKeySpec"));
         }
         String provider = kind == Kind.RSA ? "SunRsaSign" : "SunEC";
         KeyFactory jdk = Jdk.get(() -> KeyFactory.getInstance(kind.algorithm, provider));

@@ -123,7 +123,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             return new KeyStore.SecretKeyEntry(secretKey);
         }
         if (key != null) {
-            throw reported(new KeyStoreException("The key store has no certificate for " + alias + ". Use getKey"));
+            throw reported(new KeyStoreException(
+                    "The key store has no certificate for the alias " + alias + ". Use getKey instead of getEntry"));
         }
         return null;
     }
@@ -204,7 +205,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     public synchronized void engineSetKeyEntry(String alias, Key given, char[] password, Certificate[] chain)
             throws KeyStoreException {
         if (alias == null || alias.isEmpty() || given instanceof PublicKey) {
-            throw reported(new KeyStoreException("An entry needs an alias, and a private or secret key"));
+            throw reported(new KeyStoreException("A key entry requires an alias and a private or secret key"));
         }
         UsedKey used;
         try {
@@ -248,7 +249,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     @Override
     public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain) throws KeyStoreException {
-        throw reported(new KeyStoreException("A key that is protected already cannot be set. Pass a Key"));
+        throw reported(new KeyStoreException(
+                "The key store doesn't accept a key as an encrypted byte array. Pass a Key object instead"));
     }
 
     @Override
@@ -263,7 +265,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     public synchronized void engineDeleteEntry(String alias) throws KeyStoreException {
         if (!engineIsCertificateEntry(alias) && engineIsKeyEntry(alias)) {
             throw reported(new KeyStoreException(
-                    "The key store deletes only certificates. Call destroy() of the key " + alias));
+                    "The key store deletes only certificates. Call destroy() on the key " + alias));
         }
         file.deleteEntry(encode(alias));
     }
@@ -294,7 +296,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         for (String alias : Collections.list(Jdk.get(loaded::aliases))) {
             if (!alias.matches("[0-9a-f]*") || alias.length() % 2 != 0) {
                 throw reported(new IOException(
-                        "The file is no CloudHSM key store. Convert it with keytool -importkeystore"));
+                        "The file is not a CloudHSM key store. Convert it with keytool -importkeystore"));
             }
         }
         file = loaded;

@@ -35,7 +35,7 @@ final class CloudHsmMac extends MacSpi {
     protected void engineInit(Key given, AlgorithmParameterSpec spec)
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (spec != null) {
-            throw reported(new InvalidAlgorithmParameterException("The algorithm takes no parameters"));
+            throw reported(new InvalidAlgorithmParameterException("This algorithm doesn't accept parameters"));
         }
         message.clear();
         // HMAC also accepts an AES key that is in the HSM. Any software key is imported as a generic secret.

@@ -65,7 +65,8 @@ public class CloudHsmProvider extends AuthProvider {
     public Service getService(String type, String algorithm) {
         Service service = super.getService(type, algorithm);
         if (service == null && "KeyAgreement".equals(type) && "ECDH".equalsIgnoreCase(algorithm)) {
-            session.note("The provider has no KeyAgreement ECDH until you run configure-jce --enable-ecdh-without-kdf");
+            session.note("The ECDH KeyAgreement is disabled by default."
+                    + " To enable it, run configure-jce --enable-ecdh-without-kdf");
         }
         return service;
     }

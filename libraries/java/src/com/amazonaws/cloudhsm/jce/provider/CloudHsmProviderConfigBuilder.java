@@ -18,7 +18,7 @@ public class CloudHsmProviderConfigBuilder {
     }
 
     public CloudHsmProviderConfig build() {
-        Objects.requireNonNull(cluster, "A configuration needs withCluster");
+        Objects.requireNonNull(cluster, "The configuration has no cluster. Call withCluster before build");
         return new CloudHsmProviderConfig(cluster, logging);
     }
 }

@@ -36,7 +36,7 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
             attributes = new Attributes().with(KeyAttribute.VALUE, key.getEncoded());
         } else {
             throw reported(new InvalidKeySpecException(
-                    "The specification must be a KeyAttributesMap, a SecretKeySpec or an AesCmacKdfParameterSpec"));
+                    "The specification must be a KeyAttributesMap, a SecretKeySpec, or an AesCmacKdfParameterSpec"));
         }
         attributes.require(KeyAttribute.VALUE, InvalidKeySpecException::new);
         return (SecretKey) ClearKey.secret(kind, attributes).importInto(session, InvalidKeySpecException::new);
@@ -62,7 +62,7 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
         byte[] encoded = key.getEncoded();
         if (encoded == null) {
             throw reported(new InvalidKeySpecException(
-                    "The key cannot be read in clear. It must be extractable, and needs"
+                    "The key cannot be exported in plaintext. The key must be extractable, and you must run"
                     + " configure-jce --enable-clear-key-extraction-in-software"));
         }
         return encoded;
@@ -71,7 +71,7 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
     @Override
     protected KeySpec engineGetKeySpec(SecretKey key, Class<?> wanted) throws InvalidKeySpecException {
         if (wanted == null || !wanted.isAssignableFrom(SecretKeySpec.class)) {
-            throw reported(new InvalidKeySpecException("A secret key has only a SecretKeySpec"));
+            throw reported(new InvalidKeySpecException("A secret key can be converted only to a SecretKeySpec"));
         }
         return new SecretKeySpec(encodingOf(key, kind), kind.algorithm);
     }

@@ -22,6 +22,7 @@ public class CloudHsmServerBuilder {
     }
 
     public CloudHsmServer build() {
-        return new CloudHsmServer(Objects.requireNonNull(host, "A server needs withHostIP"), port);
+        return new CloudHsmServer(
+                Objects.requireNonNull(host, "The server has no address. Call withHostIP before build"), port);
     }
 }

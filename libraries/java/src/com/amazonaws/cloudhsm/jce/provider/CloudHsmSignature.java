@@ -112,7 +112,7 @@ class CloudHsmSignature extends SignatureSpi {
     @Override
     protected void engineSetParameter(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (spec != null) {
-            throw reported(new InvalidAlgorithmParameterException("The algorithm takes no parameters"));
+            throw reported(new InvalidAlgorithmParameterException("This algorithm doesn't accept parameters"));
         }
     }
 

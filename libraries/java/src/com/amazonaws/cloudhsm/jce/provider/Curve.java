@@ -40,7 +40,7 @@ enum Curve {
             }
         }
         throw reported(exception.apply(
-                "The curve (EC_PARAMS) must be secp224r1, secp256r1, secp256k1, secp384r1 or secp521r1"));
+                "The curve (EC_PARAMS) must be secp224r1, secp256r1, secp256k1, secp384r1, or secp521r1"));
     }
 
     private boolean is(Object given) {

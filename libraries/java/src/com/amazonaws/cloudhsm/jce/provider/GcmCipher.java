@@ -48,12 +48,12 @@ final class GcmCipher extends CloudHsmCipher {
         }
         if (!(spec instanceof GCMParameterSpec gcm) || gcm.getTLen() != 8 * TAG_LENGTH) {
             throw reported(
-                    new InvalidAlgorithmParameterException("GCM needs a GCMParameterSpec with a tag of 128 bits"),
+                    new InvalidAlgorithmParameterException("GCM requires a GCMParameterSpec with a 128-bit tag"),
                     "Use a 128-bit tag, which is the only length that CloudHSM supports.");
         }
         if (!encrypts() && gcm.getIV().length != IV_LENGTH) {
             throw reported(new InvalidAlgorithmParameterException(
-                    "The IV must be the 12 bytes of getIV() after the encryption"),
+                    "The IV must be the 12 bytes that getIV() returned after encryption"),
                     "The HSM generates the IV. Call getIV() after you encrypt, and store the result.");
         }
         iv = encrypts() ? null : gcm.getIV();
@@ -76,7 +76,7 @@ final class GcmCipher extends CloudHsmCipher {
     byte[] finish(byte[] data) throws IllegalBlockSizeException, BadPaddingException {
         int length = data.length - (encrypts() ? 0 : TAG_LENGTH);
         if (length < 0) {
-            throw reported(badData("Decryption failed: the data is shorter than its tag"));
+            throw reported(badData("Decryption failed: the data is shorter than the authentication tag"));
         }
         if (length > MESSAGE_MAX) {
             throw reported(new IllegalBlockSizeException(tooLong(length, "AES-GCM", MESSAGE_MAX)),
@@ -118,7 +118,8 @@ final class GcmCipher extends CloudHsmCipher {
     @Override
     protected byte[] engineGetIV() {
         if (iv == null && encrypts()) {
-            session.note("getIV() returns zeros until the HSM has made the IV of GCM. Call it after doFinal or wrap");
+            session.note("getIV() returns zeros until the HSM has generated the GCM IV."
+                    + " Call getIV() after doFinal or wrap");
             return new byte[IV_LENGTH];
         }
         return iv == null ? null : iv.clone();

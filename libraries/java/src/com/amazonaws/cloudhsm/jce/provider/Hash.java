@@ -46,8 +46,8 @@ enum Hash {
                 return hash;
             }
         }
-        throw reported(new InvalidAlgorithmParameterException("The parameters must have "
-                + (named == null ? "a hash from SHA-1 to SHA-512" : named.algorithm) + ", and MGF1 with the same hash"),
+        throw reported(new InvalidAlgorithmParameterException("The parameters must specify "
+                + (named == null ? "a SHA-1 or SHA-2 hash" : named.algorithm) + ", and MGF1 with the same hash"),
                 "Specify the same hash function for the digest and for MGF1.");
     }
 }

@@ -24,7 +24,7 @@ final class Jdk {
         try {
             return request.run();
         } catch (GeneralSecurityException | IOException e) {
-            throw new IllegalStateException("The CloudHSM provider needs the standard providers of OpenJDK", e);
+            throw new IllegalStateException("The CloudHSM provider requires OpenJDK's standard providers", e);
         }
     }
 

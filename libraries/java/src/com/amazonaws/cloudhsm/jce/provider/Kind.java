@@ -56,8 +56,8 @@ enum Kind {
     <E extends Exception> int size(int bits, Function<String, E> exception) throws E {
         int size = this == RSA ? bits : this == DESEDE && bits == 168 ? 24 : bits / 8;
         if (bits % 8 != 0 || !Native.callAlone("has-size", word, size).flag()) {
-            throw reported(
-                    exception.apply("Invalid key size: HSMs have no " + algorithm + " keys of " + bits + " bits"),
+            throw reported(exception.apply(
+                    "Invalid key size: CloudHSM doesn't support " + bits + "-bit " + algorithm + " keys"),
                     "Use a size that CloudHSM supports, such as 256 bits for AES or 2048 bits for RSA.");
         }
         return size;

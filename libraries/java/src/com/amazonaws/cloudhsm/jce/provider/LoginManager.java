@@ -48,7 +48,8 @@ final class LoginManager {
         if (source != null) {
             // The misspelling "Explict" matches AWS's message.
             throw reported(new IllegalStateException("Explict login unavailable using system credentials.",
-                    new LoginException("HSM_USER and HSM_PASSWORD are set in " + source + ". Unset them to log in")),
+                    new LoginException(
+                            "HSM_USER and HSM_PASSWORD are set in " + source + ". Unset them to call login()")),
                     "Don't call login(), or unset HSM_USER and HSM_PASSWORD.");
         }
         CallbackHandler handler = given != null ? given : defaultHandler;
@@ -80,7 +81,7 @@ final class LoginManager {
         } catch (UnsupportedCallbackException e) {
             return false;
         } catch (IOException e) {
-            throw (LoginException) new LoginException("The CallbackHandler has failed: " + e).initCause(e);
+            throw (LoginException) new LoginException("The CallbackHandler failed: " + e).initCause(e);
         }
     }
 

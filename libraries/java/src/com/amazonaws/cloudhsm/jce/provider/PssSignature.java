@@ -38,7 +38,7 @@ final class PssSignature extends CloudHsmSignature {
     private void requireParameters() throws SignatureException {
         if (parameters == null) {
             throw reported(new SignatureException(
-                    "RSASSA-PSS needs parameters. Call setParameter with a PSSParameterSpec"));
+                    "RSASSA-PSS requires parameters. Call setParameter with a PSSParameterSpec"));
         }
     }
 
@@ -46,7 +46,7 @@ final class PssSignature extends CloudHsmSignature {
     protected void engineSetParameter(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (!(spec instanceof PSSParameterSpec pss) || pss.getTrailerField() != 1) {
             throw reported(new InvalidAlgorithmParameterException(
-                    "The parameters must be a PSSParameterSpec with trailer 1"));
+                    "The parameters must be a PSSParameterSpec whose trailer field is 1"));
         }
         if (hasData) {
             throw reported(new InvalidAlgorithmParameterException("Set the parameters before the first update"));

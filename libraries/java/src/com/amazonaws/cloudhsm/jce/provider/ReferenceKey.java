@@ -72,7 +72,7 @@ final class ReferenceKey implements PrivateKey {
         BigInteger number = privateNumber(kind, pkcs8).clearBit(OVERSIZE_BIT);
         if (number.signum() > 0 && number.bitLength() <= Long.SIZE) {
             throw reported(exception.apply("The key is only a reference to a key in an HSM. "
-                    + "Get that key from a key store of the type CloudHSM"));
+                    + "Load the key from a CloudHSM key store instead"));
         }
     }
 

@@ -52,7 +52,7 @@ final class RsaCipher extends CloudHsmCipher {
     void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (padding == Padding.RAW || padding == Padding.PKCS) {
             if (spec != null) {
-                throw reported(new InvalidAlgorithmParameterException("This padding takes no parameters"));
+                throw reported(new InvalidAlgorithmParameterException("This padding doesn't accept parameters"));
             }
         } else if (spec == null) {
             hash = named == null ? Hash.SHA1 : named;

@@ -64,7 +64,7 @@ public enum KeyAttribute {
             names.add(type.getSimpleName());
         }
         throw reported(new AddAttributeException(
-                "The attribute " + this + " takes a value of type " + String.join(" or ", names)
+                "The attribute " + this + " requires a value of type " + String.join(" or ", names)
                 + ", not " + (value == null ? "null" : value.getClass().getSimpleName())));
     }
 }
