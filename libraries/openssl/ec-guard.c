@@ -5,6 +5,7 @@
 
 #include "libraries/openssl/hsm.h"
 
+#include <assert.h>
 #include <pthread.h>
 
 static EC_KEY_METHOD *guard;
@@ -125,6 +126,7 @@ void ec_guard_intercept(ecdsa_sign_der_fn *replacement, ecdsa_sign_der_fn **repl
 {
 	int (*set_up)(EC_KEY *, BN_CTX *, BIGNUM **, BIGNUM **);
 
+	assert(guard);
 	EC_KEY_METHOD_get_sign(guard, replaced, &set_up, NULL);
 	EC_KEY_METHOD_set_sign(guard, replacement, set_up, sign);
 }

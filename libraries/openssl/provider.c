@@ -8,6 +8,7 @@
 #include "localhsm/config.h"
 #include "localhsm/crypto-context.h"
 
+#include <assert.h>
 #include <dlfcn.h>
 #include <openssl/err.h>
 #include <openssl/provider.h>
@@ -84,6 +85,7 @@ static OSSL_DISPATCH *append_functions(
     OSSL_DISPATCH *end, const OSSL_DISPATCH *ours, const OSSL_DISPATCH *wrapped)
 {
 	for (; ours && ours->function_id != 0; ours++) {
+		assert(ours->function_id < FUNCTIONS_MAX);
 		if (wrapped[ours->function_id].function)
 			*end++ = ours->function ? *ours : wrapped[ours->function_id];
 	}

@@ -5,10 +5,12 @@
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/names.h"
 
+#include <assert.h>
 #include <string.h>
 
 static struct operation *operation_of(struct session *session, enum key_purpose purpose)
 {
+	assert(purpose == KEY_TO_ENCRYPT || purpose == KEY_TO_DECRYPT);
 	return purpose == KEY_TO_ENCRYPT ? &session->encrypt : &session->decrypt;
 }
 

@@ -13,6 +13,7 @@
 #include "libraries/pkcs11/attribute.h"
 #include "localhsm/estate.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* The top two bits are 01 in a masked handle, and 00 in a plain object ID. */
@@ -112,6 +113,7 @@ struct result handle_issue(const struct session *session, uint64_t object, CK_OB
 	const bool masks = !(plain && plain->is_issued) &&
 			   (find(session->slot, object ^ table.mask) || is_strict());
 
+	assert(is_masked(table.mask)); /* handles_open() must have been called. */
 	*handle = masks ? object ^ table.mask : object;
 	return put(session->slot, *handle, true);
 }

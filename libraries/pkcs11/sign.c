@@ -9,6 +9,8 @@
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/names.h"
 
+#include <assert.h>
+
 /* Returns true for MACs and raw RSA, which are implemented through the cipher interface. */
 static bool is_cipher(const struct mechanism *mechanism)
 {
@@ -42,6 +44,7 @@ struct result operation_sign_init(struct session *session, enum key_purpose purp
 	enum error_code cause;
 	struct result result = operation_check_idle(operation);
 
+	assert(purpose == KEY_TO_SIGN || purpose == KEY_TO_VERIFY);
 	if (!is_ok(result))
 		return result;
 	if (!mechanism)
