@@ -187,9 +187,11 @@ static struct result generate_pair(struct session *session, enum key_type type,
 		return with_code(result, CKR_ATTRIBUTE_VALUE_INVALID);
 	if (rc != 0)
 		return result;
-	return is_ok(result)
-		   ? make_finish_key(session, private_template, 0, &private_view, &err, private_key)
-		   : result;
+	if (!is_ok(result)) {
+		key_view_done(&private_view);
+		return result;
+	}
+	return make_finish_key(session, private_template, 0, &private_view, &err, private_key);
 }
 
 struct result make_key_pair(struct session *session, const CK_MECHANISM *mechanism,
