@@ -34,7 +34,7 @@ static const struct option_spec options[] = {
 	    .name = "source-cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "ID or name of the source cluster, which the destination should match",
+	    .help = "ID or name of the source cluster in the comparison",
 	    .flags = OPTION_NOT_EMPTY,
 	    .default_text = ONLY_CLUSTER,
 	},
@@ -43,7 +43,7 @@ static const struct option_spec options[] = {
 	    .name = "destination-cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "ID or name of the cluster that should match the source",
+	    .help = "ID or name of the destination cluster to compare with the source",
 	    .flags = OPTION_NOT_EMPTY,
 	    .default_text = ONLY_CLUSTER,
 	},
@@ -80,7 +80,7 @@ static const struct example examples[] = {
 static int refuse_same(struct error *err)
 {
 	return error_raise(err, ERR_USAGE,
-	    "--source-cluster-id and --destination-cluster-id name the same cluster");
+	    "--source-cluster-id and --destination-cluster-id name the same cluster. Specify two different clusters");
 }
 
 static int check(const struct args *args, struct error *err)
@@ -116,8 +116,7 @@ static int compare(struct host *host, struct compare_request *request,
 		return names_both
 			   ? refuse_same(err)
 			   : error_raisef(err, ERR_USAGE,
-				 "%s is the only cluster. To compare it with an earlier state, "
-				 "add --source-snapshot <FILE>",
+				 "There is no other cluster to compare with cluster %s. To compare it with an earlier state, add --source-snapshot <FILE>",
 				 request->source_id);
 	rc = compare_request_configure(host->estate, request, host->config, err);
 	return rc == 0 ? compare_clusters(host->estate, request, comparison, err) : rc;
@@ -188,14 +187,14 @@ const struct command command_compare = {
     .summary = "Show what differs between two clusters",
     .description =
 	"Compares two clusters. The comparison covers users, signing keys, token keys, quorum values, and mutual TLS settings. It reads every HSM directly, so no login is needed. Nothing is written to the audit log. Password hashes and key material are never shown. HSM types and cluster modes are not compared.\n\n"
-"If the clusters are clones, keys are matched by key reference. Otherwise, keys are matched by key material, and password hashes are ignored. If several keys have the same material, those with the same type, label, and owner are matched first. An unwrapped copy can't keep the 'local', 'always-sensitive', and 'never-extractable' attributes of its original. Those three attributes are therefore compared only for clones.\n\n"
-"For each difference, the output suggests a cloudhsm-cli command or explains why there is none. Most suggested commands change the destination. The exceptions are commands that repair inconsistent HSMs or unlock a user on the source. The output shows which user must run each suggested command. If a cluster uses quorum authentication, you might also need to get approvals.\n\n"
-"Run the suggested commands in the order shown. If the same command appears several times, run it only once. Then compare the clusters again, until no more commands are suggested. Some fixes take several rounds. For example, a user must exist before that user's keys can be copied.\n\n"
-"A command is suggested only if every HSM is working and would accept it. To fix a user or key on a clone, you might have to delete it and then replicate it from the source. No suggested command deletes the last copy of a key unless you specify --delete. Even with --delete, a key is never deleted if the source has the same key material under a different key reference.\n\n"
-"A twin is a local replica of a cluster. For a twin, only the data that was collected from the real cluster is compared. For details, see localhsm-pairing(7).\n\n"
-"With --source-snapshot, the source cluster is read from a snapshot, and no commands are suggested. Use this option to see how a cluster has changed since you saved the snapshot. You can also use it to check a twin against a snapshot of the cluster that the twin replicates. That check ignores key material, passwords, signing keys, and the mutual TLS enforcement level.\n\n"
+"If the clusters are clones, keys are matched by key reference. Otherwise, keys are matched by key material, and password hashes are ignored. If several keys have the same material, those with the same type, label, and owner are matched first. Wrapping and unwrapping a key doesn't preserve its 'local', 'always-sensitive', and 'never-extractable' attributes. Those three attributes are therefore compared only for clones.\n\n"
+"For each difference, the output suggests a cloudhsm-cli command or explains why there is none. Most suggested commands change the destination. A suggested command changes the source only to repair inconsistent HSMs or to unlock a user. The output shows which user must run each suggested command. If a cluster uses quorum authentication, you might also need to get approvals.\n\n"
+"Run the suggested commands in the order shown. If the same command appears several times, run it only once. Then compare the clusters again. Repeat these steps until no more commands are suggested, because some fixes depend on others. For example, a user must exist before that user's keys can be copied.\n\n"
+"localhsm suggests a command only if all HSMs are working and the command would succeed on each of them. On a cloned cluster, you might have to delete a mismatched user or key and then replicate it from the source. No suggested command deletes the last copy of a key unless you specify --delete. Even with --delete, localhsm doesn't suggest deleting a key whose material also exists on the source under a different key reference.\n\n"
+"For a local replica that 'localhsm twin' created, the comparison covers only the data that was collected from the real cluster. For details, see localhsm-pairing(7).\n\n"
+"With --source-snapshot, the source cluster is read from a snapshot, and no commands are suggested. Use this option to see how a cluster has changed since you saved the snapshot. You can also use this option to compare a local replica with a snapshot of the original cluster. That comparison ignores key material, passwords, signing keys, and the mutual TLS enforcement level.\n\n"
 "In the JSON output, the 'name' field identifies the user, key, service, or trust anchor that differs. The 'source' and 'destination' fields contain the two values that were compared. The 'member' field gives more detail, such as the name of an attribute. The 'run-by' field names the key owner who must run the command. If keys are matched by material, 'destination-key-reference' identifies the key on the destination. The 'paired-keys' field is the number of matched keys, and 'paired-by' shows how they were matched.\n\n"
-"The 'kind' field contains the type of difference. The values 'user' and 'key' mean that a user or key exists on only one cluster. The values 'user-coverage' and 'key-coverage' mean that one cluster's HSMs are inconsistent. Differences in a user's settings have the type 'role', 'locked', 'password', 'mfa', or 'quorum' (the signing key). Differences in a key's properties have the type 'material', 'owner', 'attribute', 'sharee' (who the key is shared with), or 'key-quorum-value'. Differences in cluster settings have the type 'quorum-value', 'trust-anchor', or 'mtls'. The value 'unknown' means that data needed for the comparison is missing.\n\n"
+"The 'kind' field contains the type of difference. The values 'user' and 'key' mean that a user or key exists on only one cluster. The values 'user-coverage' and 'key-coverage' mean that a user or key is inconsistent across the HSMs of one cluster. If a user's settings differ, 'kind' is 'role', 'locked', 'password', 'mfa', or 'quorum'. The value 'quorum' refers to the user's registered signing key. If a key's properties differ, 'kind' is 'material', 'owner', 'attribute', 'sharee', or 'key-quorum-value'. The value 'sharee' means that the key is shared with different users. If cluster settings differ, 'kind' is 'quorum-value', 'trust-anchor', or 'mtls'. The value 'unknown' means that data needed for the comparison is missing.\n\n"
 "To print only the commands, pipe the JSON output to jq -r '.data.differences[].command // empty'. You can paste the suggested commands into 'cloudhsm-cli interactive', bash, or zsh. Labels that contain line breaks or invisible characters use $'...' quoting, which dash and other plain POSIX shells don't support.\n\n"
 "Without --check, the exit status is 0 even if the clusters differ.",
     .options = options,

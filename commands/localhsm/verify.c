@@ -105,13 +105,14 @@ const struct command command_verify = {
 	"Key material is compared by using public keys, key check values, or the results file from "
 	"migrate.sh. Users, MFA, registered signing keys, quorum values, and trust anchors for "
 	"mutual TLS are also compared. If the destination has stricter security settings than the "
-	"source but is still usable, the output includes a note and verification doesn't fail.\n\n"
-	"The exit status is 0 if all required keys and users were migrated. Keys and users that "
-	"you excluded are not required, and neither are keys that are impossible to migrate. The "
-	"exit status is 1 if a key or user is missing, different, or unusable, or if the inventory "
-	"is incomplete or outdated. Even if verification passes, some keys may exist only on the "
-	"source, so check the key counts at the top of the output before you delete the source "
-	"cluster. For all rules, see localhsm-verification(7).",
+	"source but is still usable, localhsm reports the difference but doesn't treat it as a "
+	"failure.\n\n"
+	"The exit status is 0 if all required keys and users were migrated. Verification doesn't "
+	"require the keys and users that you excluded from the plan. It also doesn't require keys "
+	"that can't be migrated. The exit status is 1 if a key or user is missing, different, or "
+	"unusable, or if the inventory is incomplete or outdated. Even if verification passes, "
+	"some keys might exist only on the source. Before you delete the source cluster, check the "
+	"key counts at the top of the output. For all rules, see localhsm-verification(7).",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -39,8 +39,8 @@ static void check_users_exist(const struct compare *compare, enum side to,
 	if (!missing)
 		return;
 	error_raisef(refusal, ERR_LAB,
-	    "User %s must first exist as a crypto user on every HSM of the %s cluster", missing,
-	    to == SIDE_SOURCE ? "source" : "destination");
+	    "The key can't be copied until crypto user %s exists on every HSM of the %s cluster",
+	    missing, to == SIDE_SOURCE ? "source" : "destination");
 	refusal->cause = CAUSE_USER_ABSENT;
 }
 

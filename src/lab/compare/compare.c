@@ -151,8 +151,7 @@ static unsigned count_approvers(const struct compare *compare)
 static const char *refuse_value(const struct compare *compare, unsigned value, bool is_raised)
 {
 	if (is_raised && compare->has_more)
-		return "Fix the user differences first, because user management commands might "
-		       "require quorum approval after you raise this quorum value";
+		return "After you raise this quorum value, changes to users might require quorum approval. Fix the differences between the clusters' users before you raise the value";
 	if (value < QUORUM_MIN ||
 	    value <= (is_raised ? compare->approvers : count_approvers(compare)))
 		return NULL;

@@ -80,8 +80,8 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 		refuse_copy(original->reference, refusal);
 	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
-		    "Only the destination has %s, so deleting it would destroy the last copy",
-		    source ? "this key material" : "this key");
+		    "Deleting this key would destroy the last copy of its key material, which "
+		    "exists only on the destination");
 	}
 	return rc;
 }
@@ -264,8 +264,9 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		    side == SIDE_SOURCE ? "source" : "destination");
 	else if (pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
-		    "Some HSMs are missing the key. The cluster automatically copies the key to an "
-		    "HSM after all users of the key exist on that HSM");
+		    "Some HSMs are missing the key. The cluster will copy the key to those HSMs "
+		    "automatically when they have the key's owner and every user that the key is "
+		    "shared with");
 	else if (!pair->merged[1 - side] || !is_full(pair, 1 - side))
 		error_raisef(&refusal, ERR_LAB,
 		    "The key can't be replicated, because neither cluster has it on every HSM");

@@ -157,8 +157,7 @@ static void tell_attribute(
 		difference.fix = find_fix(pair, attribute);
 	if (pair->compare->by_material && attribute == ATTR_KEY_TYPE)
 		difference.reason =
-		    "The key was unwrapped as a different key type. Unwrap it again, and set "
-		    "--key-type-class to the type of the source's key";
+		    "The key on the destination was unwrapped with the wrong key type. Unwrap it again, and set --key-type-class to the type of the source's key";
 	tell(pair, &difference);
 }
 
@@ -213,8 +212,7 @@ static int share(struct object_pair *pair, struct key_difference *difference, st
 	int rc;
 
 	if (!compare_is_ready(pair->compare, SIDE_DESTINATION, difference->member)) {
-		difference->reason = "The key can't be shared with this user until the user exists "
-				     "as a crypto user on every HSM of the destination";
+		difference->reason = "Before you can share the key with this user, the user must be a crypto user on every HSM in the destination cluster";
 		return 0;
 	}
 	if (strcmp(difference->member, pair->b->view.owner) == 0) {
@@ -242,7 +240,7 @@ static int unshare(struct object_pair *pair, struct key_difference *difference, 
 		difference->fix = FIX_KEY_UNSHARE;
 		return 0;
 	}
-	difference->reason = "If this user lost access, too few users would remain to approve operations with the key. Share the key with another user first";
+	difference->reason = "The key can't be unshared, because too few users would remain to meet the key's quorum value. Share the key with another user first";
 	return key_object_add_sharee(&pair->changed, difference->member, err);
 }
 

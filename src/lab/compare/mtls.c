@@ -73,9 +73,10 @@ static const char *explain_anchor(const struct anchor *anchor)
 {
 	if (anchor->hsms[SIDE_DESTINATION] == 0)
 		return "The destination doesn't trust this CA certificate, so it rejects mutual "
-		       "TLS client certificates issued by this CA. To get the certificate, run "
-		       "'cluster mtls list-trust-anchors' on the source. Then add the certificate "
-		       "to the destination with 'cluster mtls register-trust-anchor'";
+		       "TLS connections from clients whose certificates were issued by this CA. To "
+		       "get the certificate, run 'cluster mtls list-trust-anchors' on the source. "
+		       "Then add the certificate to the destination with 'cluster mtls "
+		       "register-trust-anchor'";
 	if (anchor->hsms[SIDE_SOURCE] == 0)
 		return "Only the destination trusts this CA certificate. Deregistering the trust "
 		       "anchor would lock out mutual TLS clients that use a certificate issued by "

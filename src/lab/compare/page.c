@@ -18,21 +18,21 @@ static const struct heading {
 	const char *subject, *text;
 } headings[] = {
     [DIFFERENCE_QUORUM_VALUE] = {"Service", "the quorum values differ"},
-    [DIFFERENCE_USER_COVERAGE] = {"User", "inconsistent across a cluster's HSMs"},
-    [DIFFERENCE_USER] = {"User", "exists on only one cluster"},
+    [DIFFERENCE_USER_COVERAGE] = {"User", "the user is inconsistent across a cluster's HSMs"},
+    [DIFFERENCE_USER] = {"User", "the user exists on only one cluster"},
     [DIFFERENCE_ROLE] = {"User", "the roles differ"},
     [DIFFERENCE_LOCKED] = {"User", "the lock status differs"},
     [DIFFERENCE_PASSWORD] = {"User", "the password hashes differ"},
     [DIFFERENCE_MFA] = {"User", "the MFA settings differ"},
     [DIFFERENCE_QUORUM] = {"User", "the registered quorum signing keys differ"},
-    [DIFFERENCE_KEY] = {"Key", "exists on only one cluster"},
+    [DIFFERENCE_KEY] = {"Key", "the key exists on only one cluster"},
     [DIFFERENCE_MATERIAL] = {"Key", "the key material differs"},
     [DIFFERENCE_OWNER] = {"Key", "the owners differ"},
     [DIFFERENCE_ATTRIBUTE] = {"Key", "an attribute differs"},
     [DIFFERENCE_SHAREE] = {"Key", "the sharing settings differ"},
     [DIFFERENCE_KEY_QUORUM_VALUE] = {"Key", "the quorum values differ"},
-    [DIFFERENCE_KEY_COVERAGE] = {"Key", "inconsistent across a cluster's HSMs"},
-    [DIFFERENCE_TRUST_ANCHOR] = {"Trust anchor", "missing from at least one HSM"},
+    [DIFFERENCE_KEY_COVERAGE] = {"Key", "the key is inconsistent across a cluster's HSMs"},
+    [DIFFERENCE_TRUST_ANCHOR] = {"Trust anchor", "at least one HSM is missing the trust anchor"},
     [DIFFERENCE_MTLS] = {"Mutual TLS", "the enforcement levels differ"},
 };
 
@@ -154,14 +154,14 @@ static void put_banner(
 	page_banner(page, differs ? PAGE_BAD : comparison->count > 0 ? PAGE_WARNING : PAGE_GOOD);
 	page_say(page, "The source is ");
 	page_quote(page, request->source_id);
-	page_say(
-	    page, "%s, and the destination is ", request->source_estate ? " in the snapshot" : "");
+	page_say(page, "%s. ", request->source_estate ? " in the snapshot" : "");
+	page_say(page, "The destination is ");
 	page_quote(page, request->destination_id);
 	page_say(page, ". ");
-	page_say(page,
-	    comparison->paired_keys == 1 ? "%zu key was found on both clusters, matched by %s."
-					 : "%zu keys were found on both clusters, matched by %s.",
-	    comparison->paired_keys, comparison->by_material ? "key material" : "key reference");
+	page_say(
+	    page, "The clusters have %zu %s in common. ", COUNTED(comparison->paired_keys, "key"));
+	page_say(page, comparison->by_material ? "Keys were matched by their key material."
+					       : "Keys were matched by their key references.");
 	if (!comparison->has_passwords)
 		page_say(page, " Passwords were not compared.");
 	if (suggests(comparison, false))

@@ -204,7 +204,7 @@ static void step_to_role(const struct user_pair *pair, bool has_keys, struct use
 		take(step, FIX_USER_DELETE, ALL_KINDS);
 	else
 		step->reason =
-		    "To change a user's role, you must delete and re-create the user. That isn't safe, because this user has access to keys on the destination. Deleting the user would delete the keys that the user owns, and remove access to shared keys";
+		    "To change a user's role, you must delete and re-create the user. That isn't safe, because this user has access to keys on the destination. Deleting the user would also delete the user's own keys and revoke the user's access to shared keys";
 }
 
 /* What user change-password makes of the registration; a second factor takes it away. */

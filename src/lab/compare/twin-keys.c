@@ -17,9 +17,10 @@ static const char *explain_unreliable_key(const struct key_record *key)
 		return NULL;
 	if (key->listed->has_conflict)
 		return "The inventory files contain conflicting information about this key";
-	return key->listed->is_inconsistent ? "The real cluster's HSMs disagree about this key. "
-					      "The inventory doesn't show what each HSM stores"
-					    : NULL;
+	return key->listed->is_inconsistent
+		   ? "This key is inconsistent across the real cluster's HSMs. The inventory "
+		     "doesn't show what each HSM stores"
+		   : NULL;
 }
 
 /*
@@ -96,7 +97,7 @@ static void report_unknown_attributes(
 	const uint64_t presumed = doubt->presumed[SIDE_SOURCE] | doubt->presumed[SIDE_DESTINATION];
 	const char *texts[SIDES];
 	struct bytes reason = BYTES_INIT;
-	const char *separator = "The inventory doesn't show these key attributes: ";
+	const char *separator = "The following key attributes are missing from the inventory: ";
 
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
 		if (!(presumed & ATTRIBUTE_BIT(i)))

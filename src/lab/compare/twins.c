@@ -96,15 +96,16 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix)
 		return NULL;
 	if (lacks_facts(compare, SIDE_SOURCE) || lacks_facts(compare, SIDE_DESTINATION))
 		return "This local replica was created by an older version of localhsm, so it "
-		       "might not match the real cluster. A command that changes or deletes data "
-		       "could therefore be unsafe on the real cluster. To re-create the replica, "
-		       "run 'localhsm twin'";
+		       "might not match the real cluster. It therefore isn't safe to change or "
+		       "delete anything on the real cluster based on this comparison. To re-create "
+		       "the replica, run 'localhsm twin'";
 	if (compare_has_gaps(compare, SIDE_SOURCE) || compare_has_gaps(compare, SIDE_DESTINATION))
 		return "The inventory is missing data, so it isn't safe to change or delete "
 		       "anything. Collect a complete inventory, and run 'localhsm twin' again";
 	if (presumes_clones(compare))
-		return "The inventory doesn't show whether the clusters are clones, so it isn't "
-		       "safe to change or delete anything";
+		return "The inventory doesn't show whether the clusters are clones. Without that "
+		       "information, localhsm can't safely suggest a command that changes or "
+		       "deletes data";
 	return NULL;
 }
 

@@ -14,11 +14,10 @@ static const char *reason_of(const struct user_step *step, enum difference_kind 
 		return "First run the command that is suggested for this user. Then compare the clusters again";
 	switch ((int)kind) {
 	case DIFFERENCE_PASSWORD:
-		return "The stored password hashes differ, which is harmless if the user has the same password on both clusters. To make the hashes match, you would have to delete the user and then run 'user replicate'. Don't delete this user, because you could lose keys or access to the cluster";
+		return "The stored password hashes differ, which is harmless if the user has the same password on both clusters. To make the hashes match, you would have to delete the user and then run 'user replicate'. However, deleting this user could destroy keys or lock you out of the cluster";
 	case DIFFERENCE_MFA:
 	case DIFFERENCE_QUORUM:
-		return "Only the user can register a signing key. An admin can deregister a "
-		       "signing key only by changing the user's password";
+		return "Only the user can register a signing key. The only way for an admin to remove a user's signing key is to change the user's password";
 	default:
 		return "The destination's HSMs have different signing keys for this user. Have the "
 		       "user register a signing key again";
@@ -129,8 +128,7 @@ static void compare_registration(
 
 	if (in_a && in_b && pair->compare->by_lists && !compare_has_rehearsed_clone(pair->compare))
 		tell_unknown(pair, kind, (const char *[]){"enabled", "enabled"},
-		    "An inventory doesn't show whether the user registered the same signing key "
-		    "on both clusters");
+		    "The inventory doesn't show whether the user registered the same signing key on both clusters");
 	else if (in_a != in_b)
 		tell(pair, step, kind, in_a ? "enabled" : "none", in_b ? "enabled" : "none");
 	else if (in_a && !pair->compare->has_other_keys && !user_pair_has_same_key(pair))

@@ -3,15 +3,15 @@
 #define LOCALHSM_LAB_REHEARSAL_PRIVATE_H
 
 #include "base/plural.h"
+#include "base/time.h"
 #include "lab/document/page.h"
 #include "lab/rehearsal.h"
 
 /* A diagram with more rows doesn't fit on the first page, which then shows only the totals. */
 #define FLOW_ROWS_MAX 7
 
-/* Writes a time in the format "2026-01-31 09:24 UTC". */
-
-void rehearsal_say_time(struct page *page, int64_t time);
+/* Formats a time as "2026-01-31 09:24 UTC", and returns 'text'. */
+const char *rehearsal_format_time(int64_t time, char text[TIME_TEXT_SIZE]);
 
 struct words {
 	const char *name; /* The enumerated value in JSON output, which must not change. */

@@ -25,16 +25,16 @@ const struct words route_words[MOVEMENT_ROUTES] = {
     [MOVED_BY_IMPORT] = {"pem", "exported and imported as PEM"},
     [MOVED_TO_KMS] = {"kms", "imported into KMS"},
     [MOVED_EARLIER] = {"already-there", "already on the destination"},
-    [MOVED_UNTRACED] = {"unknown", "copied by an unrecorded command"},
+    [MOVED_UNTRACED] = {"unknown", "copied by an unknown method"},
 };
 
 /* Each text is followed by a cluster ID. */
 const struct words copy_words[COPY_KINDS] = {
-    [COPY_MIGRATION] = {"in-place", "The in-place migration of"},
-    [COPY_ROLLBACK] = {"rollback", "The rollback of"},
-    [COPY_CLONE] = {"restore", "The restore that created"},
-    [COPY_NEW_HSM] = {"new-hsm", "A new HSM in"},
-    [COPY_BACKUP] = {"backup", "A backup of"},
+    [COPY_MIGRATION] = {"in-place", "In-place migration of"},
+    [COPY_ROLLBACK] = {"rollback", "Rollback of"},
+    [COPY_CLONE] = {"restore", "Restored cluster"},
+    [COPY_NEW_HSM] = {"new-hsm", "New HSM in"},
+    [COPY_BACKUP] = {"backup", "Backup of"},
 };
 
 #define DOWNGRADE_ROW(constant, name, subject, text) [constant] = {name, subject, text},
@@ -43,12 +43,9 @@ const struct downgrade_words downgrade_words[DOWNGRADE_KINDS] = {EACH_DOWNGRADE(
 #define PRESUMPTION_ROW(constant, name, text) [constant] = {name, text},
 const struct words presumption_words[PRESUMPTIONS] = {EACH_PRESUMPTION(PRESUMPTION_ROW)};
 
-void rehearsal_say_time(struct page *page, int64_t time)
+const char *rehearsal_format_time(int64_t time, char text[TIME_TEXT_SIZE])
 {
-	char text[TIME_TEXT_SIZE];
-
-	time_format(time, "%F %R", text);
-	page_say(page, "%s UTC", text);
+	return time_format(time, "%F %R UTC", text);
 }
 
 size_t movement_total(const struct movement *movement)
@@ -83,9 +80,8 @@ static void write_result(const struct movement *movement, struct bytes *out)
 
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
-		bytes_append_text(out,
-		    "The result is unknown, because the journal (command history) doesn't "
-		    "show which keys existed before the rehearsal.");
+		bytes_append_text(out, "The result is unknown, because the command history doesn't "
+				       "show which keys existed before the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		if (imported > 0)
@@ -126,8 +122,8 @@ static void write_losses(const struct movement *movement, struct bytes *out)
 	bytes_append_char(out, '.');
 	if (others > 0)
 		bytes_append_format(out,
-		    others == 1 ? " The full report lists %zu more loss."
-				: " The full report lists %zu more losses.",
+		    others == 1 ? " The full report lists %zu more item that was lost."
+				: " The full report lists %zu more items that were lost.",
 		    others);
 }
 

@@ -28,7 +28,7 @@ static void refuse_other_cluster(struct verification *verification, const struct
 	verify_fail(verification, TOPIC_LISTS,
 	    "The certificate of cluster %s in the inventory doesn't match the certificate in the "
 	    "migration plan. The inventory therefore comes from a different cluster, such as a "
-	    "local replica (twin). Run the 'collect' script against the %s cluster that the plan "
+	    "local replica. Run the 'collect' script against the %s cluster that the plan "
 	    "specifies.",
 	    side->id, side->name);
 }
@@ -65,14 +65,15 @@ void verify_find_source(struct verification *verification)
 	if (verification->is_rehearsal)
 		verify_unchecked(verification,
 		    "The real clusters weren't checked, because this inventory comes "
-		    "from a rehearsal on a twin (a local replica with dummy keys).");
+		    "from a rehearsal on a local replica with dummy keys.");
 	else if (identity == IDENTITY_OTHER)
 		refuse_other_cluster(verification, source);
 	else if (!verification->knows_material && source->cluster)
 		verify_warn(verification, TOPIC_PLAN,
-		    "The inventory might come from a twin (a local replica with dummy keys). No "
-		    "certificate or key in the inventory identifies the real source cluster. The "
-		    "public keys and key check values in the plan were therefore ignored.");
+		    "The inventory might come from a local replica with dummy keys. It contains no "
+		    "certificate or key that proves that it comes from the real source cluster. "
+		    "Keys were therefore not compared with the public keys and key check values in "
+		    "the plan.");
 }
 
 static bool has_runbook_tag(const struct listed_cluster *cluster)
@@ -157,8 +158,8 @@ static void compare_setting(struct verification *verification, enum shown_fact f
 	if (planned && (verification->destination.cluster->shown & fact) &&
 	    strcmp(planned, listed) != 0)
 		verify_fail(verification, TOPIC_CLUSTER,
-		    "The destination's %s is %s, but the plan specifies %s.", name,
-		    verify_is_plain_word(listed) ? listed : "unrecognized", planned);
+		    "The destination cluster doesn't match the plan: its %s is %s instead of %s.",
+		    name, verify_is_plain_word(listed) ? listed : "unrecognized", planned);
 }
 
 static void check_hsm_count(struct verification *verification)
@@ -172,9 +173,9 @@ static void check_hsm_count(struct verification *verification)
 	verification->is_on_one_hsm = count == 1 && before > 1;
 	if (verification->is_on_one_hsm)
 		verify_fail(verification, TOPIC_CLUSTER,
-		    "The destination has only one HSM, so its keys are not verified yet. By "
-		    "default, clients use only keys that are on at least two HSMs. Add an HSM, and "
-		    "then run the 'collect' script again.");
+		    "The destination has only one HSM. By default, clients can use a key only if "
+		    "it exists on at least two HSMs. The migrated keys therefore can't pass "
+		    "verification yet. Add an HSM, and then run the 'collect' script again.");
 	/* Only warn, because the user can choose fewer HSMs with 'migrate.sh --hsms'. */
 	else if (count < planned)
 		verify_warn(verification, TOPIC_CLUSTER,

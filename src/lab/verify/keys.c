@@ -121,8 +121,9 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 		if (stricter & WRAPPING_KEY_USAGE & FACT(fact))
 			verify_add_detail(verification, row,
 			    pool_format(&verification->pool,
-				"The '%s' attribute is turned off on the destination. 'localhsm "
-				"check' can recommend this change for wrapping keys.",
+				"The '%s' attribute is turned off on the destination. This might "
+				"be intentional, because 'localhsm check' recommends turning off "
+				"this attribute for some wrapping keys.",
 				key_fact_name(fact)));
 		else if (stricter & FACT(fact))
 			verify_add_detail(verification, row,
@@ -233,8 +234,8 @@ static void judge_copy(struct verification *verification, const struct planned_k
 	if (!verify_keeps_reference(&verification->plan, key) &&
 	    strstr(key->wanted.label, REPLACEMENT_CHARACTER)) {
 		verify_add_detail(verification, row,
-		    "This key's label might contain invalid UTF-8, which the inventory can't show "
-		    "exactly.");
+		    "This key's label might contain invalid UTF-8, so the label in the inventory "
+		    "might not be exact.");
 		tally->inexact_labels++;
 	}
 	if (!key_value(copy, ATTR_KEY_TYPE)) {
@@ -328,8 +329,8 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 	}
 	if (!runbook_result || strcmp(runbook_result->result, "left") == 0) {
 		verify_add_detail(verification, row,
-		    "The key on the destination may differ from the original, because there is no "
-		    "record that migrate.sh compared the two keys.");
+		    "There is no record that migrate.sh compared the key on the destination with "
+		    "the source key, so the two keys might differ.");
 		tally->uncompared++;
 	} else if (strcmp(runbook_result->result, "moved") != 0) {
 		tally->failed_comparison++;
@@ -404,7 +405,7 @@ void verify_waive_key(struct verification *verification, struct row *row, enum w
 	row->result = RESULT_UNPROVED;
 	/* Avoid listing the key twice, because it was already added to 'left'. */
 	row->is_only_on_source = false;
-	row->detail = "The plan doesn't migrate this key.";
+	row->detail = "According to the plan, this key is not to be migrated.";
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
 }
@@ -467,9 +468,10 @@ static void judge_waived_key(struct verification *verification, const struct pla
 		judge_copy(verification, key, row, tally);
 	verify_add_detail(verification, row,
 	    row->has_other_copy
-		? "The plan doesn't require this key, but the destination has a copy."
-		: "The plan doesn't migrate this key. The destination might have a copy of this "
-		  "key, but the match can't be confirmed.");
+		? "The destination has a copy of this key, although the plan doesn't require the "
+		  "key to be migrated."
+		: "According to the plan, this key is not to be migrated. The destination might "
+		  "have a copy of this key, but the match can't be confirmed.");
 	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL) {
 		row->result = RESULT_DIFFERS;
 		verify_add_detail(verification, row,
@@ -565,8 +567,9 @@ static void report_uncompared_keys(struct verification *verification, const stru
 	if (tally->replaced > 0)
 		verify_fail(verification, TOPIC_RESULTS,
 		    "For %zu %s, the key reference in the results file doesn't match the key "
-		    "reference on the destination. Either the file comes from another run, or the "
-		    "copy was replaced. Run migrate.sh again.",
+		    "reference on the destination. Either the results file comes from a different "
+		    "run of migrate.sh, or the key on the destination was replaced. Run migrate.sh "
+		    "again.",
 		    COUNTED(tally->replaced, "key"));
 }
 
@@ -597,11 +600,12 @@ static void report_unlisted_users(struct verification *verification)
 		if (user->is_unlisted && !user->is_waived &&
 		    (strcmp(user->name, KMS_USER) != 0 || !knows_key_store(plan)))
 			verify_fail(verification, TOPIC_PLAN,
-			    "The plan doesn't list the keys of user %s. This command therefore "
-			    "can't detect whether that user lost keys in the in-place migration. "
-			    "Create the plan again from a complete inventory that was collected "
-			    "before the migration, or exclude the user with --leave-user. Keep "
-			    "your pre-migration inventory, because you can't collect it again.",
+			    "The plan doesn't list the keys of user %s. localhsm therefore can't "
+			    "detect whether any of that user's keys were lost during the in-place "
+			    "migration. Create the plan again from a complete inventory that was "
+			    "collected before the migration, or exclude the user with "
+			    "--leave-user. Keep the inventory that you collected before the "
+			    "migration, because it can't be re-created afterward.",
 			    user->name);
 	}
 }
@@ -619,9 +623,9 @@ static void report(struct verification *verification, const struct tally *tally)
 {
 	if (verification->undecided_keys > 0)
 		verify_fail(verification, TOPIC_PLAN,
-		    "The plan has no migration method for %zu %s. Fix the problems that the plan "
-		    "reports, or exclude the affected keys with 'localhsm plan --leave-key'. Then "
-		    "create a new plan and run it.",
+		    "The plan doesn't specify how to migrate %zu %s. Fix the problems that the "
+		    "plan reports, or exclude the affected keys with 'localhsm plan --leave-key'. "
+		    "Then create a new plan and run it.",
 		    COUNTED(verification->undecided_keys, "key"));
 	if (has_empty_selection(&verification->plan))
 		verify_warn(verification, TOPIC_PLAN,
@@ -629,8 +633,8 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "--filter option of 'localhsm plan'.");
 	if (verification->stricter_keys > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
-		    "The destination has stricter attributes than the source for %zu %s. The notes "
-		    "about each key list the differences.",
+		    "The destination has stricter attributes than the source for %zu %s. For the "
+		    "differences, see the notes on each key.",
 		    COUNTED(verification->stricter_keys, "key"));
 	if (verification->restricted_usage_keys > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
@@ -641,8 +645,8 @@ static void report(struct verification *verification, const struct tally *tally)
 	report_unlisted_users(verification);
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
-		    "The source's HSMs disagree about %zu %s in the plan. Run 'localhsm check' on "
-		    "the source's inventory for details.",
+		    "The plan includes %zu %s whose copies are inconsistent across the source "
+		    "cluster's HSMs. Run 'localhsm check' on the source's inventory for details.",
 		    COUNTED(tally->inconsistent, "key"));
 	if (tally->unlisted_keys > 0)
 		verify_fail(verification, TOPIC_LISTS,

@@ -176,7 +176,7 @@ void verify_judge_kms_key(
 			      "the list of KMS keys.";
 	else if (!copy && verification->n_unreadable_kms_keys > 0)
 		row->detail = "The 'collect' script didn't have permission to describe some KMS "
-			      "keys. This key might be one of those KMS keys.";
+			      "keys. One of those KMS keys might be the migrated copy of this key.";
 	if (!copy)
 		return;
 	row->new_reference = copy->arn;

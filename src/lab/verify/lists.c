@@ -157,7 +157,7 @@ static void check_key_store(struct verification *verification, const struct veri
 	if (user && user->is_unlisted && !side->cluster->lists.has_admin_list &&
 	    (is_clone(&verification->plan) || is_in_place(&verification->plan)))
 		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory of the %s doesn't include the keys of " KMS_USER
+		    "The inventory of the %s cluster doesn't include the keys of " KMS_USER
 		    ", which only an admin can list. Add an admin to the credentials file, and run "
 		    "the 'collect' script again.",
 		    side->name);
@@ -228,7 +228,8 @@ static void report_gaps(struct verification *verification)
 		verify_add_finding(verification,
 		    &(struct verify_finding){TOPIC_LISTS, true,
 			side ? pool_format(&verification->pool,
-				   "Data is missing from the inventory of the %s.", side->name)
+				   "Data is missing from the inventory of the %s cluster.",
+				   side->name)
 			     : "Data is missing from the inventory.",
 			pool_format(&verification->pool, "%s: %s%s", note->what, note->reason,
 			    ends_sentence(note->reason) ? "" : ".")});
@@ -289,8 +290,9 @@ static void check_age(struct verification *verification, const struct verify_sid
 		verification->lists.date = dated;
 	if (listed < planned)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory of the %s cluster is outdated. It was collected at %s, but the "
-		    "plan is based on newer data. Run the 'collect' script again.",
+		    "The inventory of the %s cluster is outdated. It was collected at %s, which is "
+		    "earlier than the inventory that was used to create the plan. Run the "
+		    "'collect' script again.",
 		    side->name, time_format(listed, TIME_RFC3339, then));
 	else if (is_source_stale(verification, side))
 		verify_fail(verification, TOPIC_LISTS,
@@ -299,14 +301,14 @@ static void check_age(struct verification *verification, const struct verify_sid
 	else if (planned == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
-			"The inventory of the %s may be older than the plan. The dates can't be "
-			"compared, because the plan has no reliable creation date.",
+			"The inventory of the %s cluster might be older than the plan. The dates "
+			"can't be compared, because the plan has no reliable creation date.",
 			side->name));
 	else if (dated == 0)
-		verify_unchecked(verification,
-		    pool_format(&verification->pool,
-			"The inventory of the %s has no date, so it may be older than the plan.",
-			side->name));
+		verify_unchecked(verification, pool_format(&verification->pool,
+						   "The inventory of the %s cluster has no date, "
+						   "so it might be older than the plan.",
+						   side->name));
 }
 
 /*
@@ -326,8 +328,9 @@ static void check_hsms_reached(struct verification *verification, const struct v
 				      side->name));
 	else if (reached < all)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory of the %s covers only %zu of its %zu HSMs. Make sure that the "
-		    "client can reach every HSM, and run the 'collect' script again.",
+		    "The inventory of the %s cluster covers only %zu of the cluster's %zu HSMs. "
+		    "Make sure that the client can reach every HSM, and run the 'collect' script "
+		    "again.",
 		    side->name, reached, all);
 }
 
@@ -340,9 +343,9 @@ static void check_side(struct verification *verification, const struct verify_si
 		if (side->cluster->lists.relies_on_admin)
 			verify_unchecked(verification,
 			    pool_format(&verification->pool,
-				"The inventory of the %s is missing the key lists of some users. "
-				"Every key that an admin listed belongs to another user, so "
-				"localhsm assumes that the users without key lists own no keys.",
+				"The inventory of the %s cluster is missing the key lists of some "
+				"users. localhsm assumes that those users own no keys, because "
+				"every key in the admin's key list belongs to someone else.",
 				side->name));
 	} else if (side->id) {
 		verify_fail(verification, TOPIC_LISTS,
@@ -384,7 +387,7 @@ void verify_check_lists(struct verification *verification)
 	if (kind == DESTINATION_KMS && !verification->has_kms_list)
 		verify_fail(verification, TOPIC_LISTS,
 		    "The inventory has no " KMS_LIST
-		    " file for %s. Run 'collect --kms %s' with the same output directory.",
+		    " file for Region %s. Run 'collect --kms %s' with the same output directory.",
 		    verification->destination.region, verification->destination.region);
 	check_hsms_differ(verification);
 	report_gaps(verification);

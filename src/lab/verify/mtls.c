@@ -90,8 +90,8 @@ void verify_check_mtls(struct verification *verification)
 	if (to->cluster && is_inconsistent(to->cluster))
 		verify_fail(verification, TOPIC_MTLS,
 		    "The destination's HSMs have different mutual TLS settings, so some of them "
-		    "may reject clients. Repeat your most recent change to the destination's "
-		    "mutual TLS settings, so that it reaches every HSM.");
+		    "may reject clients. To update every HSM, run your most recent mutual TLS "
+		    "command on the destination again.");
 	if (is_in_place(&verification->plan))
 		return;
 	if (verify_shows(from, SHOWN_ANCHORS) && verify_shows(to, SHOWN_ANCHORS))

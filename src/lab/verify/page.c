@@ -67,17 +67,19 @@ static void say_difference(struct page *page, const struct mismatch *difference)
 	const char *expected = shorten(difference->expected, buffers[1]);
 
 	if (difference->is_on_source)
-		say_quoting(page, "The value of '%s' is now %s on the source, but the plan has %s.",
+		say_quoting(page,
+		    "The value of '%s' is now %s on the source, but was %s when the plan was "
+		    "created.",
 		    difference->name, actual, expected);
 	else if (strcmp(difference->name, "registered-approvers") == 0)
 		say_quoting(page,
-		    "Operations with this key require %s approvals, but the number of users who "
-		    "can approve them is %s. To approve, a user must have a registered signing "
-		    "key.",
+		    "Operations with this key require %s approvals, but only %s of the key's users "
+		    "can give approval. A user must register a signing key before approving "
+		    "operations.",
 		    expected, actual);
 	else if (strcmp(difference->name, "keys-with-label") == 0)
 		say_quoting(page,
-		    "The label matches %s keys on the destination, but only %s on the source.",
+		    "The destination has %s keys with this label, but the source has only %s.",
 		    actual, expected);
 	else
 		say_quoting(page, "The value of '%s' is %s on the destination, but should be %s.",
@@ -93,12 +95,13 @@ static void say_runbook_result(struct page *page, const struct row *row)
 		say_sentences(page, "migrate.sh confirmed that the copy has the same key material "
 				    "as the source key.");
 	else if (strcmp(runbook_result->result, "moved") != 0)
-		say_quoting(page, "The results file from migrate.sh lists this key as '%s'.",
+		say_quoting(page, "In the results file from migrate.sh, this key's status is '%s'.",
 		    runbook_result->result);
 	else if (strcmp(runbook_result->new_reference, row->new_reference) != 0 ||
 		 row->result == RESULT_MISSING)
 		say_quoting(page,
-		    "The results file from migrate.sh identifies the copy of this key as %s.",
+		    "According to the results file from migrate.sh, this key was copied to "
+		    "destination key %s.",
 		    runbook_result->new_reference);
 	if (*runbook_result->detail != '\0' && row->state != STATE_VERIFIED_BY_RUNBOOK)
 		say_sentences(page, runbook_result->detail);
@@ -177,18 +180,18 @@ static void put_clusters(struct page *page, const struct verification *verificat
 	if (verification->plan.kind == DESTINATION_KMS)
 		page_say(page, "AWS KMS (%s)", to->region);
 	else if (is_in_place(&verification->plan))
-		page_say(page, "The source cluster (in-place migration)");
+		page_say(page, "Same as the source cluster (in-place migration)");
 	else
 		page_say(page, "%s (%s)%s", to->id ? to->id : "A new cluster", to->region,
-		    is_clone(&verification->plan) ? ", a clone of the source" : "");
+		    is_clone(&verification->plan) ? ", cloned from the source" : "");
 	page_fact(page, "Destination");
 }
 
 static void put_more(struct page *page, size_t count, size_t shown)
 {
 	if (count > shown)
-		page_put(page, PAGE_ITEM, "For the remaining items (%zu), see the sections below.",
-		    count - shown);
+		page_put(page, PAGE_ITEM, "The sections below list %zu more %s.",
+		    COUNTED(count - shown, "item"));
 }
 
 /*

@@ -485,8 +485,8 @@ int verify_read_plan(struct verification *verification, struct error *err)
 	bytes_done(&text);
 	if (!tree)
 		return error_raisef(err, ERR_VERIFY,
-		    "%s is not valid JSON: %s. For --plan, specify the plan.json file that "
-		    "'localhsm plan --runbook' created",
+		    "The file %s is not valid JSON: %s. For --plan, specify the plan.json file "
+		    "that 'localhsm plan --runbook' created",
 		    path, reason);
 	/*
 	 * Also accept the JSON output of 'localhsm plan', which wraps the plan in a "data" object.

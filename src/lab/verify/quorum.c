@@ -36,8 +36,8 @@ static const char *advise(struct pool *pool, struct approvers *approvers, const 
 	if (*names == '\0')
 		return otherwise;
 	return pool_format(pool,
-	    "These users can register a signing key on the destination with 'user change-quorum "
-	    "token-sign register': %s.",
+	    "The following users have no signing key on the destination: %s. Ask them to register "
+	    "one with 'user change-quorum token-sign register'.",
 	    names);
 }
 
@@ -83,13 +83,13 @@ static void check_admins(struct verification *verification, enum quorum_service 
 		add_approver(&approvers, &cluster->users[i], ROLE_ADMIN);
 	if (required >= QUORUM_MIN && approvers.registered < required)
 		verify_fail(verification, TOPIC_QUORUM,
-		    "Commands in the '%s' quorum service can't be approved on the destination. "
-		    "Those commands require %u approvals, but the number of admins with a "
+		    "The destination can't meet the quorum for commands that belong to the '%s' "
+		    "service. Those commands require %u approvals, but the number of admins with a "
 		    "registered signing key is %zu. %s",
 		    quorum_service_name(service), required, approvers.registered,
 		    advise(&verification->pool, &approvers,
-			"Every admin on the destination has already registered a signing key, so "
-			"the cluster has too few admins."));
+			"Every admin on the destination has already registered a signing key. To "
+			"meet the quorum, the cluster needs more admins."));
 	bytes_done(&approvers.unregistered);
 }
 
@@ -142,7 +142,7 @@ void verify_check_quorums(struct verification *verification)
 		    "The source requires quorum approvals, but the inventory doesn't include the "
 		    "destination's quorum values. Run the 'collect' script again.");
 	else if (!is_compared)
-		verify_unchecked(
-		    verification, "The clusters' quorum values weren't compared, because the "
-				  "inventory is missing the values for at least one cluster.");
+		verify_unchecked(verification,
+		    "The clusters' quorum values weren't compared, because the "
+		    "inventory is missing the values for at least one cluster.");
 }

@@ -118,8 +118,8 @@ static int read_table(struct verification *verification, const char *path, struc
 	table = (struct table){text.start, text.start + text.len};
 	if (rc == 0 && !read_heads(&table))
 		rc = error_raisef(err, ERR_VERIFY,
-		    "%s doesn't have the columns 'old-reference', 'new-reference', and 'result'. "
-		    "For --results, specify the CSV file that migrate.sh created",
+		    "The file %s doesn't have the columns 'old-reference', 'new-reference', and "
+		    "'result'. For --results, specify the CSV file that migrate.sh created",
 		    path);
 	while (rc == 0 && table.at < table.end)
 		read_row(verification, &table);

@@ -5,12 +5,20 @@
 #include "lab/verdict.h"
 #include "lab/verify/private.h"
 
-static void say_count(struct bytes *out, size_t count, const char *one, const char *several)
+/* Adds a space if 'out' already contains a sentence, and returns 'out'. */
+static struct bytes *next_sentence(struct bytes *out)
 {
-	if (count > 0)
-		bytes_append_format(
-		    out, "%s%zu %s", out->len > 0 ? " " : "", count, plural(count, one, several));
+	bytes_append_text(out, out->len > 0 ? " " : "");
+	return out;
 }
+
+/* Adds a sentence unless 'count' is 0. Both formats must have exactly one conversion, %zu. */
+#define SAY_COUNT(out, count, one, several)                                                        \
+	do {                                                                                       \
+		if ((count) > 0)                                                                   \
+			bytes_append_format(                                                       \
+			    next_sentence(out), (count) == 1 ? (one) : (several), count);          \
+	} while (0)
 
 static bool has_failure(const struct verification *verification, enum topic topic)
 {
@@ -25,27 +33,29 @@ static void say_keys(struct bytes *out, const struct verification *verification)
 {
 	const size_t *keys = verification->key_outcomes;
 
-	say_count(out, keys[COUNTED_AS_VERIFIED], "migrated key is verified.",
-	    "migrated keys are verified.");
-	say_count(out, keys[COUNTED_AS_NOT_VERIFIED], "migrated key is not verified.",
-	    "migrated keys are not verified.");
-	say_count(out, keys[COUNTED_AS_EXCLUDED], "key was excluded.", "keys were excluded.");
-	say_count(
-	    out, keys[COUNTED_AS_UNMOVABLE], "key can't be migrated.", "keys can't be migrated.");
-	say_count(out, keys[COUNTED_AS_FAILED], "key failed.", "keys failed.");
-	say_count(out, keys[COUNTED_AS_UNKNOWN], "key couldn't be checked because of missing data.",
-	    "keys couldn't be checked because of missing data.");
+	SAY_COUNT(out, keys[COUNTED_AS_VERIFIED], "%zu migrated key is verified.",
+	    "%zu migrated keys are verified.");
+	SAY_COUNT(out, keys[COUNTED_AS_NOT_VERIFIED], "%zu migrated key is not verified.",
+	    "%zu migrated keys are not verified.");
+	SAY_COUNT(
+	    out, keys[COUNTED_AS_EXCLUDED], "%zu key was excluded.", "%zu keys were excluded.");
+	SAY_COUNT(out, keys[COUNTED_AS_UNMOVABLE], "%zu key can't be migrated.",
+	    "%zu keys can't be migrated.");
+	SAY_COUNT(out, keys[COUNTED_AS_FAILED], "%zu key failed.", "%zu keys failed.");
+	SAY_COUNT(out, keys[COUNTED_AS_UNKNOWN],
+	    "%zu key couldn't be checked because of missing data.",
+	    "%zu keys couldn't be checked because of missing data.");
 }
 
 static void say_users(struct bytes *out, const struct verification *verification)
 {
 	const size_t *states = verification->user_states;
 
-	say_count(out, states[STATE_FAILED],
-	    "user is missing from the destination or doesn't match the source.",
-	    "users are missing from the destination or don't match the source.");
-	say_count(out, states[STATE_MISSING_DATA], "user couldn't be verified.",
-	    "users couldn't be verified.");
+	SAY_COUNT(out, states[STATE_FAILED],
+	    "%zu user is missing from the destination or doesn't match the source.",
+	    "%zu users are missing from the destination or don't match the source.");
+	SAY_COUNT(out, states[STATE_MISSING_DATA], "%zu user couldn't be verified.",
+	    "%zu users couldn't be verified.");
 }
 
 static void say_findings(struct bytes *out, const struct verification *verification)
@@ -57,16 +67,17 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 	    [TOPIC_TRANSPORT_KEY] =
 		"Some temporary wrapping keys from the migration weren't deleted.",
 	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
-	    [TOPIC_QUORUM] = "A quorum value on the destination is lower than on the source, or "
-			     "can't be met.",
+	    [TOPIC_QUORUM] = "The destination has a lower quorum value than the source, or has too "
+			     "few approvers to meet a quorum.",
 	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",
 	    [TOPIC_PLAN] = "The plan doesn't specify how to migrate some keys.",
-	    [TOPIC_RESULTS] = "Some migrated keys haven't been checked for matching key material.",
+	    [TOPIC_RESULTS] = "The key material of some migrated keys hasn't been compared with "
+			      "that of the source keys.",
 	};
 
 	for (enum topic topic = 0; topic < TOPICS; topic++) {
 		if (sentences[topic] && has_failure(verification, topic))
-			bytes_append_format(out, "%s%s", out->len > 0 ? " " : "", sentences[topic]);
+			bytes_append_text(next_sentence(out), sentences[topic]);
 	}
 }
 
@@ -90,7 +101,7 @@ static const char *write_headline(struct verification *verification)
 		total += keys[category];
 	bytes_append_format(&text, "%s: ", describe_result(verification));
 	if (total == 0)
-		bytes_append_text(&text, "the plan has no keys to migrate.");
+		bytes_append_text(&text, "The plan has no keys to migrate.");
 	else
 		verdict_append_key_counts(
 		    &text, migrated, total, verification->keys_only_on_source);

@@ -38,19 +38,19 @@ static void add_transport_keys(struct verification *verification, const struct v
 		    reference;
 		row.state = STATE_FAILED;
 		row.has_finding = true;
-		row.detail =
-		    is_certain
-			? "This is a temporary wrapping key that migrate.sh created."
-			: "This key might be left over from a migration. The key isn't in the "
-			  "plan, and migrate.sh reserves its label for temporary wrapping keys.";
+		row.detail = is_certain
+				 ? "This is a temporary wrapping key that migrate.sh created."
+				 : "This key might be left over from a migration. The key isn't in "
+				   "the plan, and it has a label that migrate.sh uses for "
+				   "temporary wrapping keys.";
 		verify_add_row(verification, &verification->keys, &row);
 		verify_fail(verification, TOPIC_TRANSPORT_KEY,
-		    "The temporary wrapping key %s of user %s still exists on %sthe %s. %s",
-		    reference, row.owner, key->is_inconsistent ? "some HSMs of " : "", side->name,
+		    "The temporary wrapping key %s of user %s still exists on the %s cluster%s. %s",
+		    reference, row.owner, side->name, key->is_inconsistent ? " (on some HSMs)" : "",
 		    is_certain
 			? "Run migrate.sh again to remove the temporary key, or delete it yourself."
-			: "migrate.sh reserves this key's label for temporary keys. However, the "
-			  "key's 'id' attribute doesn't have the value that migrate.sh sets. If "
+			: "This key has a label that migrate.sh uses for temporary keys. However, "
+			  "the key's 'id' attribute suggests that migrate.sh didn't create it. If "
 			  "you created this key for another purpose, change its label.");
 	}
 }

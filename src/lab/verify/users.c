@@ -143,14 +143,14 @@ static enum waiver find_waiver(const struct planned_user *user)
 static void judge_left_user(const struct planned_user *user, bool is_there, struct row *row)
 {
 	static const char *const reasons[WAIVERS] = {
-	    [WAIVER_NONE] = ("The plan has no migration method for this user. Fix the problem that "
-			     "the plan reports, or exclude the user with 'localhsm plan "
+	    [WAIVER_NONE] = ("The plan doesn't specify how to migrate this user. Fix the problem "
+			     "that the plan reports, or exclude the user with 'localhsm plan "
 			     "--leave-user'. Then create a new plan and run it."),
 	    [WAIVER_FILTER] = ("This user was excluded, because the user has no access to any of "
 			       "the migrated keys."),
 	    [WAIVER_USER] = "This user was excluded with --leave-user.",
-	    [WAIVER_FINAL] = ("AWS KMS uses this account for a custom key store. A custom key "
-			      "store can be moved only to a clone of its current cluster."),
+	    [WAIVER_FINAL] = ("AWS KMS logs in as this user to access a custom key store. A custom "
+			      "key store can be moved only to a clone of its current cluster."),
 	};
 
 	row->is_planned = false;

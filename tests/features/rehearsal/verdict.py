@@ -101,7 +101,7 @@ class Wrapping(Rehearsal):
                            left_over="t-pub t-pub t-priv")
         self.assertSays("2 of 6 keys were migrated, and 4 exist only on the source.", "not extractable",
                         "3 temporary wrapping keys were not deleted.",
-                        f"Point your clients back at {self.source}")
+                        f"point your clients to source cluster {self.source}")
 
         self.remove_transport()
         self.delete(self.source, "old", "new", "dropped", "brief")
@@ -238,7 +238,8 @@ class Wrapping(Rehearsal):
         self.make_transport()
         self.wrap("a")
         self.assertEqual(self.lowered(), {("mfa", None, "bob"), ("registration", None, "bob"),
-                                          ("mtls", None, "enforcement level changed from 'cluster' to 'none'")})
+                                          ("mtls", None,
+                                           "the mutual TLS enforcement level changed from 'cluster' to 'none'")})
         self.assertSays("MFA not enabled (1 user)", "mutual TLS not enforced")
 
     def test_from_outside(self):

@@ -122,7 +122,7 @@ class Strict(CopyTest):
         migration = self.report()["migration"]
         self.assertEqual((migration["verdict"], migration["summary"]),
                          ("lost", "The source had no keys to migrate. The migration lost the user dave. "
-                                  "The full report lists 1 more loss."))
+                                  "The full report lists 1 more item that was lost."))
         self.modify("hsm1.medium")
         self.advance("2h")
         self.assertEqual([self.coverage(name) for name in ("carol", "dave")], ["full", None])

@@ -158,7 +158,7 @@ class Compare(TwinTest):
         self.assertEqual(self.compare(), [
             ("less", "unknown", "attribute", ""), ("less", "attribute", "sign", ""),
             ("none", "unknown", "material", ""), ("old client", "unknown", "attribute", ""), ("own", "key", None, "")])
-        self.assertIn("these key attributes: derive, trusted", self.reasons())
+        self.assertIn("missing from the inventory: derive, trusted", self.reasons())
 
     def test_incomplete_lists_delete_nothing(self):
         short = answer(matched_keys=[aes(1, "both"), aes(2, "new")], total_key_count=3)
@@ -231,7 +231,7 @@ class Report(TwinTest):
                          ["unknown", False, 1, 3])
         self.assertEqual([each["label"] for each in self.migration["lowered"]], ["alpha", "zulu"])
         self.assertIn("3 of 4 keys were migrated. 1 key might exist only on the source.", self.text)
-        self.assertIn("The twin has dummy keys", self.text)
+        self.assertIn("local replica that has dummy keys", self.text)
 
     def test_equal_references_of_clones_prove_no_generic_secret(self):
         self.pair([aes(1, "new"), generic(2, "hmac"), aes(3, "left", local=True)], [generic(2, "hmac", local=True)],
@@ -270,8 +270,8 @@ class Report(TwinTest):
         self.report()
         self.assertEqual({each["kind"]: each["detail"] for each in self.migration["lowered"]}, {
             "usage": "sign=true, verify=true, derive=true (original value unknown)",
-            "mtls": "enforcement level changed from 'cluster' to 'none' "
-                    "(assumed, because the inventory doesn't show the real value)"})
+            "mtls": "the mutual TLS enforcement level changed from 'cluster' to 'none' "
+                    "(the original value is an assumption, because the inventory doesn't include it)"})
         self.assertEqual({each["cluster-id"]: each["unknown"] for each in self.migration["twins"]},
                          {BLUE: ["attributes", "templates"], GREEN: ["quorum-values", "mtls"]})
         self.assertIn("show: quorum values; mutual TLS enforcement; some key attributes", self.text)

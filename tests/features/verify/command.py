@@ -309,7 +309,7 @@ class VerifyTest(LabTest):
             self.assertEqual(self.data["counts"]["keys"], {
                 "proved-by-lists": 9, "proved-by-run": by_run, "not-proved": 0, "waived": 1, "failed": 0,
                 "gaps": 2 - by_run})
-            self.assertIn(f"11 of 12 keys were migrated, and 1 exists only on the source; {9 + by_run} migrated keys "
+            self.assertIn(f"11 of 12 keys were migrated, and 1 exists only on the source. {9 + by_run} migrated keys "
                           "are verified", self.data["summary"])
         self.migrate("new-clone")
         self.assertEqual(self.verify(0)["counts"]["keys"]["not-proved"], 2)
@@ -325,7 +325,7 @@ class VerifyTest(LabTest):
                          [("restored", reference(50), "extra", "met"), ("new", "", "extra", "failed")])
         self.assertFinding(0, "new-keys", "new keys don't cause", "--allow-new-keys")
         self.plan["users"][1]["unlisted"] = True
-        self.assertFinding(1, "plan", "no migration method", "--allow-new-keys")
+        self.assertFinding(1, "plan", "doesn't specify how to migrate", "--allow-new-keys")
         self.migrate("cluster")
         self.source.users.append(lists.user("officer", "admin"))
         self.assertFails("officer", "extra")
@@ -353,7 +353,7 @@ class VerifyTest(LabTest):
             self.assertEqual(self.row("root")["end"], "gap")
             del self.plan["keys"][OLD["root"]]
             self.plan.update({"complete": False, "other-keys": [{"key-reference": reference(8), "label": "root"}]})
-            self.assertFinding(1, "plan", "no migration method", "--allow-new-keys")
+            self.assertFinding(1, "plan", "doesn't specify how to migrate", "--allow-new-keys")
             self.plan["other-keys"][0]["waiver"] = "filter"
             self.verify(0)
         self.migrate("new-cluster")
@@ -587,10 +587,10 @@ class VerifyTest(LabTest):
         self.migrate("new-cluster")
         self.destination.users[2]["quorum"] = []
         self.assertFails("shared", "differs", "registered-approvers")
-        self.assertRegex(self.row("shared")["detail"], "register': bob")
+        self.assertRegex(self.row("shared")["detail"], "no signing key on the destination: bob")
         self.migrate("new-cluster")
         self.destination.data = {"quorum-values": {"user": 2, "quorum": 2}}
-        self.assertFinding(1, "quorum", "'user' quorum service can't be approved")
+        self.assertFinding(1, "quorum", "quorum for commands that belong to the 'user' service")
 
     def test_trust_anchors_are_compared_by_value(self):
         def anchors(names, coverage="full"):
@@ -632,13 +632,13 @@ class VerifyTest(LabTest):
             self.assertFinding(1, "lists", f"doesn't include the {side}")
         self.migrate("cluster")
         self.destination.data["hsm-info"] = {"hsms": [{"serial-number": "1", "model": ""}]}
-        self.assertFinding(1, "lists", "only 1 of its 2 HSMs")
+        self.assertFinding(1, "lists", "only 1 of the cluster's 2 HSMs")
 
     def test_an_admins_list_may_stand_in(self):
         self.migrate("new-clone")
         self.destination.users.append(lists.user("carol", "crypto-user"))
         self.destination.data["keys"] = {"listed_by": ["admin", "alice", "bob"], "admin_list_is_whole": True}
-        self.assertIn("destination is missing the key lists", " ".join(self.verify(0)["not-checked"]))
+        self.assertIn("destination cluster is missing the key lists", " ".join(self.verify(0)["not-checked"]))
         self.destination.data["keys"]["admin_list_is_whole"] = False
         self.assertFinding(1, "lists", "user carol")
 
@@ -812,7 +812,7 @@ class VerifyTest(LabTest):
     def test_the_page_names_the_keys_that_exist_only_on_the_source(self):
         self.migrate("waived")
         self.assertIn("7 of 12 keys were migrated, and 5 exist only on the source", self.verify(0)["summary"])
-        self.assertIn("4 keys were excluded; 1 key can't be migrated", self.data["summary"])
+        self.assertIn("4 keys were excluded. 1 key can't be migrated", self.data["summary"])
         first_page = self.run_verify("--output", "html").stdout.split("</style>")[1].split("<details>")[0]
         self.assertIn("<code>root</code>", first_page)
         self.assertNotIn("good", first_page)

@@ -184,8 +184,8 @@ static const char *explain(
 			return "The key was unwrapped as a different key type.";
 	}
 	if (!key->is_present && exists_anywhere(survey, material, key))
-		return "The key was deleted from the source. A copy still exists on another "
-		       "cluster, which is not a destination of this migration.";
+		return "The key was deleted from the source. A copy still exists, but on a cluster "
+		       "other than the migration's destination.";
 	if (key->was_exported)
 		return "The key was exported, but it doesn't exist on any destination.";
 	if (!key->is_present || key->last->class == KEY_CLASS_PUBLIC)

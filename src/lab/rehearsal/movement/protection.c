@@ -223,8 +223,8 @@ static void mark_presumed(
     const struct movement_site *site, enum presumption what, struct bytes *detail)
 {
 	if (detail->len > 0 && (site->presumed & (1U << what | 1U << PRESUMED_ALL)))
-		bytes_append_text(
-		    detail, " (assumed, because the inventory doesn't show the real value)");
+		bytes_append_text(detail, " (the original value is an assumption, because the "
+					  "inventory doesn't include it)");
 }
 
 static void compare_protections(struct survey *survey, size_t site, const struct baseline *baseline)
@@ -238,7 +238,8 @@ static void compare_protections(struct survey *survey, size_t site, const struct
 	mark_presumed(&survey->movement->sites[site], PRESUMED_QUORUM, &detail);
 	add(survey, DOWNGRADE_SERVICE_QUORUM, site, NULL, &detail);
 	if (baseline->enforces_mtls && !now->enforces_mtls) {
-		bytes_append_text(&detail, "enforcement level changed from 'cluster' to 'none'");
+		bytes_append_text(
+		    &detail, "the mutual TLS enforcement level changed from 'cluster' to 'none'");
 		mark_presumed(&survey->movement->sites[site], PRESUMED_MTLS, &detail);
 		add(survey, DOWNGRADE_MTLS, site, NULL, &detail);
 	}
@@ -284,7 +285,8 @@ static void compare_sites(struct survey *survey, size_t source, size_t site)
 		return;
 	bytes_append_format(&detail, "migrated from %s", from->id);
 	if (!to->is_kms && (from->presumed & 1U << PRESUMED_MODE))
-		bytes_append_text(&detail, ", assuming that the real cluster is in FIPS mode");
+		bytes_append_text(
+		    &detail, "; localhsm assumed that the source cluster is in FIPS mode");
 	add(survey, to->is_kms ? DOWNGRADE_KMS : DOWNGRADE_FIPS, site, NULL, &detail);
 	if (!movement->pool.failed)
 		movement->downgrades[movement->n_downgrades - 1].count = count;

@@ -200,12 +200,12 @@ static void put_protection_fact(struct page *page, const struct movement *moveme
 		page_say(page, ")");
 	}
 	if (movement->n_downgrades == 0 && movement->n_lost > 0)
-		page_say(
-		    page, "The migration lost some data, which might include security settings");
+		page_say(page, "Some data was lost during the migration, possibly including "
+			       "security settings");
 	else if (movement->n_downgrades == 0)
-		page_say(page, movement->presumed
-				   ? "None of the security settings in the inventory were weakened"
-				   : "No security settings were weakened");
+		page_say(page, movement->presumed ? "The migration didn't weaken any security "
+						    "setting that the inventory shows"
+						  : "No security settings were weakened");
 	separator = ". The inventory doesn't show: ";
 	for (enum presumption what = 0; what < PRESUMPTIONS; what++) {
 		if (!(movement->presumed & 1U << what))
@@ -233,15 +233,15 @@ void rehearsal_put_key_facts(struct page *page, const struct movement *movement)
 
 static void say_remark(struct page *page, const struct movement_key *key)
 {
-	const char *separator = key->note[0] != '\0' ? " " : "";
-
 	page_say(page, "%s", key->note);
+	if (key->outcome == OUTCOME_DELETED && key->note[0] != '\0')
+		page_say(page, " ");
 	if (key->outcome == OUTCOME_DELETED && key->backup_id[0] == '\0')
-		page_say(page, "%sNo backup contains the key.", separator);
+		page_say(page, "No backup contains the key.");
 	else if (key->outcome == OUTCOME_DELETED && key->is_backup_presumed)
-		page_say(page, "%sThe key might still be in %s.", separator, key->backup_id);
+		page_say(page, "Backup %s might still contain the key.", key->backup_id);
 	else if (key->outcome == OUTCOME_DELETED)
-		page_say(page, "%sThe key is still in %s.", separator, key->backup_id);
+		page_say(page, "Backup %s still contains the key.", key->backup_id);
 	for (size_t i = 0; i < key->n_copies; i++) {
 		page_say(page, "%s %s as ", i > 0 ? "; in" : "Now in", key->copies[i].site->id);
 		if (key->copies[i].kms_key_id)

@@ -100,7 +100,7 @@ static void put_change(
 	if (change->cluster_id[0] != '\0' && strcmp(change->cluster_id, change->name) != 0)
 		page_say(page, " in %s", change->cluster_id);
 	if (change->hsms == 1)
-		page_say(page, ", on only one HSM");
+		page_say(page, " (only one HSM was changed)");
 	page_end_block(page, block);
 }
 
@@ -153,7 +153,7 @@ static void put_alike(struct page *page, const struct journal_command *commands,
 {
 	put_line(page, commands);
 	page_end_block(page, PAGE_ITEM);
-	page_say(page, "followed by %zu similar commands, ending with ", count - 1);
+	page_say(page, "The next %zu commands were similar. Last command: ", count - 1);
 	put_line(page, &commands[count - 1]);
 	page_end_block(page, PAGE_DETAIL);
 	put_sums(page, commands, count, PAGE_DETAIL);
@@ -329,8 +329,9 @@ static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 		    "This report doesn't track changes to CloudHSM Classic (Luna) appliances.");
 	if (movement_has_twins(&rehearsal->movement))
 		page_put(page, PAGE_NOTE,
-		    "The twin has dummy keys, so the key check values and public keys in these "
-		    "commands differ from those on the real cluster.");
+		    "These commands ran on a local replica that has dummy keys. The key check "
+		    "values and public keys in the commands therefore differ from those on the "
+		    "real cluster.");
 	if (is_summed)
 		put_by_kind(page, report);
 	if (page->form == PAGE_HTML) {
@@ -396,8 +397,9 @@ static void put_refusals_by_kind(struct page *page, const struct rehearsal *rehe
 	}
 	if (rest > 0)
 		page_put(page, PAGE_NOTE,
-		    "To list the remaining failed commands (%zu), run the report with --all.",
-		    rest);
+		    "This list omits %zu failed %s. To see every failed command, run the report "
+		    "with --all.",
+		    COUNTED(rest, "command"));
 	free(groups);
 }
 

@@ -41,10 +41,9 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 
 	if (movement->n_losses == 0)
 		return;
-	page_say(page,
-	    "%s %s copied its data from an HSM that was out of sync. The copied data didn't "
-	    "include ",
-	    copy_words[losses->copy].text, losses->cluster_id);
+	page_say(page, "%s %s: ", copy_words[losses->copy].text, losses->cluster_id);
+	page_say(page, "The data was copied from an HSM that was out of sync. The copy is missing "
+		       "the following items: ");
 	for (; named < movement->n_losses && named < NAMED_MAX; named++) {
 		if (!is_same_copy(losses, &losses[named]))
 			break;
@@ -66,8 +65,9 @@ void rehearsal_put_losses(struct page *page, const struct movement *movement)
 	page_put(page, PAGE_PARAGRAPH,
 	    "When AWS creates a backup or adds an HSM, it copies the data from only one HSM in the "
 	    "cluster. This cluster's HSMs contained different data. To simulate the worst case, "
-	    "localhsm chose an HSM that didn't have the following items. Run 'localhsm check' to "
-	    "see how to repair a cluster before you copy it.");
+	    "localhsm copied the data from an HSM that was missing the following items. Before you "
+	    "back up a cluster or add an HSM, run 'localhsm check' to see how to synchronize the "
+	    "HSMs.");
 	for (size_t i = 0; i < movement->n_losses; i++) {
 		const struct movement_loss *loss = &movement->losses[i];
 

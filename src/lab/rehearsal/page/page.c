@@ -77,16 +77,17 @@ static void put_subtitle(struct page *page, const struct rehearsal *rehearsal)
 {
 	const struct journal_report *report = &rehearsal->journal;
 	const size_t calls = rehearsal->n_library_calls;
+	char began[TIME_TEXT_SIZE];
 
-	page_say(page, "Simulated with localhsm since ");
-	rehearsal_say_time(page, report->began);
-	page_say(page, ": %zu %s, %zu failed.", COUNTED(report->n_commands - calls, "command"),
-	    rehearsal->n_failed - calls);
+	page_say(page, "Simulated with localhsm since %s: %zu %s, %zu failed.",
+	    rehearsal_format_time(report->began, began),
+	    COUNTED(report->n_commands - calls, "command"), rehearsal->n_failed - calls);
 	if (calls > 0)
 		page_say(page, " %zu library %s failed.", COUNTED(calls, "call"));
 	if (!report->is_on)
-		page_say(page, " The journal (command history) was turned off, so later commands "
-			       "are not listed. The report still shows where each key is now.");
+		page_say(page, " Command recording was turned off during the rehearsal, so "
+			       "commands that ran after that point are not listed. The report "
+			       "still shows where each key is now.");
 	page_end_block(page, PAGE_NOTE);
 }
 
@@ -116,7 +117,8 @@ static void put_log_gap(struct page *page, const struct log_gap *gap)
 	if (!gap->exists)
 		return;
 	log_gap_describe(gap, "Session keys and read-only calls", &text);
-	page_say(page, "%s The command history in this report is not affected.", bytes_text(&text));
+	page_say(page, "%s ", bytes_text(&text));
+	page_say(page, "The 'logs' setting doesn't affect the command history in this report.");
 	page_fact(page, "Logs");
 	bytes_done(&text);
 }

@@ -8,9 +8,10 @@ static void say_backups(struct page *page, const struct movement_site *site)
 {
 	const struct rollback *rollback = &site->rollback;
 	size_t lost = rollback->n_gone - rollback->n_in_backups;
+	char expiration[TIME_TEXT_SIZE];
 
 	if (site->is_deleted)
-		page_say(page, "%s was deleted.", site->id);
+		page_say(page, "Cluster %s was deleted.", site->id);
 	else
 		page_say(
 		    page, "Cluster %s no longer has %zu of its keys.", site->id, rollback->n_gone);
@@ -20,10 +21,8 @@ static void say_backups(struct page *page, const struct movement_site *site)
 	}
 	if (rollback->backup_until != 0) {
 		page_say(page,
-		    " To roll back, create a cluster from the backup %s before it expires at ",
-		    rollback->backup_id);
-		rehearsal_say_time(page, rollback->backup_until);
-		page_say(page, ".");
+		    " To roll back, create a cluster from the backup %s before it expires at %s.",
+		    rollback->backup_id, rehearsal_format_time(rollback->backup_until, expiration));
 	} else {
 		page_say(page,
 		    " To roll back, create a cluster from the backup %s, which is kept until you "
@@ -46,6 +45,8 @@ static void say_backups(struct page *page, const struct movement_site *site)
 
 static void say_recovery_method(struct page *page, const struct movement_site *site)
 {
+	char deadline[TIME_TEXT_SIZE];
+
 	switch (movement_recovery_method(site)) {
 	case RECOVERY_ROLLED_BACK:
 		page_say(page, "Cluster %s was rolled back to HSM type %s.", site->id,
@@ -53,26 +54,23 @@ static void say_recovery_method(struct page *page, const struct movement_site *s
 		break;
 	case RECOVERY_IN_PLACE:
 		page_say(page,
-		    "You can roll back cluster %s within 24 hours after its migration starts (in "
-		    "this rehearsal, by ",
-		    site->id);
-		rehearsal_say_time(page, site->rollback.rollback_until);
-		page_say(page, "). A rollback discards all changes made since the migration.");
+		    "You can roll back cluster %s within 24 hours after its migration starts. In "
+		    "this rehearsal, the rollback deadline is %s. A rollback discards all changes "
+		    "made since the migration.",
+		    site->id, rehearsal_format_time(site->rollback.rollback_until, deadline));
 		break;
 	case RECOVERY_EXPIRED:
 		page_say(page,
 		    "Cluster %s can no longer be rolled back. Either the pre-migration backup was "
-		    "deleted, or the 24-hour rollback period has ended (in this rehearsal, the "
-		    "deadline is ",
-		    site->id);
-		rehearsal_say_time(page, site->rollback.rollback_until);
-		page_say(page, ").");
+		    "deleted, or the 24-hour rollback period has ended. In this rehearsal, the "
+		    "rollback deadline is %s.",
+		    site->id, rehearsal_format_time(site->rollback.rollback_until, deadline));
 		break;
 	case RECOVERY_SOURCE:
 		page_say(page,
-		    "Point your clients back at %s. You can roll back at any time, as long as that "
-		    "cluster still has its keys. That cluster won't have any keys that you create "
-		    "on a destination.",
+		    "To roll back, point your clients to source cluster %s. You can do so as long "
+		    "as the source still has its keys. Keys that you create on a destination "
+		    "aren't copied back to the source.",
 		    site->id);
 		break;
 	case RECOVERY_BACKUP:
@@ -113,7 +111,7 @@ void rehearsal_put_rollback(struct page *page, const struct movement *movement, 
 			page_end_block(page, PAGE_ITEM);
 	}
 	if (shown < count)
-		page_say(page, " For %zu more %s, see the details.", count - shown,
+		page_say(page, " The Rollback section below covers %zu more %s.", count - shown,
 		    plural(count - shown, "cluster", "clusters"));
 	if (!in_details)
 		page_fact(page, "Rollback");

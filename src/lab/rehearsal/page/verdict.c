@@ -101,9 +101,10 @@ static void say_explanation(struct page *page, const struct movement *movement)
 {
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
-		page_say(page, "The command history was started by an older version of localhsm, "
-			       "which didn't record keys. Run 'localhsm set journal off' and "
-			       "'localhsm set journal on', and then repeat the rehearsal.");
+		page_say(page,
+		    "An older version of localhsm started this command history, and didn't "
+		    "record which keys existed at the time. Run 'localhsm set journal off' "
+		    "and 'localhsm set journal on', and then repeat the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		page_say(page, "%s",
@@ -151,10 +152,10 @@ static void say_caveats(struct page *page, const struct movement *movement)
 		    "might have keys that this report doesn't count.",
 		    COUNTED(movement->gaps, "item"));
 	if (movement->presumed & 1U << PRESUMED_COVERAGE)
-		page_say(next_sentence(page), "Some users or keys are inconsistent across the real "
-					      "cluster's HSMs. The twin (local replica) doesn't "
-					      "reproduce these inconsistencies. The real migration "
-					      "might lose those users or keys.");
+		page_say(next_sentence(page),
+		    "Some users or keys are inconsistent across the real cluster's HSMs. The local "
+		    "replica doesn't reproduce these inconsistencies. The real migration might "
+		    "lose those users or keys.");
 	if (movement->signed_with_twin_keys)
 		page_say(next_sentence(page),
 		    "The signatures in this rehearsal were created with dummy signing keys. In the "

@@ -688,8 +688,8 @@ START_TEST(last_copies_are_only_deleted_when_that_is_asked_for)
 	request.deletes_last_copies = false;
 	succeed(compare_clusters(estate, &request, &found, &err));
 	expect_count(3);
-	expect_reason(0, "Only the destination has this key,");
-	expect_reason(1, "Only the destination has this key material");
+	expect_reason(0, "would destroy the last copy");
+	expect_reason(1, "would destroy the last copy");
 	expect_reason(2, "must remain on the destination");
 	compare();
 	expect(0, DIFFERENCE_KEY, KEY_1, "absent", "present", FIX_KEY_DELETE);
