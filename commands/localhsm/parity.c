@@ -41,7 +41,7 @@ static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED,
-	.help = "The output file from running localhsm's probe script against a real cluster"},
+	.help = "File that contains the output of localhsm's probe script from a real cluster"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
@@ -146,7 +146,7 @@ static int raise_probe_error(const struct scratch *scratch, int status, struct e
 		last = last ? last + 1 : bytes_text(&log);
 	}
 	error_raisef(err, ERR_RUN,
-	    "Can't repeat the recorded steps on a temporary localhsm cluster. The probe script "
+	    "Can't rerun the recorded commands on a temporary localhsm cluster. The probe script "
 	    "exited with status %d. Its last message was: %s",
 	    status, last);
 	bytes_done(&log);
@@ -270,20 +270,20 @@ const struct command command_parity = {
 	"'localhsm parity' runs the same steps on a temporary localhsm cluster, and compares the "
 	"results. The temporary cluster has the same HSM type, FIPS mode, and number of HSMs as "
 	"the real cluster. 'localhsm parity' requires bash, jq, and openssl. It doesn't use the "
-	"network or your existing localhsm clusters. For safety, 'localhsm parity' uses its own "
-	"copy of the probe script, and treats the recording only as data.\n\n"
-	"The report groups the steps by how they differ. In JSON output, each step's 'verdict' "
-	"field has one of these values:\n\n"
+	"network or your existing localhsm clusters. For safety, 'localhsm parity' runs its own "
+	"copy of the probe script, and never executes anything from the input file.\n\n"
+	"The report groups the steps by the type of difference. In JSON output, each step's "
+	"'verdict' field has one of the following values:\n\n"
 	"- same: Both clusters produced equivalent output.\n"
 	"- wording: The step failed on both clusters, with different error messages.\n"
 	"- fields: The step succeeded on both clusters, with different output fields or values.\n"
 	"- too strict: The step failed in localhsm, but succeeded on the real cluster.\n"
 	"- lenient: The step succeeded in localhsm, but failed on the real cluster.\n"
 	"- not compared: The step couldn't be compared, for example because it timed out.\n\n"
-	"localhsm makes assumptions about undocumented AWS behavior. The report shows which of "
-	"these assumptions the real cluster confirmed, which it refuted, and which remain open.\n\n"
-	"If you run the probe against localhsm instead of a real cluster, the report is labeled as "
-	"a self-check. The results of a self-check don't show how AWS behaves.\n\n"
+	"localhsm makes assumptions about undocumented AWS behavior. The report shows whether the "
+	"real cluster's output confirms or contradicts each assumption, or is inconclusive.\n\n"
+	"If you run the probe script against localhsm instead of a real cluster, the report is "
+	"labeled as a self-check. The results of a self-check don't show how AWS behaves.\n\n"
 	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
@@ -292,6 +292,6 @@ const struct command command_parity = {
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
-    .progress = "Running the probe on a temporary cluster",
+    .progress = "Running the test commands on a temporary cluster",
     .run = run,
 };

@@ -144,8 +144,8 @@ static void warn_about_gaps(struct command_context *context, const struct lists 
 	if (gaps == 0)
 		return;
 	(void)snprintf(text, sizeof(text),
-	    "The twin is incomplete because of %zu %s with the inventory data. A script that works "
-	    "on the twin might fail on the real cluster. For details, see \"%s\" in the output",
+	    "The local replica is incomplete because the inventory has %zu %s. A script that works "
+	    "on the replica might fail on the real cluster. For details, see \"%s\" in the output",
 	    COUNTED(gaps, "problem"), is_text ? "Missing data" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
@@ -215,8 +215,8 @@ static void start_journal(struct command_context *context, struct estate *estate
 	if (estate_journal_start(estate, movement_begin, &err) == 0)
 		return;
 	error_after_change(&err);
-	error_prefix(&err, "The twin was created, but localhsm couldn't start recording commands "
-			   "for 'localhsm report'");
+	error_prefix(&err, "The local replica was created, but localhsm couldn't start recording "
+			   "commands for 'localhsm report'");
 	context_warn(context, err.text);
 }
 
@@ -275,50 +275,50 @@ const struct command command_twin = {
     .path = "twin",
     .summary = "Create local test replicas of real clusters from a saved inventory",
     .description =
-	"Reads an inventory of real clusters and creates a twin of each: a local replica with "
-	"dummy keys. A twin has the same HSM type, mode, HSM IDs, IP addresses, users, quorum "
-	"values, trust anchors, and backups as the real cluster. Each dummy key has the same "
-	"reference, attributes, and owner as the real key, and is shared with the same users. Only "
-	"the key material and the passwords are new, so scripts that were written for the real "
-	"cluster run unchanged on the twin.\n\n"
+	"Reads an inventory of real clusters and creates a twin of each cluster. A twin is a local "
+	"replica with dummy keys. It has the same HSM type, FIPS mode, HSM IDs, IP addresses, "
+	"users, quorum values, trust anchors, and backups as the real cluster. Each dummy key has "
+	"the same key reference, attributes, and owner as the real key, and is shared with the "
+	"same users. Only the key material and the passwords are new, so scripts that were written "
+	"for the real cluster run unchanged on the twin.\n\n"
 	"To save an inventory, run the collect script on a client host of the real cluster. The "
-	"script is installed in share/localhsm and uses only read-only commands; see "
-	"localhsm-lists(7). To save an inventory manually, put the output of 'aws cloudhsmv2 "
+	"script is installed in share/localhsm, and it runs only read-only commands. For details, "
+	"see localhsm-lists(7). To save an inventory manually, put the output of 'aws cloudhsmv2 "
 	"describe-clusters' and 'describe-backups' in a directory. In a subdirectory named after "
 	"the cluster ID, put the output of 'user list', 'cluster hsm-info', and 'quorum token-sign "
-	"list-quorum-values'. For hsm2m.medium, add the output of 'cluster mtls "
+	"list-quorum-values'. For an hsm2m.medium cluster, add the output of 'cluster mtls "
 	"list-trust-anchors' and 'cluster mtls get-enforcement'. Then run 'key list --verbose "
 	"--max-items 20000' as each crypto user. Save each user's output in the cluster's "
 	"subdirectory, in a file named <username>.json. Without --max-items, 'key list' returns "
 	"only 10 keys.\n\n"
-	"A file can contain the output of several commands, mixed with other text. The twin "
-	"command reads terminal and CI logs, SSM and Ansible output, the AWS CLI's text and YAML "
-	"formats, and UTF-16 files. It also reads the output of the Client SDK 3 commands "
-	"listUsers, findAllKeys, findKey, getKeyInfo, getAttribute, and getMValue. The output of "
-	"getKeyInfo and getAttribute doesn't identify the key, so include the command line in the "
-	"saved file, or put the key handle in the file name.\n\n"
+	"A file can contain the output of several commands, mixed with other text. 'localhsm twin' "
+	"can read terminal logs, CI logs, Systems Manager output, Ansible output, and the AWS "
+	"CLI's text and YAML formats. Files can be encoded in UTF-16. The command also reads the "
+	"output of the Client SDK 3 commands listUsers, findAllKeys, findKey, getKeyInfo, "
+	"getAttribute, and getMValue. The output of getKeyInfo and getAttribute doesn't identify "
+	"the key. Therefore, include the command line in the saved file, or put the key handle in "
+	"the file name.\n\n"
 	"If the inventory is missing data, the command still creates the twins, but prints a "
-	"warning. In the JSON output, the 'complete' field is then false. Common causes are a "
-	"truncated key list, a crypto user whose keys weren't listed, and a file that can't be "
-	"parsed. A twin is also incomplete if its simulated HSMs reject a key. The 'differences' "
-	"field lists the missing data first, followed by everything that was assumed or skipped. "
-	"AWS provides no way to list the contents of a backup, so each of the twin's backups "
-	"contains the cluster's current users and keys.\n\n"
+	"warning. In the JSON output, the 'complete' field is then false. Data is usually missing "
+	"because a key list is truncated, a crypto user's keys weren't listed, or a file can't be "
+	"parsed. A twin is also incomplete if the simulated HSMs reject one of the keys in the "
+	"inventory. The 'differences' field lists the missing data first, followed by the values "
+	"that localhsm assumed and the items that it skipped. AWS provides no way to list the "
+	"contents of a backup, so each simulated backup contains the cluster's current users and "
+	"keys.\n\n"
 	"localhsm records which of the twin's values came from the inventory and which were "
-	"assumed. The commands 'localhsm compare', 'localhsm plan', and 'localhsm report' use that "
-	"record to avoid presenting an assumed value as real. localhsm also records the mutual TLS "
-	"enforcement level and any KMS custom key stores, although the twin doesn't reproduce "
-	"them.\n\n"
+	"assumed. This lets 'localhsm compare', 'localhsm plan', and 'localhsm report' distinguish "
+	"assumed values from real ones. localhsm also records the real cluster's mutual TLS "
+	"enforcement level and KMS custom key stores. However, the twin doesn't enforce mutual TLS "
+	"and has no key stores.\n\n"
 	"Two real clusters are clones if they have the same cluster certificate, or if one was "
-	"restored from the other's backup. In that case, localhsm creates their twins as clones of "
-	"each other. Each user who has registered a key for MFA or quorum approval gets a dummy "
-	"RSA signing key. The private keys are saved in files named <cluster-id>/<username>.pem. "
-	"The 'user-keys' field of the JSON output shows the directory that contains those "
-	"files.\n\n"
+	"restored from the other's backup. If two real clusters are clones, their twins are also "
+	"clones. Each user who has registered a key for MFA or quorum approval gets a dummy RSA "
+	"signing key. The private keys are saved in files named <cluster-id>/<username>.pem. The "
+	"'user-keys' field of the JSON output shows the directory that contains those files.\n\n"
 	"After creating the twins, localhsm starts recording the commands that you run against "
-	"them. To see a summary of those commands, run 'localhsm report'. If any twin can't be "
-	"created, no "
-	"clusters are created and the client configuration is unchanged.",
+	"them. To see a summary of those commands, run 'localhsm report'. If localhsm can't create "
+	"one of the twins, it creates none of them and leaves the client configuration unchanged.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

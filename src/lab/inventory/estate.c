@@ -113,13 +113,11 @@ int inventory_open_active(struct pool *pool, struct estate *estate, const char *
 		return cluster_refuse_unknown(id, err);
 	if (inventory->state != CLUSTER_ACTIVE)
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s can't be %s because its state is %s. The cluster must be ACTIVE",
-		    id, purpose, cluster_state_name(inventory->state));
+		    "Cluster %s is in the %s state. Only an ACTIVE cluster can be %s", id,
+		    cluster_state_name(inventory->state), purpose);
 	if (inventory->n_partitions == 0)
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s can't be %s because it has no HSMs. Run 'localhsm cloudhsmv2 "
-		    "create-hsm' first",
-		    id, purpose);
+		    "Cluster %s has no HSMs. Run 'localhsm cloudhsmv2 create-hsm' first", id);
 	return count_keys(inventory, err);
 }
 

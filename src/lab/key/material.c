@@ -134,10 +134,9 @@ static enum key_match match_by_saved_values(
 		return MATCH_DIFFERENT;
 	if (x->spec.type == KEY_GENERIC_SECRET || y->spec.type == KEY_GENERIC_SECRET)
 		return unknown(reason, "The key material can't be compared, because the inventory "
-				       "has no key check value for a generic secret key");
-	return unknown(reason,
-	    "The inventory has no key check value or public key that can be used to compare the "
-	    "key material");
+				       "doesn't include key check values for generic secret keys");
+	return unknown(reason, "The key material can't be compared, because the inventory has no "
+			       "key check value or public key to compare");
 }
 
 enum key_match key_same_material(
@@ -152,9 +151,10 @@ enum key_match key_same_material(
 	if (fingerprints_prove_match(a, b))
 		return MATCH_SAME;
 	if (a->provenance == PROVENANCE_UNRECORDED || b->provenance == PROVENANCE_UNRECORDED)
-		return unknown(reason, "An earlier version of localhsm created this twin (local "
-				       "replica). That version didn't record the key check values "
-				       "or public keys of the real cluster. Create the twin again");
+		return unknown(reason,
+		    "This local replica was created by an earlier version of localhsm. "
+		    "That version didn't record the real cluster's key check values or "
+		    "public keys. Run 'localhsm twin' to create the replica again");
 	if (a->provenance == PROVENANCE_OWN && b->provenance == PROVENANCE_OWN)
 		return MATCH_DIFFERENT;
 	return match_by_saved_values(a, b, reason);

@@ -89,10 +89,10 @@ static void assume_clones(struct lists *lists, const struct item *one, const str
 	if (lineage_a == lineage_b || (one->cluster->certificate && other->cluster->certificate))
 		return;
 	lists_note(lists, other->cluster, "clones",
-	    "localhsm assumes that this cluster is a clone of cluster %s, because both have a key "
-	    "with the same reference and key check value. Identical cluster certificates would "
-	    "confirm that the clusters are clones, but the inventory is missing a cluster "
-	    "certificate",
+	    "localhsm assumes that this cluster is a clone of cluster %s, because both clusters "
+	    "have a key with the same key reference and key check value. localhsm can't confirm "
+	    "this assumption, because the inventory is missing the certificate of at least one of "
+	    "the clusters",
 	    one->cluster->cluster_id);
 	merge_lineages(lists, lineage_a, lineage_b);
 	for (size_t i = 0; i < lists->n_clusters; i++) {

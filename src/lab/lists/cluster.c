@@ -16,17 +16,17 @@ static const struct {
 	const char *message;
 } expected_members[] = {
     {"State", true,
-	"this field is missing from the cluster's description. The output was truncated or "
-	"filtered, so other fields might be missing too"},
+	"the 'describe-clusters' output doesn't show the cluster's state. The output was truncated "
+	"or filtered, so other fields might be missing too"},
     {"SubnetMapping", false,
-	"this field is missing from the cluster's description, so localhsm assumes the Region's "
-	"default subnets"},
+	"the 'describe-clusters' output doesn't show the cluster's subnets, so localhsm uses the "
+	"Region's default subnets"},
     {"VpcId", false,
-	"this field is missing from the cluster's description, so localhsm assumes the default "
-	"VPC"},
+	"the 'describe-clusters' output doesn't show the cluster's VPC, so localhsm uses the "
+	"default VPC"},
     {"SecurityGroup", false,
-	"this field is missing from the cluster's description, so localhsm creates a new security "
-	"group for the twin"},
+	"the 'describe-clusters' output doesn't show the cluster's security group, so the local "
+	"replica gets a new security group"},
 };
 
 struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id)
@@ -88,8 +88,8 @@ int lists_require_cluster(
 	if (!cluster_id || lists_find_cluster(lists, cluster_id))
 		return 0;
 	rc = error_raisef(err, code,
-	    "The inventory doesn't contain cluster %s. It contains only %s. To add the cluster, "
-	    "run the collect script with --cluster-id",
+	    "The inventory doesn't contain cluster %s. It contains only %s. To add the missing "
+	    "cluster, run the collect script with --cluster-id",
 	    cluster_id, lists_name_clusters(lists, &ids));
 	bytes_done(&ids);
 	return rc;
@@ -111,7 +111,7 @@ static void copy_member(struct lists *lists, const struct listed_cluster *cluste
 {
 	if (!lists_copy_text(json_text(object, member), to, size))
 		lists_gap(lists, cluster, member,
-		    "the value was ignored because it is longer than %zu bytes", size - 1);
+		    "the field was ignored because its value is longer than %zu bytes", size - 1);
 }
 
 static void parse_hsm(
@@ -222,16 +222,16 @@ static void note_members(
 	}
 	if (cluster->created == 0)
 		lists_note(lists, cluster, "CreateTimestamp",
-		    "the inventory doesn't show when the cluster was created, so localhsm assumes "
-		    "the current time");
+		    "the inventory doesn't show when the cluster was created, so localhsm uses the "
+		    "current time as the creation time");
 	if (cluster->retention_days == 0)
 		lists_note(lists, cluster, "BackupRetentionPolicy",
-		    "the inventory doesn't show the backup retention period, so localhsm assumes "
-		    "the default");
+		    "the inventory doesn't show the backup retention period, so localhsm uses the "
+		    "default period");
 	if (json_member(object, "State") &&
 	    strcmp(json_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
 		lists_note(lists, cluster, "State",
-		    "the real cluster's state is %s, but the twin's state is ACTIVE",
+		    "the real cluster's state is %s, but the local replica's state is ACTIVE",
 		    json_text(object, "State"));
 }
 
@@ -245,8 +245,8 @@ static void parse_network_type(
 	cluster->evidence->has_network_type = cluster->is_dual_stack || strcmp(type, "IPV4") == 0;
 	if (*type && !cluster->evidence->has_network_type)
 		lists_note(lists, cluster, "NetworkType",
-		    "this version of localhsm doesn't recognize the cluster's network type, so "
-		    "the twin uses only IPv4");
+		    "this version of localhsm doesn't recognize the cluster's network type, so the "
+		    "local replica uses only IPv4");
 }
 
 static void fill_cluster(
@@ -302,8 +302,9 @@ void lists_parse_cluster(struct lists *lists, const struct json *object)
 		if (strcmp(json_text(object, "HsmType"), hsm_type_name(cluster->type)) != 0 ||
 		    json_count(json_member(object, "Hsms")) != cluster->evidence->described_hsms)
 			lists_gap(lists, cluster, "HSMs",
-			    "the inventory files disagree about the type or number of HSMs. "
-			    "localhsm used the values that it read first");
+			    "the inventory files disagree about the cluster's HSM type or its "
+			    "number of HSMs. localhsm used the values from the first file that it "
+			    "read");
 	} else if (!is_serving(state)) {
 		lists_note(
 		    lists, NULL, id, "the cluster was skipped because its state is %s", state);
@@ -370,12 +371,12 @@ static void add_backup(
 	*backup = read_backup(lists, cluster, object);
 	if (backup->created == 0)
 		lists_note(lists, cluster, id,
-		    "the inventory doesn't show when the backup was created, so localhsm assumes "
-		    "the current time");
+		    "the inventory doesn't show when the backup was created, so localhsm uses the "
+		    "current time as the creation time");
 	if (type[0] != '\0' && strcmp(type, hsm_type_name(cluster->type)) != 0)
 		lists_note(lists, cluster, id,
-		    "the real backup has the HSM type %s. The simulated backup uses the real "
-		    "cluster's current HSM type instead",
+		    "the real backup's HSM type is %s, but the simulated backup uses the cluster's "
+		    "current HSM type",
 		    type);
 }
 
@@ -426,7 +427,8 @@ void lists_parse_hsm_info(
 		cluster->mode = mode;
 	else if (cluster->mode != mode)
 		lists_gap(lists, cluster, "mode",
-		    "the inventory files disagree about the cluster's mode, so localhsm used %s",
+		    "the inventory files disagree about whether the cluster is in FIPS mode, so "
+		    "localhsm assumes %s mode",
 		    cluster_mode_name(cluster->mode));
 	evidence->has_mode = true;
 }

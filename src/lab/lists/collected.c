@@ -81,7 +81,8 @@ static void add_key_store(
 	    !lists_copy_text(
 		json_text(object, "CustomKeyStoreName"), store.name, sizeof(store.name)))
 		lists_gap(lists, cluster, "a key store",
-		    "the key store's ID or name is too long: the limits are %zu and %zu bytes",
+		    "the key store's ID is longer than %zu bytes, or its name is longer than %zu "
+		    "bytes",
 		    sizeof(store.id) - 1, sizeof(store.name) - 1);
 	lists_copy_text(json_text(object, "ConnectionState"), store.state, sizeof(store.state));
 	lists_copy_text(json_text(object, "ConnectionErrorCode"), store.error, sizeof(store.error));

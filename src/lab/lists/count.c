@@ -147,8 +147,8 @@ static bool check_total(
 	if (page->total > known && page->total != tally->reported) {
 		tally->reported = page->total;
 		lists_gap(census->lists, census->cluster, page->path,
-		    "the inventory has only %zu of the %" PRIu64
-		    " keys in this key list. Run 'key list' again with --max-items %" PRIu64
+		    "the saved output contains only %zu of the %" PRIu64
+		    " keys that 'key list' found. Run 'key list' again with --max-items %" PRIu64
 		    ", or save every page",
 		    known, page->total, page->total);
 	}
@@ -311,9 +311,9 @@ static void check_listers(const struct census *census, const struct lists_page *
 		    (tally->on_page >= tally->visible && !lacks_public_key))
 			continue;
 		lists_gap(census->lists, cluster, page->path,
-		    "this key list for user %s is missing keys that another file shows. The two "
-		    "files were probably saved at different times. Remove the older file from the "
-		    "inventory",
+		    "this file lists the keys of user %s, but some keys that appear in another "
+		    "file are missing from it. The two files were probably saved at different "
+		    "times. Remove the older file from the inventory",
 		    user->name);
 		return;
 	}
@@ -360,26 +360,26 @@ static void check_user(
 	if (census->is_admin_list_complete) {
 		census->cluster->evidence->relies_on_admin = true;
 		lists_note(census->lists, census->cluster, name,
-		    "the inventory has no key list for this user. The admin's key list appears to "
-		    "be complete, and every key in it was also listed by a crypto user. localhsm "
-		    "therefore assumes that none of this user's keys are missing");
+		    "the inventory has no key list for this user. However, the admin's key list "
+		    "appears to include every key, and each of those keys is also in a crypto "
+		    "user's list. localhsm therefore assumes that the inventory already includes "
+		    "this user's keys");
 		return;
 	}
 	user->is_unlisted =
 	    tally->candidate_pages == 0 || tally->candidate_pages < tally->candidate_users;
 	if (!user->is_unlisted) {
 		lists_note(census->lists, census->cluster, name,
-		    "%zu of the key lists don't show which user they belong to. One of those lists "
-		    "might belong to this user, so localhsm assumes that the inventory includes "
-		    "this user's keys",
+		    "%zu of the saved key lists don't show which user ran 'key list'. localhsm "
+		    "assumes that one of those lists contains this user's keys",
 		    tally->candidate_pages);
 		return;
 	}
 	if (strcmp(user->name, KMS_USER) == 0)
 		lists_gap(census->lists, census->cluster, name,
 		    "the inventory has no complete key list for this user, so some keys might be "
-		    "missing. While a custom key store is connected, only KMS knows this user's "
-		    "password");
+		    "missing. You can't list this user's keys while a KMS custom key store is "
+		    "connected, because only KMS knows the password");
 	else
 		lists_gap(census->lists, census->cluster, name,
 		    "the inventory has no complete key list for this user, so some keys might be "

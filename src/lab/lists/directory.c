@@ -137,8 +137,8 @@ static int refuse_no_cluster(const char *directory, const struct lists *lists, s
 		bytes_append_format(
 		    &causes, ". %s: %s", lists->notes[i].what, lists->notes[i].reason);
 	rc = error_raisef(err, ERR_LAB,
-	    "%s doesn't describe any clusters. An inventory should include the output of 'aws "
-	    "cloudhsmv2 describe-clusters'%s",
+	    "No clusters were found in directory %s. The directory should contain the output of "
+	    "'aws cloudhsmv2 describe-clusters'%s",
 	    directory, bytes_text(&causes));
 	bytes_done(&causes);
 	return rc;

@@ -23,8 +23,8 @@ static const struct {
     [FINDING_DAMAGED] = {true, "the saved output is truncated or damaged, so entries might be "
 			       "missing. Save the output again"},
     [FINDING_TRUNCATED] = {true,
-	"SSM truncated the output. Download the complete output from S3, or run 'key list' with a "
-	"smaller --max-items value and save every page"},
+	"Systems Manager truncated the command's output. Download the complete output from S3. "
+	"Alternatively, run 'key list' with a smaller --max-items value and save every page"},
     [FINDING_TABLE] = {true,
 	"localhsm can't read the AWS CLI's table format. Save the output with --output json"},
     [FINDING_AWS_ERROR] = {true,
@@ -35,11 +35,11 @@ static const struct {
 	"'describe-clusters' output for that cluster"},
     [FINDING_SHORT_LIST] = {true,
 	"the output has fewer entries than its header reports. Save the output again"},
-    [FINDING_UNKNOWN_JSON] = {false,
-	"localhsm skipped JSON data in this file that it doesn't recognize"},
-    [FINDING_UNEVEN_WRAP] = {true, "some JSON strings are split across lines irregularly, so their "
-				   "original text can't be restored reliably. A value such as a "
-				   "key label might be missing spaces or include stray log output"},
+    [FINDING_UNKNOWN_JSON] = {false, "localhsm skipped unrecognized JSON data in this file"},
+    [FINDING_UNEVEN_WRAP] = {true,
+	"some JSON strings are broken across several lines, and localhsm might not have rejoined "
+	"them correctly. As a result, key labels and other values might have missing spaces or "
+	"contain unrelated log text"},
     [FINDING_WRAPPED_VALUE] = {false,
 	"a value spans several lines, probably because the terminal window was too narrow. "
 	"localhsm joined the lines into one value"},
@@ -50,8 +50,8 @@ static const struct {
 	"the file is not valid Unicode, so localhsm assumes that it is encoded in Windows-1252"},
     [FINDING_ZONE] = {false,
 	"the AWS CLI's text format shows a subnet's Availability Zone only if the subnet has an "
-	"HSM. localhsm assigned zones to the remaining subnets in alphabetical order, such as "
-	"us-east-1a and then us-east-1b"},
+	"HSM. For the subnets without an HSM, localhsm chose Availability Zones in alphabetical "
+	"order (for example, us-east-1a and then us-east-1b)"},
 };
 
 static const struct {

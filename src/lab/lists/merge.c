@@ -108,15 +108,14 @@ static bool check_key(
 		    "cluster");
 	if (key->is_inconsistent)
 		lists_note(lists, cluster, name,
-		    "the key is inconsistent across the real cluster's HSMs, but it is identical "
-		    "on every HSM in the twin");
+		    "the key is inconsistent across the real cluster's HSMs. In the local replica, "
+		    "the key is identical on every HSM");
 	else if (strcmp(key->view.label, "inconsistent") == 0)
 		lists_note(lists, cluster, name,
-		    "the key's label is shown as 'inconsistent', and localhsm assumes that this is "
-		    "the actual label. However, cloudhsm-cli prints the same word when a key's "
-		    "label differs between HSMs. To check, run 'key list --filter "
-		    "attr.label=inconsistent'. If that command doesn't list the key, the key's "
-		    "label differs between HSMs");
+		    "localhsm assumes that this key's label is literally 'inconsistent'. However, "
+		    "cloudhsm-cli also prints 'inconsistent' when a key's label differs between "
+		    "HSMs. To check, run 'key list --filter attr.label=inconsistent'. If that "
+		    "command doesn't list the key, the key's label differs between HSMs");
 	return true;
 }
 
@@ -134,8 +133,8 @@ static void note_absent(
 		return;
 	(OPTIONAL_ATTRIBUTES & ATTRIBUTE_BIT(attribute) ? lists_note : lists_gap)(lists, cluster,
 	    key_attribute_name(attribute),
-	    "the inventory is missing this attribute for %zu of %zu keys (for example, %s), so "
-	    "localhsm assumes the attribute's default value",
+	    "the inventory doesn't show this key attribute for %zu of %zu keys (for example, %s), "
+	    "so localhsm uses the attribute's default value",
 	    count, cluster->n_keys, first);
 	lists_mark_cause(lists, GAP_PRESUMED);
 }

@@ -41,7 +41,7 @@ static void assume_users(struct lists *lists, struct listed_cluster *cluster)
 	if (!has_admin)
 		assume_user(lists, cluster, "admin", ROLE_ADMIN,
 		    "the inventory doesn't show any admins. Every active cluster has an admin, so "
-		    "localhsm assumes that there is one with the default name");
+		    "localhsm assumes that a user named 'admin' exists");
 }
 
 static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)
@@ -50,17 +50,17 @@ static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)
 
 	if (!evidence->is_described)
 		lists_gap_presumed(lists, cluster, "cluster",
-		    "the cluster is missing from the 'describe-clusters' output, so the twin's "
+		    "the cluster is missing from the 'describe-clusters' output, so the simulated "
 		    "HSMs get new IDs and IP addresses");
 	if (!evidence->has_type)
 		lists_gap_presumed(lists, cluster, "HSM type",
-		    "the inventory doesn't show an HSM type that localhsm recognizes, so localhsm "
-		    "assumes %s",
+		    "the cluster's HSM type is missing or unrecognized, so localhsm assumes that "
+		    "the type is %s",
 		    hsm_type_name(cluster->type));
 	if (!evidence->has_mode && hsm_type_has_mode(cluster->type, CLUSTER_MODE_NON_FIPS))
 		lists_gap_presumed(lists, cluster, "mode",
-		    "the inventory doesn't show a cluster mode that localhsm recognizes, so "
-		    "localhsm assumes %s. Add the output of 'cluster hsm-info' to the inventory",
+		    "localhsm can't tell whether the cluster is in FIPS mode, so it assumes %s "
+		    "mode. Add the output of 'cluster hsm-info' to the inventory",
 		    cluster_mode_name(cluster->mode));
 	if (cluster->n_hsms > 0) {
 		if (evidence->n_serials > cluster->n_hsms)
@@ -73,11 +73,12 @@ static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)
 	}
 	if (evidence->n_serials == 0)
 		lists_gap_presumed(lists, cluster, "HSMs",
-		    "the inventory doesn't show any HSMs, so the twin has one HSM with a new ID");
+		    "the inventory doesn't show any HSMs, so the local replica gets one HSM with a "
+		    "new ID");
 	else if (evidence->is_described)
 		lists_gap_presumed(lists, cluster, "HSMs",
 		    "the HSMs' IDs and IP addresses are missing from the 'describe-clusters' "
-		    "output, so the twin's HSMs get new IDs and IP addresses");
+		    "output, so the simulated HSMs get new IDs and IP addresses");
 	for (size_t i = 0; i == 0 || i < evidence->n_serials; i++)
 		POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 }
@@ -97,7 +98,8 @@ static void find_region(struct lists *lists, struct listed_cluster *cluster)
 	}
 	lists_copy_text(estate_region_at(0), cluster->region, sizeof(cluster->region));
 	lists_note(lists, cluster, "region",
-	    "the inventory doesn't show the cluster's Region, so localhsm assumes %s",
+	    "the inventory doesn't show the cluster's Region, so localhsm assumes that the Region "
+	    "is %s",
 	    cluster->region);
 }
 
@@ -110,9 +112,10 @@ static void assume_policies(struct lists *lists, const struct listed_cluster *cl
 		approvers += cluster->users[i].role == ROLE_ADMIN && cluster->users[i].quorum;
 	if ((cluster->evidence->quorum_services & needed) != needed) {
 		(approvers >= QUORUM_MIN ? lists_gap : lists_note)(lists, cluster, "quorum values",
-		    "the inventory is missing the output of 'quorum token-sign list-quorum-values' "
-		    "(in Client SDK 3, 'getMValue 3' and 'getMValue 4'). For each missing quorum "
-		    "value, localhsm assumes that no quorum is required");
+		    "the inventory is missing the output of 'quorum token-sign "
+		    "list-quorum-values'. The equivalent Client SDK 3 commands are 'getMValue 3' "
+		    "and 'getMValue 4'. If a service's quorum value is missing, localhsm assumes "
+		    "that the service doesn't require quorum approval");
 		lists_mark_cause(lists, GAP_PRESUMED);
 	}
 	if (!cluster->evidence->has_anchors && cluster->type != HSM_TYPE_HSM1_MEDIUM)
@@ -134,16 +137,14 @@ static void note_mtls_and_key_stores(struct lists *lists, const struct listed_cl
 	else if (cluster->mtls_level != MTLS_NONE)
 		lists_note(lists, cluster, "mutual TLS", "%s",
 		    cluster->mtls_level == MTLS_CLUSTER
-			? "the real cluster enforces mutual TLS, but the twin accepts clients "
-			  "without a certificate"
-			: "some of the real cluster's HSMs "
-			  "enforce mutual TLS, but the twin "
-			  "accepts clients without a "
-			  "certificate");
+			? "the real cluster enforces mutual TLS, but the local replica doesn't "
+			  "require a client certificate"
+			: "some of the real cluster's HSMs enforce mutual TLS, but the local "
+			  "replica doesn't require a client certificate");
 	for (size_t i = 0; i < cluster->n_key_stores; i++)
 		lists_note(lists, cluster, cluster->key_stores[i].id,
-		    "this KMS custom key store uses the real cluster, but the twin doesn't "
-		    "include key stores");
+		    "this KMS custom key store uses the real cluster, but localhsm doesn't copy "
+		    "key stores to the local replica");
 }
 
 static bool shows_quorum(const struct listed_cluster *cluster)

@@ -21,13 +21,13 @@ static void check_paging(
 {
 	if (paging->continued && !paging->has_last)
 		lists_gap(lists, NULL, paging->continued,
-		    "the output ends with a NextToken, and the last page is missing. Run '%s' "
-		    "again without --max-items or --no-paginate",
+		    "the saved output is paginated, and its last page is missing. Run '%s' again "
+		    "without --max-items or --no-paginate",
 		    command);
 	else if (paging->continued)
 		lists_note(lists, NULL, paging->continued,
-		    "the '%s' output is paginated, and localhsm assumes that the inventory "
-		    "includes every page",
+		    "the output of '%s' has several pages. localhsm assumes that all of the pages "
+		    "were saved",
 		    command);
 }
 

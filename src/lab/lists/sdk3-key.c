@@ -328,11 +328,12 @@ static void make_key(struct lists *lists, struct listed_cluster *cluster,
 		mark_listed(lists, cluster, facts.owner);
 	key->has_conflict = facts.has_conflict;
 	if (!facts.values[ATTR_KEY_TYPE])
-		key->refusal = "the inventory is missing the key's attributes. Save the output of "
-			       "getAttribute for attribute 512 (all attributes)";
+		key->refusal =
+		    "the inventory is missing the key's attributes. Run getAttribute with "
+		    "attribute number 512, which returns all attributes, and save the output";
 	else if (facts.owner == 0)
 		key->refusal =
-		    "the inventory is missing the key's owner. Save the output of getKeyInfo";
+		    "the inventory doesn't show who owns the key. Save the output of getKeyInfo";
 	else if (key->view.owner[0] == '\0')
 		key->refusal = "the ID of the key's owner doesn't match any known crypto user. "
 			       "Save the output of listUsers";
@@ -348,8 +349,8 @@ void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)
 	if (cluster->evidence->numbered_file)
 		lists_note(lists, cluster, cluster->evidence->numbered_file,
 		    "the file doesn't include the command that produced it. localhsm assumes that "
-		    "the number in the file name identifies the key or user that the command "
-		    "queried");
+		    "the number in the file name is the key handle or user ID that was passed to "
+		    "the command");
 	for (size_t i = 0; i < count; i++) {
 		const struct sdk3_response *response = &cluster->evidence->responses[i];
 

@@ -93,14 +93,15 @@ void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const c
 		if (merge_user(known, user))
 			return;
 		lists_gap(lists, cluster, what,
-		    "the inventory files disagree about this user. localhsm used the settings that "
-		    "it read first");
+		    "the inventory files disagree about this user. localhsm used the user's "
+		    "settings from the first file that it read");
 		if (is_other_server)
 			record_hsm_conflict(lists, cluster, known, user);
 		else
 			known->is_presumed = true;
 	} else if (!lists_copy_username(name, named.name)) {
-		lists_gap(lists, cluster, what, "this is not a valid HSM username");
+		lists_gap(
+		    lists, cluster, what, "the user was ignored because the username is not valid");
 	} else if (cluster->n_users == HSM_USERS_MAX) {
 		lists_gap(lists, cluster, what,
 		    "the user was ignored because an HSM can't have more than %d users",
@@ -131,16 +132,16 @@ static void note_user(struct lists *lists, const struct listed_cluster *cluster,
 {
 	if (lacks_members(object))
 		lists_note(lists, cluster, what,
-		    "the 'user list' output is missing this user's 'locked' or 'mfa' field, so "
-		    "localhsm assumes that the missing setting is disabled");
+		    "the 'user list' output is missing this user's 'locked' or 'mfa' field. By "
+		    "default, localhsm assumes that a user is not locked and doesn't use MFA");
 	if (is_inconsistent(object))
 		lists_note(lists, cluster, what,
-		    "the user is inconsistent across the real cluster's HSMs. In the twin, the "
-		    "user exists on every HSM and is not locked");
+		    "the user is inconsistent across the real cluster's HSMs. In the local "
+		    "replica, the user exists on every HSM and is not locked");
 	if (has_inconsistent_registration(object))
 		lists_note(lists, cluster, what,
 		    "the user's signing key for MFA or quorum approval differs across the real "
-		    "cluster's HSMs. In the twin, that signing key is not registered");
+		    "cluster's HSMs. In the local replica, that signing key is not registered");
 }
 
 void lists_parse_user(
@@ -171,8 +172,8 @@ void lists_parse_user(
 		    "this version of localhsm doesn't recognize the role %s", role);
 	} else if (user.role == ROLE_NONE) {
 		lists_gap_presumed(lists, cluster, what,
-		    "the user has different roles on different HSMs ('user list' shows '%s'), "
-		    "which a twin can't reproduce",
+		    "the user has different roles on different HSMs, so 'user list' shows the role "
+		    "as '%s'. The local replica can't reproduce this inconsistency",
 		    role);
 		if (lists_copy_username(name, kept))
 			lists_add_text(lists, &cluster->evidence->mixed_role_users,
@@ -193,8 +194,8 @@ void lists_parse_anchor(
 	    strcmp(json_text(object, "cluster-coverage"), inconsistent) != 0)
 		return;
 	lists_note(lists, cluster, "a trust anchor",
-	    "the trust anchor is missing from some of the real cluster's HSMs, but every HSM in "
-	    "the twin has it");
+	    "the trust anchor is missing from some of the real cluster's HSMs. In the local "
+	    "replica, every HSM has the trust anchor");
 	if (cluster->n_anchors <= 64)
 		cluster->evidence->inconsistent_anchors |= UINT64_C(1) << (cluster->n_anchors - 1);
 }
@@ -209,14 +210,16 @@ void lists_parse_enforcement(
 		level++;
 	if (strcmp(name, mtls_level_name(level)) != 0) {
 		lists_gap(lists, cluster, "mutual TLS",
-		    "this version of localhsm doesn't recognize the enforcement level '%s'", name);
+		    "this version of localhsm doesn't recognize the mutual TLS enforcement level "
+		    "'%s'",
+		    name);
 	} else if (!cluster->has_mtls_level) {
 		cluster->mtls_level = level;
 		cluster->has_mtls_level = true;
 	} else if (cluster->mtls_level != level) {
 		lists_gap(lists, cluster, "mutual TLS",
-		    "the inventory files disagree about the enforcement level, so localhsm used "
-		    "the first value");
+		    "the inventory files disagree about the mutual TLS enforcement level, so "
+		    "localhsm used the first value that it read");
 	}
 }
 
@@ -232,8 +235,8 @@ void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
 		cluster->quorum[service] = (unsigned)value;
 	else if (cluster->quorum[service] != value)
 		lists_gap(lists, cluster, quorum_service_name(service),
-		    "the inventory files disagree about this quorum value, so localhsm used the "
-		    "first value");
+		    "the inventory files disagree about this service's quorum value, so localhsm "
+		    "used the first value that it read");
 	cluster->evidence->quorum_services |= bit;
 }
 

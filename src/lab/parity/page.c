@@ -152,8 +152,8 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	page_quote(page, json_text(guess, "name"));
 	page_say(page, ": ");
 	if (has(guess, "kind", "text")) {
-		page_say(page, "The real cluster's response doesn't match the following localhsm "
-			       "error message: ");
+		page_say(page, "The real cluster responded differently than localhsm. localhsm "
+			       "prints the following error message: ");
 		page_quote(page, json_text(guess, "text"));
 	} else {
 		page_say_visible(page, json_text(guess, "text"));
@@ -170,7 +170,7 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	for (const struct json *name = first(guess, "steps"); name; name = json_next(name))
 		put_evidence(page, find(steps, "step", json_string(name)));
 	if (json_member(guess, "line")) {
-		page_say(page, "If you maintain localhsm, you can fix this message by using the "
+		page_say(page, "To correct this error message in localhsm's source code, use the "
 			       "following line in include/base/errors.def: ");
 		page_quote(page, json_text(guess, "line"));
 		page_end_block(page, PAGE_DETAIL);
@@ -232,8 +232,8 @@ static void put_other_guesses(struct page *page, const struct json *report)
 		return;
 	page_put(page, PAGE_HEADING, "Confirmed and open guesses");
 	page_put(page, PAGE_PARAGRAPH,
-	    "The following lists name the assumptions that localhsm makes about AWS. To see a "
-	    "description of each assumption, use --output json.");
+	    "localhsm's assumptions about AWS are listed below by name. To see a description of "
+	    "each assumption, use --output json.");
 	put_names(page, "The real cluster's output confirms these assumptions", guesses, "result",
 	    "confirmed", "name");
 	put_names(page, "The real cluster's output neither confirms nor refutes these assumptions",
@@ -260,20 +260,21 @@ static void put_facts(struct page *page, const struct json *report)
 	    json_text(report, "mode"), COUNTED(number(report, "hsms"), "HSM"));
 	page_fact(page, "Cluster");
 	page_say(page, "%s",
-	    number(report, "level") == 1 ? "Level 1 (ran read-only commands without logging in)"
-					 : "Level 2 (created and deleted test users and keys)");
+	    number(report, "level") == 1
+		? "The probe script ran read-only commands and didn't log in (level 1)"
+		: "The probe script created and deleted test users and keys (level 2)");
 	page_fact(page, "Probe");
 	page_say(page, "%zu of %zu compared", number(report, "compared"), n_steps);
 	page_fact(page, "Steps");
 	if (json_bool(json_member(report, "self-check")))
 		page_say(page,
-		    "The steps rely on %zu assumptions about AWS, which only a real cluster can "
-		    "confirm",
+		    "These results depend on %zu assumptions about AWS. To confirm the "
+		    "assumptions, run the probe script on a real cluster",
 		    json_count(json_member(report, "guesses")));
 	else
 		page_say(page,
 		    "The real cluster confirmed %zu of localhsm's assumptions about AWS and "
-		    "refuted %zu. The results for another %zu were inconclusive",
+		    "refuted %zu. Another %zu assumptions are still unconfirmed",
 		    count_guesses(report, "confirmed"), count_guesses(report, "refuted"),
 		    count_guesses(report, "open"));
 	page_fact(page, "Guesses");
@@ -288,9 +289,9 @@ void parity_write_page(struct bytes *out, const struct json *report, struct page
 		page_put(&page, PAGE_PARAGRAPH, "%s.", json_string(note));
 	put_facts(&page, report);
 	page_put(&page, PAGE_PARAGRAPH,
-	    "Each step is a cloudhsm-cli command that the probe script ran on the real cluster, "
-	    "and again on a temporary localhsm cluster. A step has the same outcome if it "
-	    "succeeded on both clusters or failed on both.");
+	    "Each step is a cloudhsm-cli command that ran on both the real cluster and a temporary "
+	    "localhsm cluster. \"Same outcome\" means that the command succeeded on both clusters "
+	    "or failed on both.");
 	for (enum verdict verdict = LENIENT; verdict < SAME; verdict++)
 		put_steps(&page, first(report, "steps"), &parity_verdicts[verdict]);
 	put_findings(&page, first(report, "findings"));

@@ -67,7 +67,7 @@ static int raise_invalid_field(void *context, const struct json_fault *fault)
 
 	if (fault->kind == JSON_FAULT_MISSING)
 		return error_raisef(reader->err, ERR_LAB,
-		    INVALID_RECORDING("The record is missing the required field '%s'"),
+		    INVALID_RECORDING("The JSON record is missing the required field '%s'"),
 		    reader->path, reader->line, fault->name);
 	return error_raisef(reader->err, ERR_LAB,
 	    INVALID_RECORDING("The field '%s' has an invalid value"), reader->path, reader->line,
@@ -85,9 +85,9 @@ static int check_header(struct recording_reader *reader, const struct json *head
 		    reader, "The file doesn't start with the header that the probe script writes");
 	if (json_number(format) != FORMAT)
 		return error_raisef(reader->err, ERR_LAB,
-		    "%s uses recording format %g, but this version of localhsm reads only format "
-		    "%d. "
-		    "Use the version of localhsm that the probe script came from",
+		    "File %s has format version %g, but this version of localhsm reads only format "
+		    "version %d. Use the localhsm release that included your copy of the probe "
+		    "script",
 		    reader->path, json_number(format), FORMAT);
 	if (date && fnmatch("[0-9][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]", date, 0) != 0)
 		return raise_invalid_field(reader, &(struct json_fault){JSON_FAULT_VALUE, "date"});
@@ -103,13 +103,13 @@ static int add_step(struct recording_reader *reader, const struct json *record)
 
 	if (json_member(record, "format"))
 		return raise_invalid(
-		    reader, "The file contains a second recording, which starts on this line");
+		    reader, "The output of a second run of the probe script starts on this line");
 	if (json_count(steps) == STEPS_MAX)
 		return error_raisef(reader->err, ERR_LAB,
-		    INVALID_RECORDING("The recording has more than %d steps"), reader->path,
-		    reader->line, STEPS_MAX);
+		    INVALID_RECORDING("The file contains the results of more than %d commands"),
+		    reader->path, reader->line, STEPS_MAX);
 	if (json_member(steps, name))
-		return raise_invalid(reader, "This step appears twice in the recording");
+		return raise_invalid(reader, "The file contains two results for the same step");
 	rc = json_read_object(&members, record, step_fields, ARRAY_LENGTH(step_fields), NULL);
 	if (rc == 0 && !json_set(steps, name, json_copy(record)))
 		rc = error_raise(reader->err, ERR_MEMORY);
@@ -125,9 +125,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    INVALID_RECORDING(
-			"The record that starts on this line isn't valid JSON. Counting from the "
-			"start of the record, the syntax error is at %s"),
+		    INVALID_RECORDING("The record that starts on this line isn't valid JSON. "
+				      "Within the record, the syntax error is at %s"),
 		    reader->path, reader->line, reason);
 	if (!recording->header) {
 		recording->header = record;
@@ -177,10 +176,10 @@ static int read_records(struct recording_reader *reader, const char *text)
 	if (rc == 0 && json_count(recording->steps) == 0)
 		return error_raisef(reader->err, ERR_LAB,
 		    recording->header
-			? "%s contains no results, because the probe script stopped before it ran "
-			  "any commands. Run the probe script again"
-			: "%s isn't a probe recording. To create one, run 'bash probe >FILE' on a "
-			  "CloudHSM client host",
+			? "File %s contains no results, because the probe script stopped before it "
+			  "ran any commands. Run the probe script again"
+			: "File %s doesn't contain output from localhsm's probe script. To create "
+			  "the file, run 'bash probe >FILE' on a CloudHSM client host",
 		    reader->path);
 	return rc;
 }
@@ -196,8 +195,7 @@ int recording_read(const char *path, struct recording *recording, struct error *
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0 && memchr(text.start, '\0', text.len))
 		rc = error_raisef(err, ERR_LAB,
-		    "%s isn't a text file. If the recording is compressed, decompress it first",
-		    path);
+		    "%s isn't a text file. If the file is compressed, decompress it first", path);
 	if (rc == 0)
 		rc = read_records(&(struct recording_reader){recording, path, 1, err}, text.start);
 	decoded_done(&text);

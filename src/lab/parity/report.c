@@ -128,34 +128,33 @@ static void write_notes(struct json_writer *out, const struct recording *recorde
 	json_write_array(out, "notes");
 	if (json_bool(json_member(recorded->header, "simulated")))
 		json_write_text(out, NULL,
-		    "This recording was created with localhsm, not with a real cluster. The "
+		    "The probe script was run against localhsm, not against a real cluster. The "
 		    "results therefore don't show how AWS behaves");
 	if (recorded->cut_line > 0)
 		write_format(out, NULL,
-		    "The recording is truncated. The partial record on line %zu was ignored",
+		    "The probe script's output file is truncated. The partial record on line %zu "
+		    "was ignored",
 		    recorded->cut_line);
 	if (!recorded->end)
 		write_format(out, NULL,
-		    "The recording is incomplete, because the probe's final record is missing%s",
+		    "The probe script's output file is incomplete: its final record is missing%s",
 		    json_number(json_member(recorded->header, "level")) > 1
-			? ". The probe might have left test users and keys on the cluster. To "
-			  "delete "
-			  "them, run the probe again with --clean"
+			? ". The probe script might have left test users and keys on the cluster. "
+			  "To delete them, run the script again with --clean"
 			: "");
 	if (n_left > 0)
 		write_format(out, NULL,
-		    "The probe couldn't delete %zu of the test users and keys that it created. To "
-		    "delete them, run the probe again with --clean",
+		    "The probe script couldn't delete %zu of the test users and keys that it "
+		    "created. To delete them, run the script again with --clean",
 		    n_left);
 	if (recorded->n_skipped == 1)
 		write_format(out, NULL,
-		    "Line %zu of the recording was ignored, because it isn't a JSON record",
+		    "Line %zu of the input file was ignored, because it isn't a JSON record",
 		    recorded->first_skipped);
 	if (recorded->n_skipped > 1)
 		write_format(out, NULL,
-		    "%zu lines of the recording were ignored, because they aren't JSON records. "
-		    "The "
-		    "first is line %zu",
+		    "%zu lines of the input file were ignored, because they aren't JSON records. "
+		    "The first ignored line is line %zu",
 		    recorded->n_skipped, recorded->first_skipped);
 	json_write_end(out);
 }
@@ -171,12 +170,12 @@ static const char *const findings[FINDINGS] = {
     [KIND_ERROR] =
 	"The exit status for failed commands differs between localhsm and the real cluster",
     [KIND_USAGE] = "The exit status for usage errors differs between localhsm and the real cluster",
-    [KIND_STARTUP_ERROR] =
-	"The exit status for startup errors differs between localhsm and the real cluster",
-    [KIND_SILENT] =
-	"The exit status for silent failures differs between localhsm and the real cluster",
+    [KIND_STARTUP_ERROR] = "When cloudhsm-cli fails to start, its exit status differs between "
+			   "localhsm and the real cluster",
+    [KIND_SILENT] = "When a command fails without a message, its exit status differs between "
+		    "localhsm and the real cluster",
     [EXTRA_OUTPUT] =
-	"The recorded output contains prompts or log lines that localhsm doesn't print",
+	"The real cluster's output contains prompts or log lines that localhsm doesn't print",
 };
 
 static bool has_finding(const struct step *step, unsigned finding)
@@ -290,9 +289,10 @@ int parity_compare(const struct recording *local, const struct journal_report *j
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)
 		rc = error_raise(err, ERR_LAB,
-		    "The recording contains no steps that can be compared. Either the steps didn't "
-		    "complete, or a different version of the probe script recorded them. Create a "
-		    "new recording with the probe script from this version of localhsm");
+		    "The file contains no results that can be compared. Either the recorded "
+		    "commands didn't finish, or the file came from a different version of the "
+		    "probe script. Create the file again, using the probe script from this version "
+		    "of localhsm");
 	for (size_t i = 0; i < comparison.n_steps; i++)
 		step_done(&comparison.steps[i]);
 	free(comparison.steps);

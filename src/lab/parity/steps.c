@@ -18,29 +18,31 @@ const struct verdict_strings parity_verdicts[VERDICTS] = {
 	"strict. A script that works on a real cluster can fail in localhsm.",
 	"This step failed in localhsm, but succeeded on the real cluster"},
     [FIELDS] = {"fields", "Steps with different output fields",
-	"These commands succeeded on both clusters, but their output has different fields or "
-	"values. This matters if your scripts read those fields.",
-	"This step returned different fields or values on the real cluster"},
+	"These commands succeeded on both clusters, but the two clusters returned different fields "
+	"or values. This matters if your scripts read those fields.",
+	"For this step, localhsm and the real cluster returned different fields or values"},
     [WORDING] = {"wording", "Steps with different error messages",
 	"These commands failed on both clusters, but with different error messages. This matters "
 	"if your scripts parse error messages.",
-	"This step failed with a different error message on the real cluster"},
+	"For this step, localhsm and the real cluster returned different error messages"},
     [SAME] = {"same"},
 };
 
 const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
-    [SKIP_NOT_RECORDED] = {"not recorded", "These steps are missing from the recording"},
-    [SKIP_UNKNOWN] = {"unknown to this version",
-	"These steps are in the recording, but this version of the probe doesn't have them"},
+    [SKIP_NOT_RECORDED] = {"not recorded",
+	"The following steps have no results from the real cluster"},
+    [SKIP_UNKNOWN] = {"unknown to this version", "The following steps ran on the real cluster, but "
+						 "aren't in this version of the probe script"},
     [SKIP_CHANGED] = {"changed since the recording",
-	"The commands for these steps have changed since the recording was created"},
+	"The probe script's commands for the following steps have changed since the script ran on "
+	"the real cluster"},
     [SKIP_TIMED_OUT] = {"timed out", "These steps timed out on at least one cluster"},
     [SKIP_DIVERGED] = {"needs a step with another outcome",
 	"These steps depend on an earlier step that succeeded on only one of the clusters"},
     [SKIP_BLOCKED] = {"blocked",
-	"The probe skipped these steps on one cluster, because a prerequisite step failed"},
-    [SKIP_BLOCKED_BOTH] = {"blocked on both sides",
-	"The probe skipped these steps on both clusters, because a prerequisite step failed"},
+	"The probe script skipped these steps on one cluster, because a prerequisite step failed"},
+    [SKIP_BLOCKED_BOTH] = {"blocked on both sides", "The probe script skipped these steps on both "
+						    "clusters, because a prerequisite step failed"},
 };
 
 /*

@@ -113,7 +113,7 @@ class CollectTest(Case):
                 ("cloudhsm-cli", "exit 1", "the cluster did not respond"),
                 ("cloudhsm-cli", "kill -KILL $COLLECT_PID", "did not finish"),
                 ("cp", 'case $1 in */keys.json) head -c 9 "$1" >"$2"; exit 1; esac', "did not finish"),
-                ("aws", "export AWS_REGION=eu-west-1", "Check --region"),
+                ("aws", "export AWS_REGION=eu-west-1", "Check that the Region"),
                 ("aws", "echo expired >&2; exit 255", "backups.json: describe-backups failed: expired")):
             with self.subTest(script=script):
                 self.estate.restore()
@@ -152,7 +152,7 @@ class CollectTest(Case):
                         .split(), as_user=lab.ALICE)
         result = self.collect(people=ALICE + BOB + ADMIN)
         self.assertWhole(result)
-        self.assertIn("note: no credentials were specified for carol", result.stderr)
+        self.assertIn("note: no credentials were specified for user carol", result.stderr)
         twin = self.twin()
         self.assertTrue(twin["complete"])
         self.assertEqual([each["what"] for each in twin["differences"] if "admin's key list" in each["reason"]],
@@ -211,7 +211,7 @@ class CollectTest(Case):
         self.estate.write("state", "")
         result = self.collect(people=people)
         self.assertWhole(result)
-        self.assertIn("might repeat a failed login as kmsuser", result.stderr)
+        self.assertIn("might try it again and lock user kmsuser", result.stderr)
 
     def test_two_regions(self):
         other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
@@ -311,7 +311,7 @@ class CollectTest(Case):
         result = self.collect(f"--cluster-id {self.cluster} --cluster-id {other} new",
                               2 * "crypto-user alice:mistaken\n" + BOB)
         self.assertGap(result, "alice: the 'key list' command failed: Incorrect authentication credentials", "new")
-        self.assertIn("lock the user out", result.stderr)
+        self.assertIn("lock out user alice", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
         self.assertGap(self.collect(f"--cluster-id {self.cluster} new"), "alice: the login was skipped", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
@@ -328,7 +328,7 @@ class CollectTest(Case):
         result, logins = night()
         self.assertEqual((logins, self.keys("new")["listed_by"]), (1, ["alice", "bob"]))
         self.assertGap(result, "an earlier login was rejected", "new")
-        marker = pathlib.Path(re.search("until you modify nightly or remove (.*)", result.stderr)[1])
+        marker = pathlib.Path(re.search("credentials file nightly or remove the file (.*)", result.stderr)[1])
         self.assertRegex(marker.read_text(),
                          r"\AA login was rejected with this version of the credentials file: "
                          r"inode \d+, modified [-\d:.T]+\n\Z")
@@ -421,7 +421,7 @@ class KeyStore(Case):
             self.assertGap(result, "kmsuser: the 'key list' command failed", directory)
             self.assertEqual(self.marks(directory), 2 * ["kmsuser"])
             before_failure = result.stderr.partition("kmsuser: the 'key list' command failed")[0]
-            self.assertEqual("lock KMS out" in before_failure, number == 0)
+            self.assertEqual("KMS would lose access" in before_failure, number == 0)
         shutil.rmtree(self.estate.path("state"))
         self.wrap("aws", "export AWS_REGION=eu-west-1")
         self.assertGap(self.collect(people=ADMIN + KMS_USER),

@@ -117,7 +117,7 @@ class ParityTest(LabTest):
         _, cut, incomplete, skipped = result.data["notes"]
         self.assertIn(f"partial record on line {text.count(chr(10)) + 1} ", cut)
         self.assertIn("final record is missing", incomplete)
-        self.assertIn("Line 1 of the recording was ignored", skipped)
+        self.assertIn("Line 1 of the input file was ignored", skipped)
 
     def test_last_record_says_what_is_left(self):
         notes = parity(self.estate, self.text + '{"end":true,"left":["user lhprobe_a"]}\n').data["notes"]
@@ -127,19 +127,19 @@ class ParityTest(LabTest):
         header, first, *rest = self.text.splitlines(keepends=True)
         many = "".join(f'{{"step":"{number}","words":"","out":"","err":""}}\n' for number in range(4001))
         for content, message in [
-                ("", "isn't a probe recording"), (header[:50], "isn't a probe recording"),
-                (header, "contains no results"), (first, "line 1: The file doesn't start with the header"),
+                ("", "doesn't contain output from"), (header[:50], "doesn't contain output from"),
+                (header, "no results, because"), (first, "line 1: The file doesn't start with the header"),
                 (gzip.compress(self.text.encode()), "decompress it"),
                 (header + first[:90] + "\n" + rest[0], "line 2: The JSON record on this line is incomplete"),
                 (header + "{step}", "line 2: The record that starts on this line isn't valid JSON"),
-                (header + first + first, "line 3: This step appears twice"),
-                (self.text * 2, "contains a second recording"), (header + many, "more than 4000 steps"),
+                (header + first + first, "line 3: The file contains two results"),
+                (self.text * 2, "a second run of the probe"), (header + many, "more than 4000 commands"),
                 (header + " " * 2 ** 24, "too large"), (header + '{"step":"a"}', "missing the required field 'words'"),
-                (self.text.replace('"format":1', '"format":2'), "uses recording format 2"),
+                (self.text.replace('"format":1', '"format":2'), "has format version 2"),
                 (self.text.replace('"simulated":true,', ""), "missing the required field 'simulated'"),
                 (self.text.replace('"hsms":2', '"hsms":29'), "'hsms' has an invalid value"),
                 (self.text.replace('"mode":"FIPS"', '"mode":"$(touch ran)"'), "'mode' has an invalid value"),
-                (self.text.replace('"words":"', '"words":"0'), "contains no steps that can be compared")]:
+                (self.text.replace('"words":"', '"words":"0'), "contains no results that can be compared")]:
             with self.subTest(message=message):
                 result = parity(self.estate, content)
                 self.assertRefused(result)

@@ -125,7 +125,7 @@ class LevelTwoTest(LabTest):
             **dict.fromkeys({*followers, "admin-key-list", "key-order"}, "needs a step with another outcome")})
         self.assertEqual([(each["text"], each.get("here"), each["there"]) for each in report["findings"]], [
             ("The exit status for failed commands differs between localhsm and the real cluster", "1", "0"),
-            ("The recorded output contains prompts or log lines that localhsm doesn't print", None,
+            ("The real cluster's output contains prompts or log lines that localhsm doesn't print", None,
              "INFO {connection: 1} is up")])
         self.assertEqual({name: guess.get("line") for name, guess in guesses(report, "refuted").items()}, {
             "USERNAME_CHARACTER": r'''ERROR(414, USERNAME_CHARACTER, CLASS_ANSWER, "The \"name\" cannot have '{}' in '''

@@ -218,7 +218,7 @@ class Forms(LabTest):
         self.assertRefused(self.twin("--credentials", "people"), re.compile("people: line 1: "))
         self.assertRefused(self.estate.run("localhsm", "twin", "lists"), re.compile("No password was specified"))
         os.remove(self.estate.path("lists", "clusters.json"))
-        self.assertRefused(self.twin(), re.compile("lists doesn't describe any clusters"))
+        self.assertRefused(self.twin(), re.compile("No clusters were found in directory .*lists"))
         if self.estate.schema:
             self.assertEqual(self.estate.lab_command("status").data["clusters"], [])
         else:

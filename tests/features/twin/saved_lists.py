@@ -79,7 +79,7 @@ class Lists(LabTest):
             with self.subTest(way):
                 self.assertIn(words, gaps_of(result.data, way))
         self.assertEqual(next(iter(result.data.items())), ("complete", False))
-        self.assertRegex(result.stderr, r"\AWarning: The twin is incomplete")
+        self.assertRegex(result.stderr, r"\AWarning: The local replica is incomplete")
         return estate
 
     def test_ways_to_save(self):
@@ -260,7 +260,7 @@ class Lists(LabTest):
         self.assertEqual([each["mode"] for each in result.data["clusters"]], ["NON_FIPS", "FIPS"])
         self.assertEqual(gaps_of(result.data, "b"), "")
         self.assertIn("localhsm assumes FIPS", gaps_of(result.data, "c"))
-        self.assertIn("clusters: the output ends with a NextToken", result.stderr)
+        self.assertIn("clusters: the saved output is paginated", result.stderr)
         self.assertIn("stray/keys: localhsm can't tell which cluster", result.stderr)
 
     def test_blue_green_of_saved_lists(self):

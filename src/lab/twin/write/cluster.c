@@ -289,8 +289,8 @@ static int keep_address(
 	if (rc == 0 && taken)
 		builder->rejections->report_rejection(builder->rejections->context, builder->listed,
 		    ip,
-		    "another simulated HSM already uses this IP address, so the twin's HSM "
-		    "has a different address");
+		    "another simulated HSM already uses this IP address, so the new HSM was "
+		    "assigned a different address");
 	else if (rc == 0)
 		memcpy(row->ip, ip, sizeof(row->ip));
 	return rc;
@@ -495,8 +495,8 @@ static int add(struct cluster_builder *builder, const char *clone_of, struct hsm
 	if (rc == 0 && found) {
 		cluster_row_done(&existing);
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s already exists in this simulated AWS account. To create the twin "
-		    "in a separate account, set LOCALHSM_HOME and LOCALHSM_CLIENT to new "
+		    "Cluster %s already exists in this simulated AWS account. To create the "
+		    "replica in a separate account, set LOCALHSM_HOME and LOCALHSM_CLIENT to new "
 		    "directories",
 		    builder->listed->cluster_id);
 	}

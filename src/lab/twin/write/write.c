@@ -88,8 +88,8 @@ static void replace_unknown_region(struct lists *twin, struct listed_cluster *cl
 	if (estate_is_region(cluster->region))
 		return;
 	lists_note(twin, cluster, cluster->region,
-	    "this version of localhsm doesn't recognize the cluster's Region, so the twin uses "
-	    "Region %s",
+	    "this version of localhsm doesn't recognize the cluster's Region, so the local replica "
+	    "uses Region %s",
 	    other);
 	memcpy(cluster->region, other, strlen(other) + 1);
 	cluster->shown &= ~(unsigned)SHOWN_REGION;
