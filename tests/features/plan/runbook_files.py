@@ -149,7 +149,7 @@ class LauncherTest(Case):
         for name in "__pycache__", "gate", ".hidden", "to_kms.py":
             with self.subTest(name=name):
                 (self.book / "runbook" / name).mkdir()
-                self.assertIn(f"runbook/{name} is not part of this runbook", self.launch(1))
+                self.assertIn(f"runbook/{name}. Python might load it instead", self.launch(1))
                 (self.book / "runbook" / name).rmdir()
         (self.book / "runbook" / "gate.py").unlink()
         self.assertIn("runbook/gate.py is missing", self.launch(1))
