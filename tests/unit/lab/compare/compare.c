@@ -928,9 +928,9 @@ START_TEST(clusters_that_cannot_be_compared_are_refused)
 	refuse_with(source.cluster_id, source.cluster_id, "compared with itself");
 	refuse_with(source.cluster_id, "cluster-aaaaaaaaaaa", "There is no cluster cluster-aaa");
 	refuse_with("", source.cluster_id, "There is no cluster");
-	refuse_with(source.cluster_id, fresh, "must be ACTIVE");
+	refuse_with(source.cluster_id, fresh, "Only an ACTIVE cluster");
 	succeed(delete_hsm(destination.cluster_id, destination.hsm_id));
-	refuse_with(destination.cluster_id, source.cluster_id, "it has no HSM");
+	refuse_with(destination.cluster_id, source.cluster_id, "has no HSMs");
 }
 END_TEST
 
