@@ -48,9 +48,9 @@ static void print_guess(enum guess_id id, struct bytes *out)
 	man_sentences(guess_text(id), out);
 	if (guess_is_standing(id))
 		bytes_append_text(out, "Reports don't list this guess.\n");
-	if (guess_other_answer(id)) {
+	if (guess_alternative(id)) {
 		bytes_append_text(out, ".Pp\n");
-		man_sentences(guess_other_answer(id), out);
+		man_sentences(guess_alternative(id), out);
 		bytes_append_format(
 		    out, "To simulate this, use\n.Fl -guess Cm %s .\n", guess_name(id));
 	}

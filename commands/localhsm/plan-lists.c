@@ -60,12 +60,12 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 		    "migrate. Collect the inventory again, and pass the source cluster's ID to the "
 		    "collect script with --cluster-id. The inventory contains descriptions of "
 		    "these clusters: %s",
-		    lists_name_clusters(lists, &ids));
+		    lists_format_cluster_ids(lists, &ids));
 	else if (count > 1)
 		rc = error_raisef(err, ERR_USAGE,
 		    "the inventory contains %zu clusters, so you must specify one with "
 		    "--source-cluster-id. The cluster IDs are %s",
-		    lists->n_clusters, lists_name_clusters(lists, &ids));
+		    lists->n_clusters, lists_format_cluster_ids(lists, &ids));
 	bytes_done(&ids);
 	return rc;
 }
@@ -103,13 +103,13 @@ static int make_twin(
 	 * Planning never restores a backup or uses key material. Skip creating the backups and
 	 * generating real RSA keys, because those are the slowest steps.
 	 */
-	lists->has_stand_ins = true;
+	lists->uses_placeholder_keys = true;
 	for (size_t i = 0; i < lists->n_clusters; i++)
 		lists->clusters[i].skips_backups = true;
 	if (rc == 0 && secret_set_text(&passwords.common, PASSWORD) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
-		rc = twin_give_passwords(lists, &passwords, err);
+		rc = twin_assign_passwords(lists, &passwords, err);
 	if (rc == 0)
 		rc = host_open_estate(host, true, err);
 	if (rc == 0)

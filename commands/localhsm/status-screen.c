@@ -258,7 +258,7 @@ static void put_findings(struct bytes *out, const struct check_report *checks, c
 			bytes_append_char(out, ':');
 			put_wrapped(out, first->subject, strlen(first->subject), "    ");
 		}
-		bytes_append_text(out, and_more(group.count, 1).text);
+		bytes_append_text(out, plural_and_more(group.count, 1).text);
 	}
 	if (group.first && !output_is_terminal())
 		put_wrapped(out, SEE_CHECK, strlen(SEE_CHECK), "  ");

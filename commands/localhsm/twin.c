@@ -261,7 +261,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = lists_read(args_text(args, OPT_DIRECTORY), &twin, err);
 	if (rc == 0)
-		rc = twin_give_passwords(&twin, &passwords, err);
+		rc = twin_assign_passwords(&twin, &passwords, err);
 	/* Defer Ctrl-C from here on, so that partial changes can be rolled back. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)

@@ -41,7 +41,7 @@ const char *guess_text(enum guess_id id);
  * Returns a sentence that describes what AWS might do if the assumption is wrong, or NULL if no
  * alternative behavior is defined.
  */
-const char *guess_other_answer(enum guess_id id);
+const char *guess_alternative(enum guess_id id);
 /*
  * Returns true if guesses.def marks the assumption as STANDING, which means that reports omit it.
  */

@@ -59,7 +59,7 @@ MUST_CHECK bool sandbox_describe(const char *directory, const struct bytes *plac
  * Advertises the sandbox in this process's name, and makes the process adopt orphaned descendants.
  * The process must be single-threaded.
  */
-MUST_CHECK bool sandbox_keep(const char *directory);
+MUST_CHECK bool sandbox_become_keeper(const char *directory);
 
 /* Whether this process runs inside a sandbox. The result is determined once and then cached. */
 

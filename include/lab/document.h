@@ -30,8 +30,8 @@ const char *screen_colour(enum page_tone tone);
 
 /*
  * Wraps each line of 'text' to the given width, and removes the SCREEN_UNBROKEN markers. Also
- * removes the color sequences if 'has_colour' is false.
+ * removes the color sequences if 'has_color' is false.
  */
-void screen_fit(struct bytes *text, size_t columns, bool has_colour);
+void screen_fit(struct bytes *text, size_t columns, bool has_color);
 
 #endif

@@ -126,7 +126,8 @@ void key_record_make(
  * Fills in unknown properties of 'key' from 'other'. Only the properties in the mask 'facts' are
  * copied. Strings are borrowed from 'other'.
  */
-void key_record_complete(struct key_record *key, const struct key_record *other, uint64_t facts);
+void key_record_fill_unknown(
+    struct key_record *key, const struct key_record *other, uint64_t facts);
 /* These setters store the string pointer without copying the string. */
 void key_record_set_label(struct key_record *key, const char *label);
 void key_record_set_owner(struct key_record *key, const char *owner);
@@ -224,7 +225,7 @@ enum key_match key_same_material(
 enum material_test {
 	POSSIBLE_MATERIAL, /* key_same_material() doesn't return MATCH_DIFFERENT. */
 	/* The keys may be the same, and their public keys or key check values are equal. */
-	ALIKE_MATERIAL,
+	EQUAL_EVIDENCE,
 	SAME_MATERIAL, /* key_same_material() returns MATCH_SAME. */
 	/* The simulated key material is identical, even if it is only dummy material. */
 	EQUAL_FINGERPRINT,

@@ -57,7 +57,7 @@ struct listed_user {
 	bool mfa, quorum;
 	/* 1-based index of the user's dummy signing key, or 0 if the user has none. */
 	size_t material;
-	/* Borrowed pointer, which is NULL until twin_give_passwords() sets it. */
+	/* Borrowed pointer, which is NULL until twin_assign_passwords() sets it. */
 	const struct secret *password;
 };
 
@@ -214,7 +214,7 @@ struct lists_note {
 	const char *reason; /* The explanation, as a sentence with no final period. */
 	bool is_gap;        /* True if the problem makes the inventory incomplete. */
 	enum gap_cause cause;
-	bool is_of_backups; /* True if the note concerns only backups. */
+	bool is_about_backups; /* True if the note concerns only backups. */
 	/*
 	 * If the only missing data is one crypto user's keys, this is that user's name in
 	 * lowercase. Otherwise it is empty. It corresponds to the "keys-of" field in gaps.json.
@@ -235,7 +235,7 @@ struct lists {
 	 * True if the dummy keys will never be used, so twin_write() can skip slow prime
 	 * generation.
 	 */
-	bool has_stand_ins;
+	bool uses_placeholder_keys;
 	/* True if the inventory shows which backups exist, even if there are none. */
 	bool has_backups;
 	/*
@@ -316,7 +316,7 @@ MUST_CHECK int lists_read(const char *directory, struct lists *lists, struct err
 /*
  * Appends the first few cluster IDs to 'ids', separated by commas, and returns the buffer's text.
  */
-const char *lists_name_clusters(const struct lists *lists, struct bytes *ids);
+const char *lists_format_cluster_ids(const struct lists *lists, struct bytes *ids);
 /*
  * Fails with the error 'code' if the inventory doesn't contain the cluster. A NULL 'cluster_id' is
  * accepted.

@@ -22,7 +22,7 @@ struct estate;
 #define STATUS_PAGE_SEARCH "search"
 #define STATUS_PAGE_KEY_PAGE "keys"
 #define STATUS_PAGE_USER_PAGE "users"
-#define STATUS_PAGE_GAP_PAGE "inconsistent"
+#define STATUS_PAGE_INCONSISTENT_PAGE "inconsistent"
 
 #define STATUS_PAGE_VERSION_SIZE 48
 
@@ -36,7 +36,7 @@ struct status_page_session {
 	const char *version; /* The value from status_page_version(). */
 	const char *search;  /* The search text, or NULL. */
 	/* Zero-based page numbers for the inconsistencies, the users, and the keys. */
-	size_t gap_page, user_page, key_page;
+	size_t inconsistent_page, user_page, key_page;
 };
 
 struct status_page_options {

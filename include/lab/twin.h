@@ -2,7 +2,7 @@
  * Creates twins. A twin is a local replica of a real cluster, built from a saved inventory. It has
  * the real cluster's IDs, users, and key attributes, but dummy key material.
  *
- * To create twins, call lists_read(), twin_give_passwords(), and twin_write(), in that order.
+ * To create twins, call lists_read(), twin_assign_passwords(), and twin_write(), in that order.
  * twin_write() also records which values were real and which were assumed. Other tools read those
  * records with twin_facts_read() and twin_gaps_read().
  */
@@ -51,7 +51,7 @@ MUST_CHECK int twin_read_passwords(
  * Assigns a password to every user. The users borrow the secrets, so 'passwords' must outlive
  * twin_write(). Returns ERR_LAB if a user's password is missing or invalid.
  */
-MUST_CHECK int twin_give_passwords(
+MUST_CHECK int twin_assign_passwords(
     struct lists *twin, const struct twin_passwords *passwords, struct error *err);
 
 /*

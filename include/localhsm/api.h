@@ -47,7 +47,7 @@ struct api_caller {
 	 * True if the caller is one of localhsm's own tools. Such callers always get the full error
 	 * message, and fault-injection tests don't affect their calls.
 	 */
-	bool is_own;
+	bool is_internal;
 	const struct api_codec *codec; /* Request and response format, or NULL for JSON. */
 	/*
 	 * Optional hook that runs after the input is validated and before the operation. It can

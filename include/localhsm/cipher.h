@@ -86,20 +86,20 @@ void cipher_free(struct cipher *cipher); /* Accepts NULL. */
 MUST_CHECK int cipher_whole(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err);
 /* Returns the maximum output length of cipher_whole() for a message of 'len' bytes. */
-size_t cipher_whole_most(const struct cipher *cipher, size_t len);
+size_t cipher_whole_max_length(const struct cipher *cipher, size_t len);
 
 /*
  * Returns true if the mechanism supports multi-part operation. In that case, you can call
  * cipher_add() for each part and then cipher_end(), instead of cipher_whole().
  */
-bool cipher_takes_pieces(const struct cipher *cipher);
+bool cipher_is_multipart(const struct cipher *cipher);
 MUST_CHECK int cipher_add(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err);
 /* Returns the number of bytes that cipher_add() would output for 'len' bytes of input. */
 size_t cipher_add_length(const struct cipher *cipher, size_t len);
 MUST_CHECK int cipher_end(struct cipher *cipher, struct bytes *out, struct error *err);
 /* Returns the maximum output length of cipher_end(). */
-size_t cipher_end_most(const struct cipher *cipher);
+size_t cipher_end_max_length(const struct cipher *cipher);
 
 /* Returns the GCM IV that cipher_whole() generated. It is WRAP_IV_LEN bytes long. */
 const unsigned char *cipher_iv(const struct cipher *cipher);

@@ -99,8 +99,8 @@ struct journal_command {
 	enum error_code error;
 	struct journal_change *changes;
 	size_t n_changes;
-	int hsms;      /* Net number of HSMs added. Negative if HSMs were deleted. */
-	int64_t lasts; /* Estimated duration on AWS, in microseconds. */
+	int hsms;         /* Net number of HSMs added. Negative if HSMs were deleted. */
+	int64_t duration; /* Estimated duration on AWS, in microseconds. */
 };
 
 /*
@@ -129,7 +129,7 @@ struct journal_report {
 	char *other_guesses;
 	struct journal_difference *differences;
 	size_t n_differences;
-	int64_t lasts;    /* Estimated duration of all commands on AWS. */
+	int64_t duration; /* Estimated duration of all commands on AWS. */
 	double hsm_hours; /* HSM hours that AWS would bill while the commands run. */
 };
 #define JOURNAL_REPORT_INIT                                                                        \

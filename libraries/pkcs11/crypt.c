@@ -120,7 +120,7 @@ static struct result check_call(
 	if (!is_ok(operation->refusal)) {
 		cause_restore(operation->refusal_cause);
 		result = operation->refusal;
-	} else if (!is_single_part && !cipher_takes_pieces(operation->cipher)) {
+	} else if (!is_single_part && !cipher_is_multipart(operation->cipher)) {
 		result = operation_refuse_multipart(operation, CKR_MECHANISM_INVALID);
 	} else {
 		result = operation_check_length(operation, len, length_code(purpose));
@@ -191,7 +191,7 @@ struct result crypt_single_part(struct session *session, enum key_purpose purpos
 
 	if (!is_ok(result))
 		return result;
-	max_len = cipher_whole_most(operation->cipher, len);
+	max_len = cipher_whole_max_length(operation->cipher, len);
 	if (out && *out_len >= max_len)
 		return crypt_unlocked(operation, purpose, data, len, out, out_len);
 	if (out && purpose == KEY_TO_DECRYPT)
@@ -236,8 +236,8 @@ struct result crypt_final(
 
 	if (!is_ok(result))
 		return result;
-	if (!out || *out_len < cipher_end_most(operation->cipher))
-		return output_length(cipher_end_most(operation->cipher), out, out_len);
+	if (!out || *out_len < cipher_end_max_length(operation->cipher))
+		return output_length(cipher_end_max_length(operation->cipher), out, out_len);
 	result = cipher_end(operation->cipher, &output, &err) == 0
 		     ? output_copy(output.data, output.len, out, out_len)
 		     : refuse_data(operation, purpose, &err);

@@ -127,7 +127,7 @@ static struct result add(struct operation *operation, const void *data, size_t l
 
 static bool is_multipart(const struct operation *operation)
 {
-	return operation->cipher ? cipher_takes_pieces(operation->cipher)
+	return operation->cipher ? cipher_is_multipart(operation->cipher)
 				 : operation->mechanism->hashes;
 }
 
@@ -210,7 +210,7 @@ struct result operation_digest(struct session *session, const void *data, size_t
 
 static size_t signature_length(const struct operation *operation)
 {
-	return operation->cipher ? cipher_whole_most(operation->cipher, 0)
+	return operation->cipher ? cipher_whole_max_length(operation->cipher, 0)
 				 : key_use_length(operation->use);
 }
 

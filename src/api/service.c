@@ -75,7 +75,7 @@ static void move_advice_to_hint(
 {
 	struct error advice;
 
-	if (err->cause != CAUSE_NO_MESSAGE || caller->is_own || !estate_is_strict(estate))
+	if (err->cause != CAUSE_NO_MESSAGE || caller->is_internal || !estate_is_strict(estate))
 		return;
 	advice = *err;
 	error_advise(err, "%s", advice.text);
@@ -101,8 +101,8 @@ static bool is_guessed(const struct api_service *service, const struct error *er
  */
 static const struct trial_port *trial_of(struct estate *estate, const struct trail_call *call)
 {
-	return call->input && !call->caller->is_own ? store_ports(estate_store(estate))->trial
-						    : NULL;
+	return call->input && !call->caller->is_internal ? store_ports(estate_store(estate))->trial
+							 : NULL;
 }
 
 /*
@@ -167,9 +167,9 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	 * Don't reword errors for localhsm's own tools, which handle the errors instead of showing
 	 * them.
 	 */
-	if (rc != 0 && !caller->is_own && is_guessed(record.service, err))
+	if (rc != 0 && !caller->is_internal && is_guessed(record.service, err))
 		reword_exception(err);
-	else if (rc != 0 && !caller->is_own)
+	else if (rc != 0 && !caller->is_internal)
 		reword_refusal(err);
 	if (rc != 0)
 		move_advice_to_hint(view, caller, err);

@@ -65,7 +65,7 @@ const char *guess_text(enum guess_id id)
 	return guesses[id].text;
 }
 
-const char *guess_other_answer(enum guess_id id)
+const char *guess_alternative(enum guess_id id)
 {
 	return guesses[id].other;
 }

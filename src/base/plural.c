@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-struct more_words and_more(uint64_t total, uint64_t shown)
+struct more_words plural_and_more(uint64_t total, uint64_t shown)
 {
 	struct more_words words = {""};
 

@@ -127,7 +127,7 @@ bool sandbox_describe(const char *directory, const struct bytes *places)
 	return is_written;
 }
 
-bool sandbox_keep(const char *directory)
+bool sandbox_become_keeper(const char *directory)
 {
 	/*
 	 * Keep this descriptor open until the process exits, because descendants access it through

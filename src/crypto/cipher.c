@@ -422,7 +422,7 @@ static size_t mac_length(const struct cipher *cipher)
 	return EVP_MAC_CTX_get_mac_size(cipher->mac);
 }
 
-size_t cipher_whole_most(const struct cipher *cipher, size_t len)
+size_t cipher_whole_max_length(const struct cipher *cipher, size_t len)
 {
 	size_t block = mechanisms[cipher->use->cipher].block, overhead;
 
@@ -445,7 +445,7 @@ size_t cipher_whole_most(const struct cipher *cipher, size_t len)
 	}
 }
 
-bool cipher_takes_pieces(const struct cipher *cipher)
+bool cipher_is_multipart(const struct cipher *cipher)
 {
 	return family_of(cipher) == FAMILY_BLOCKS || family_of(cipher) == FAMILY_MAC;
 }
@@ -484,7 +484,7 @@ int cipher_end(struct cipher *cipher, struct bytes *out, struct error *err)
 						  : end_mac(cipher, out, err);
 }
 
-size_t cipher_end_most(const struct cipher *cipher)
+size_t cipher_end_max_length(const struct cipher *cipher)
 {
 	if (family_of(cipher) == FAMILY_MAC)
 		return mac_length(cipher);

@@ -223,7 +223,7 @@ static void log_alternative_behavior(const struct ports *ports)
 	if (id != GUESS_COUNT)
 		ports_log(ports, LOG_LEVEL_WARN, "guess",
 		    "'localhsm run --guess %s' is simulating an alternative behavior. %s",
-		    guess_name(id), guess_other_answer(id));
+		    guess_name(id), guess_alternative(id));
 }
 
 static void open_log_of(struct host *host, const struct config *config, const char **warning)

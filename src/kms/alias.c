@@ -196,7 +196,7 @@ int kms_alias_list(struct store *store, const struct kms_range *range, struct km
 {
 	static const struct kms_reader reader = {sizeof(struct kms_alias), decode, NULL};
 	const struct kms_query query = {
-	    KMS_ALIAS, range->region, NULL, range->key, range->after, range->most};
+	    KMS_ALIAS, range->region, NULL, range->key, range->after, range->limit};
 	void *items = NULL;
 	int rc = kms_list(store, &query, &reader, &items, count, err);
 

@@ -216,7 +216,7 @@ int kms_grant_list(struct store *store, const struct kms_range *range, const cha
     struct kms_grant **grants, size_t *count, struct error *err)
 {
 	const struct kms_query query = {
-	    KMS_GRANT, range->region, id, range->key, range->after, range->most};
+	    KMS_GRANT, range->region, id, range->key, range->after, range->limit};
 	void *items = NULL;
 	int rc = kms_list(store, &query, &reader, &items, count, err);
 

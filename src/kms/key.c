@@ -194,7 +194,7 @@ int kms_key_list(struct store *store, const char *region, int64_t after, uint64_
     struct kms_key **keys, size_t *count, struct error *err)
 {
 	const struct kms_query query = {
-	    .kind = KMS_KEY, .region = region, .after = after, .most = limit};
+	    .kind = KMS_KEY, .region = region, .after = after, .limit = limit};
 
 	return list(store, &query, keys, count, err);
 }

@@ -460,7 +460,7 @@ struct kms_range {
 	 * restriction.
 	 */
 	int64_t key, after;
-	uint64_t most;
+	uint64_t limit;
 };
 /* Lists the aliases in 'range'. The caller must free *aliases. */
 MUST_CHECK int kms_alias_list(struct store *store, const struct kms_range *range,

@@ -79,7 +79,7 @@ static int render(
 	    .search = fields_find(&request->query, STATUS_PAGE_SEARCH),
 	    .key_page = read_page_number(request, STATUS_PAGE_KEY_PAGE),
 	    .user_page = read_page_number(request, STATUS_PAGE_USER_PAGE),
-	    .gap_page = read_page_number(request, STATUS_PAGE_GAP_PAGE),
+	    .inconsistent_page = read_page_number(request, STATUS_PAGE_INCONSISTENT_PAGE),
 	};
 	struct status_page_options options = {.location = host->home.estate, .session = &session};
 	struct config *config = NULL;

@@ -163,7 +163,7 @@ static int list_in_transaction(struct estate *estate, const struct json *input,
     const struct kms_page *page, struct json_writer *answer, struct error *err)
 {
 	struct kms_range range = {
-	    .region = estate_chosen_region(estate), .after = page->after, .most = page->limit + 1};
+	    .region = estate_chosen_region(estate), .after = page->after, .limit = page->limit + 1};
 	const char *name = input_text(input, "KeyId");
 	struct kms_alias *aliases = NULL;
 	struct kms_key key;

@@ -258,12 +258,12 @@ static int put_page(struct estate *estate, const struct json *input, const struc
 {
 	struct kms_range range = {
 	    estate_chosen_region(estate), owner, page->after, page->limit + 1};
-	size_t count = range.most, wanted = 0;
+	size_t count = range.limit, wanted = 0;
 	int64_t last = 0;
 	int rc = 0;
 
 	json_write_array(answer, "Grants");
-	while (rc == 0 && count == range.most && wanted <= page->limit) {
+	while (rc == 0 && count == range.limit && wanted <= page->limit) {
 		struct kms_grant *rows = NULL;
 
 		rc = kms_grant_list(

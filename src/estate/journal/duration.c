@@ -57,12 +57,12 @@ static bool is_call(const struct journal_command *command)
 }
 
 static void add_time(
-    struct journal_report *report, struct journal_command *command, int64_t lasts, int64_t hsms)
+    struct journal_report *report, struct journal_command *command, int64_t duration, int64_t hsms)
 {
-	command->lasts += lasts;
-	report->lasts += lasts;
+	command->duration += duration;
+	report->duration += duration;
 	if (hsms > 0)
-		report->hsm_hours += (double)hsms * (double)lasts / (double)USEC_PER_HOUR;
+		report->hsm_hours += (double)hsms * (double)duration / (double)USEC_PER_HOUR;
 }
 
 void journal_add_duration(struct journal_report *report, struct journal_command *command,
@@ -81,10 +81,10 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		}
 		command->hsms += event->hsms;
 		/* An HSM that is being deleted still counts until the deletion completes. */
-		add_time(report, command, event->lasts,
+		add_time(report, command, event->duration,
 		    meter->hsms - (event->hsms < 0 ? event->hsms : 0));
 	}
 	/* Add the time for one request, unless a control plane delay already includes it. */
-	if (command->lasts == 0 && is_call(command))
+	if (command->duration == 0 && is_call(command))
 		add_time(report, command, meter->call_duration, meter->hsms);
 }

@@ -130,7 +130,7 @@ static int fill(struct estate *estate, struct labels *labels, const struct audit
 	if (row->opcode == AUDIT_CHANGE_PSWD && row->role == ROLE_UNACTIVATED_ADMIN) {
 		change->what = "cluster activated";
 		change->hsms = 0;
-		event->lasts = estate_lag_realistic(LAG_CLUSTER_ACTIVATE);
+		event->duration = estate_lag_realistic(LAG_CLUSTER_ACTIVATE);
 	}
 	if (change->name && change->label)
 		return 0;

@@ -95,9 +95,9 @@ int journal_read_note(struct note_row *row, struct journal_event *event, struct 
 	row->name = NULL;
 	event->hsms = row->kind == CHANGE_TWIN ? (int)row->count : changes[row->kind].hsms;
 	if (row->kind == CHANGE_MODIFY_CLUSTER)
-		event->lasts = (int64_t)row->count * estate_lag_realistic(LAG_HSM_MODIFY);
+		event->duration = (int64_t)row->count * estate_lag_realistic(LAG_HSM_MODIFY);
 	else if (changes[row->kind].lag != NO_LAG)
-		event->lasts = estate_lag_realistic((enum lag)changes[row->kind].lag);
+		event->duration = estate_lag_realistic((enum lag)changes[row->kind].lag);
 	if (!event->change.label || (row->kind == CHANGE_CALL && !split_call(&event->change)))
 		return error_raise(err, ERR_MEMORY);
 	return 0;

@@ -55,7 +55,7 @@ struct journal_event {
 	/* 'change.what' is NULL if the event only adds to the duration. */
 	struct journal_change change;
 	/* Estimated duration on AWS in microseconds, excluding the request itself. */
-	int64_t lasts;
+	int64_t duration;
 	int hsms;           /* Number of HSMs added. Negative if HSMs were deleted. */
 	int64_t hsms_since; /* For a note, the running total of 'hsms' over all notes so far. */
 };

@@ -199,7 +199,7 @@ static int assign_changes(struct journal_report *report, const struct journal_ro
 		 * line with a usage error reuses the entry ID of the previous line.
 		 */
 		for (size_t j = 0; j < count; j++)
-			own[j].lasts = own[j].hsms = 0;
+			own[j].duration = own[j].hsms = 0;
 	}
 	return rc != 0 ? rc
 		       : move_changes(

@@ -45,7 +45,7 @@ int apply_call_kms(struct estate *estate, const struct kms_request *call, struct
 	static const struct api_caller caller = {.source_ip = "127.0.0.1",
 	    .user_agent = "localhsm apply",
 	    .service = &api_kms,
-	    .is_own = true};
+	    .is_internal = true};
 	struct json *input = build_input(call), *output = NULL;
 	int rc = input ? api_call_tree(estate, &caller, call->operation, input, &output, err)
 		       : error_raise(err, ERR_MEMORY);

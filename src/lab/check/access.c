@@ -89,8 +89,8 @@ bool access_is_unlocked_on(const struct inventory_user *user, enum user_role rol
 bool access_can_log_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms)
 {
 	return access_is_unlocked_on(user, role, hsms) &&
-	       inventory_agree(user->same_password, hsms) &&
-	       inventory_agree(user->same_key, hsms & user->mfa_on);
+	       inventory_hsms_agree(user->same_password, hsms) &&
+	       inventory_hsms_agree(user->same_key, hsms & user->mfa_on);
 }
 
 const struct inventory_user *access_find_hidden_lock(const struct inventory *cluster, uint64_t hsms)
@@ -133,7 +133,7 @@ bool repair_drops_mfa(const struct inventory_user *user)
 bool repair_drops_quorum(const struct inventory_user *user)
 {
 	const bool gets_password =
-	    user->is_locked || !inventory_agree(user->same_password, user->spread.held_by);
+	    user->is_locked || !inventory_hsms_agree(user->same_password, user->spread.held_by);
 
 	return newest_copy_lacks(user, user->quorum_on) ||
 	       (gets_password && (user->mfa_on & user->quorum_on));
@@ -148,7 +148,7 @@ bool repair_drops_quorum(const struct inventory_user *user)
 static bool can_approve_on(const struct inventory_user *user, enum user_role role, uint64_t hsms)
 {
 	return covers(role_on(user, role) & user->quorum_on, hsms) &&
-	       inventory_agree(user->same_key, hsms);
+	       inventory_hsms_agree(user->same_key, hsms);
 }
 
 /*

@@ -249,7 +249,7 @@ bool check_key_is_known(const struct key_record *key, uint64_t attributes)
 bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key)
 {
 	return cluster->is_from_lists && !key_knows(key, FACT(FACT_OWNER)) &&
-	       strcmp(cluster->lists.only_unlisted, KMS_USER) == 0;
+	       strcmp(cluster->lists.only_unlisted_user, KMS_USER) == 0;
 }
 
 void checker_note_unknown_keys(struct checker *checker, size_t count)

@@ -13,7 +13,7 @@ static int check_cluster(const struct lists *lists, const struct listed_cluster 
 	struct inventory inventory;
 	int rc = inventory_from_lists(&pool, lists, cluster, report->now, &inventory, err);
 
-	inventory.lists.is_first = report->n_clusters == 0;
+	inventory.lists.is_first_cluster = report->n_clusters == 0;
 	if (rc == 0)
 		rc = check_apply(&inventory, min_severity, report, err);
 	pool_done(&pool);

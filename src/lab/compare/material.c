@@ -71,7 +71,7 @@ int compare_pair_by_material(struct compare *compare, struct key_pairs *pairs, s
 	    destination->n_keys};
 	pair_by_traits(pool, &pairing, EQUAL_FINGERPRINT);
 	if (compare->by_lists) {
-		pair_by_traits(pool, &pairing, ALIKE_MATERIAL);
+		pair_by_traits(pool, &pairing, EQUAL_EVIDENCE);
 		key_pair_rounds(pool, &pairing, label_rounds, ARRAY_LENGTH(label_rounds));
 	}
 	if (!pairing.originals || !pairing.copies || pool->failed)

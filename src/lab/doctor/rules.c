@@ -148,7 +148,7 @@ static bool report_findings(struct doctor *doctor, const struct doctor_entry *en
 		if (group.count > LINES_MAX) {
 			doctor_report(doctor, check, result, "%s: %s: %s%s", id,
 			    check_rules[first->rule].title, first->subject,
-			    and_more(group.count, 1).text);
+			    plural_and_more(group.count, 1).text);
 			doctor_localhsm(doctor, "check", "--cluster-id", id);
 		}
 		for (size_t i = 0; group.count <= LINES_MAX && i < group.count; i++) {

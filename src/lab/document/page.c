@@ -195,7 +195,7 @@ static void end_colour(struct page *page)
 		bytes_append_text(page->out, SCREEN_PLAIN);
 }
 
-void page_append_coloured(struct page *page, enum page_tone tone, const char *text)
+void page_append_colored(struct page *page, enum page_tone tone, const char *text)
 {
 	begin_colour(page, tone);
 	page_form_say(page->form, text, page->out);
@@ -268,7 +268,7 @@ void page_toned_heading(struct page *page, enum page_tone tone, const char *word
 	begin_block(page, PAGE_HEADING);
 	if (is_html)
 		bytes_append_format(page->out, "<mark class=\"%s\">", page_tone_class(tone));
-	page_append_coloured(page, tone, word);
+	page_append_colored(page, tone, word);
 	bytes_append_text(page->out, is_html ? "</mark> " : ": ");
 	flush_block(page, 0);
 }

@@ -170,7 +170,7 @@ struct bytes *page_raw(struct page *page);
  * Appends trusted text directly to the output, for use after page_raw(). A terminal displays the
  * text in the color for 'tone'.
  */
-void page_append_coloured(struct page *page, enum page_tone tone, const char *text);
+void page_append_colored(struct page *page, enum page_tone tone, const char *text);
 
 /* The following low-level functions are mainly used to implement the functions above. */
 

@@ -39,7 +39,7 @@ static size_t step(const char *text, size_t *column)
  * Wraps one line, and returns a pointer to the end of that line in 'text'. Continuation lines are
  * aligned with the line's last table column, or with its indentation.
  */
-static const char *fit_line(const char *text, size_t columns, bool has_colour, struct bytes *out)
+static const char *fit_line(const char *text, size_t columns, bool has_color, struct bytes *out)
 {
 	size_t column = 0, hang = 2;
 	bool is_unbroken = false;
@@ -71,19 +71,19 @@ static const char *fit_line(const char *text, size_t columns, bool has_colour, s
 				bytes_append_format(out, "\n%*s", (int)hang, "");
 				column = hang + column - before;
 			}
-			if (*text != SCREEN_UNBROKEN[0] && (*text != '\033' || has_colour))
+			if (*text != SCREEN_UNBROKEN[0] && (*text != '\033' || has_color))
 				bytes_append(out, text, len);
 		}
 	}
 	return text;
 }
 
-void screen_fit(struct bytes *text, size_t columns, bool has_colour)
+void screen_fit(struct bytes *text, size_t columns, bool has_color)
 {
 	struct bytes out = BYTES_INIT;
 
 	for (const char *at = bytes_text(text); *at != '\0';) {
-		at = fit_line(at, columns, has_colour, &out);
+		at = fit_line(at, columns, has_color, &out);
 		if (*at == '\n')
 			bytes_append_char(&out, *at++);
 	}

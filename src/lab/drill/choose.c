@@ -56,7 +56,7 @@ static void add_if_named(struct drill *drill, const struct drill_trial *original
 			add_repetition(drill, original, -1, variant);
 	}
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-		if (guess_other_answer(id) && strcmp(suffix, guess_name(id)) == 0)
+		if (guess_alternative(id) && strcmp(suffix, guess_name(id)) == 0)
 			add_repetition(drill, original, (int)id, VARIANT_NONE);
 	}
 }
@@ -108,7 +108,7 @@ static int add_first_round(const struct setup *setup, const struct drill_request
 	drill->n_skipped = add_fault_trials(request, drill, drill->changes, drill->n_changes);
 	drill->n_skipped_reads = add_fault_trials(request, drill, drill->reads, drill->n_reads);
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-		if (setup->guesses.has[id] && guess_other_answer(id))
+		if (setup->guesses.has[id] && guess_alternative(id))
 			add_if_selected(request, drill,
 			    (struct drill_trial){pool_format(pool, "guess:%s", guess_name(id)),
 				.fault = TRIAL_NO_FAULT, .guess = (int)id});
@@ -225,7 +225,7 @@ void choose_repetitions(const struct setup *setup, struct drill *drill, bool may
 		if (trial.had_pending_work)
 			add_repetition(drill, &trial, -1, VARIANT_AT_ONCE);
 		for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-			if (trial.guesses.has[id] && !tested.has[id] && guess_other_answer(id) &&
+			if (trial.guesses.has[id] && !tested.has[id] && guess_alternative(id) &&
 			    (setup->request->tries_all || !is_already_covered(drill, &trial, id)))
 				add_repetition(drill, &trial, (int)id, VARIANT_NONE);
 		}

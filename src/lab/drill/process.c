@@ -231,7 +231,7 @@ static int claim_sandbox(
 	(void)sigaddset(denial, SANDBOX_REFUSAL);
 	(void)sigprocmask(SIG_BLOCK, denial, NULL);
 	if (setenv(TRIAL_DIRECTORY, trial_path(setup, number, "", path), 1) == 0 &&
-	    sandbox_keep(path))
+	    sandbox_become_keeper(path))
 		return 0;
 	return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
 }

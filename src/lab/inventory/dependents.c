@@ -108,7 +108,7 @@ static int try_password(struct inventory *cluster, const struct inventory_user *
 
 	for (size_t i = 0; rc == 0 && i < cluster->n_partitions; i++) {
 		const uint64_t same =
-		    user->same_password ? user->same_password[cluster->places[i]] : untried;
+		    user->same_password ? user->same_password[cluster->hsm_indexes[i]] : untried;
 		bool found = false, is_right = false;
 		struct user_row row;
 

@@ -280,7 +280,7 @@ static int read_quotas(struct inventory *inventory, struct estate *estate, struc
 	return rc;
 }
 
-int inventory_read_surroundings(struct inventory *inventory, struct estate *estate,
+int inventory_read_settings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err)
 {
 	static int (*const parts[])(struct inventory *, struct error *) = {read_tags, read_subnets,
@@ -296,8 +296,9 @@ int inventory_read_surroundings(struct inventory *inventory, struct estate *esta
 	if (rc == 0)
 		rc = read_quotas(inventory, estate, err);
 	inventory->is_strict = estate_is_strict(estate);
-	inventory->client_has_others = config && !config_is_template(config) &&
-				       config_cluster_count(config) > inventory->client.is_known;
+	inventory->client_has_other_clusters =
+	    config && !config_is_template(config) &&
+	    config_cluster_count(config) > inventory->client.is_known;
 	/* A client that was configured with an HSM's IP address rejects --cluster-id. */
 	if (rc == 0 && !inventory->client.is_by_address)
 		inventory->option_id = pool_text(inventory->pool, inventory->cluster_id);
@@ -341,8 +342,8 @@ int inventory_read(struct pool *pool, struct estate *estate, const struct cluste
 	int rc = inventory_open(pool, estate, row, inventory, err);
 
 	if (rc == 0)
-		rc = inventory_read_surroundings(inventory, estate, config, err);
-	if (is_only_cluster && inventory->client.is_known && !inventory->client_has_others)
+		rc = inventory_read_settings(inventory, estate, config, err);
+	if (is_only_cluster && inventory->client.is_known && !inventory->client_has_other_clusters)
 		inventory->option_id = NULL;
 	if (rc == 0)
 		rc = inventory_read_dependents(inventory, config, err);

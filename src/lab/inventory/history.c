@@ -109,19 +109,19 @@ static void find_newest(const struct inventory *cluster, const struct audit_row 
 {
 	uint64_t candidates = spread->held_by, preferred = 0, logged_by = 0;
 
-	for (size_t i = 0; i < count && !spread->is_tangled; i++) {
+	for (size_t i = 0; i < count && !spread->has_diverged; i++) {
 		uint64_t reached;
 
 		logged_by |= hsm_of(cluster, &rows[i]);
 		if (i + 1 < count && rows[i + 1].at == rows[i].at)
 			continue;
 		reached = (logged_by | created_after(cluster, rows[i].at)) & spread->held_by;
-		spread->is_tangled = reached != 0 && !(reached & candidates);
+		spread->has_diverged = reached != 0 && !(reached & candidates);
 		if ((reached & candidates) && reached != spread->held_by) {
 			candidates &= reached;
 			spread->n_missed++;
 		}
-		if (!(preferred & candidates) && !spread->is_tangled)
+		if (!(preferred & candidates) && !spread->has_diverged)
 			preferred = logged_by;
 		logged_by = 0;
 	}

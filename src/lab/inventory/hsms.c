@@ -33,9 +33,9 @@ static void compare_accounts(
 			const uint64_t other = inventory_hsm_bit(cluster, j) & user->spread.held_by;
 
 			if (partition_same_password(&rows[i], &rows[j]))
-				user->same_password[cluster->places[i]] |= other;
+				user->same_password[cluster->hsm_indexes[i]] |= other;
 			if (partition_user_same_key(&rows[i], &rows[j]))
-				user->same_key[cluster->places[i]] |= other;
+				user->same_key[cluster->hsm_indexes[i]] |= other;
 		}
 	}
 }
@@ -82,7 +82,7 @@ static int add_user(struct inventory *cluster, const struct merged_user *merged,
 		rc = read_user_from_each_hsm(cluster, user, err);
 	else
 		record_user(user, &merged->row, cluster->serving);
-	has_one_key = inventory_agree(user->same_key, spread->held_by);
+	has_one_key = inventory_hsms_agree(user->same_key, spread->held_by);
 	user->spread.missing_on = cluster->serving & ~spread->held_by;
 	user->is_locked = user->locked_on != 0;
 	user->mfa = has_one_key && user->mfa_on == spread->held_by;
@@ -143,8 +143,8 @@ static void add_policies(struct inventory *cluster)
 	for (size_t service = 0; service < QUORUM_VALUES; service++)
 		add_quorum(cluster, service);
 	for (size_t i = 0; i < cluster->n_partitions; i++) {
-		memcpy(cluster->hsms[cluster->places[i]].quorum, cluster->partitions[i].row.quorum,
-		    sizeof(cluster->quorum));
+		memcpy(cluster->hsms[cluster->hsm_indexes[i]].quorum,
+		    cluster->partitions[i].row.quorum, sizeof(cluster->quorum));
 		if (cluster->partitions[i].row.mtls_level == MTLS_CLUSTER)
 			cluster->mtls_enforced_on |= inventory_hsm_bit(cluster, i);
 	}
@@ -166,12 +166,13 @@ static int open_partitions(struct inventory *cluster, struct error *err)
 
 	cluster->partitions =
 	    pool_array(cluster->pool, cluster->n_hsms, sizeof(*cluster->partitions));
-	cluster->places = pool_array(cluster->pool, cluster->n_hsms, sizeof(*cluster->places));
+	cluster->hsm_indexes =
+	    pool_array(cluster->pool, cluster->n_hsms, sizeof(*cluster->hsm_indexes));
 	rc = pool_check(cluster->pool, err);
 	for (size_t i = 0; rc == 0 && i < cluster->n_hsms; i++) {
 		if (!is_in_service(&cluster->hsms[i]))
 			continue;
-		cluster->places[cluster->n_partitions] = i;
+		cluster->hsm_indexes[cluster->n_partitions] = i;
 		cluster->serving |= UINT64_C(1) << i;
 		rc = partition_open(cluster->store, cluster->hsms[i].partition,
 		    &cluster->partitions[cluster->n_partitions++], err);

@@ -39,7 +39,7 @@ bool inventory_is_partly_listed(const struct inventory *inventory)
 const struct inventory_hsm *inventory_faulty_hsm(const struct inventory *inventory)
 {
 	for (size_t i = 0; i < inventory->n_partitions; i++) {
-		const struct inventory_hsm *hsm = &inventory->hsms[inventory->places[i]];
+		const struct inventory_hsm *hsm = &inventory->hsms[inventory->hsm_indexes[i]];
 
 		if (!faults_allow_changes(&hsm->faults))
 			return hsm;
@@ -64,7 +64,7 @@ const struct key_record *inventory_key(const struct inventory *inventory, uint64
 	    compare_references);
 }
 
-bool inventory_agree(const uint64_t *same, uint64_t hsms)
+bool inventory_hsms_agree(const uint64_t *same, uint64_t hsms)
 {
 	return !same || hsms == 0 || (hsms & ~same[__builtin_ctzll(hsms)]) == 0;
 }

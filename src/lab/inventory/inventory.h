@@ -7,7 +7,7 @@
  * in this order. Only the first is required.
  *
  * 1. inventory_open() or inventory_open_active()
- * 2. inventory_read_surroundings(), then optionally inventory_read_dependents()
+ * 2. inventory_read_settings(), then optionally inventory_read_dependents()
  * 3. inventory_use_facts()
  * 4. inventory_read_keys(), then optionally inventory_read_history()
  *
@@ -72,7 +72,7 @@ struct spread {
 	/* inventory_read_history() sets the next four fields if the HSMs are inconsistent. */
 	bool is_deleted; /* True if the last logged event for the user or key was its deletion. */
 	/* True if the HSMs in 'newest_on' also missed a change, so no HSM received every change. */
-	bool is_tangled;
+	bool has_diverged;
 	/* Number of changes that reached the HSMs in 'newest_on' but not all other HSMs. */
 	unsigned n_missed;
 	uint64_t newest_on; /* The HSMs that are most up to date, or 0 if unknown. */
@@ -169,19 +169,19 @@ struct inventory_lists {
 	 * If exactly one crypto user has no key list, this is the user's name. Otherwise it is
 	 * empty.
 	 */
-	const char *only_unlisted;
+	const char *only_unlisted_user;
 	bool has_admin_list; /* True if an admin's key list was saved. */
 	/* True if the user list should have been saved, but is missing or truncated. */
 	bool lacks_users;
 	/*
 	 * The parser's notes for all clusters in the saved inventory. Notes that name no cluster
-	 * are reported only for the cluster that has 'is_first' set.
+	 * are reported only for the cluster that has 'is_first_cluster' set.
 	 */
 	const struct lists_note *notes;
 	size_t n_notes;
-	bool is_first;
-	bool are_of_sdk3; /* True if the users were listed with the Client SDK 3 tools. */
-	int64_t modified; /* When the newest file was last modified, or 0 if that is unknown. */
+	bool is_first_cluster;
+	bool is_from_sdk3; /* True if the users were listed with the Client SDK 3 tools. */
+	int64_t modified;  /* When the newest file was last modified, or 0 if that is unknown. */
 };
 
 /* The steps of reading a simulated cluster, in the order in which they must be called. */
@@ -235,7 +235,7 @@ struct inventory {
 	enum mtls_level mtls_level;
 	uint64_t mtls_enforced_on;
 
-	/* For a simulated cluster, inventory_read_surroundings() sets the following fields. */
+	/* For a simulated cluster, inventory_read_settings() sets the following fields. */
 	struct inventory_anchor *anchors;
 	size_t n_anchors;
 	const char *name; /* Value of the cluster's Name tag, or an empty string. */
@@ -258,7 +258,8 @@ struct inventory {
 	bool is_strict, has_lag;
 	struct inventory_quotas quotas;
 	struct client_entry client;
-	bool client_has_others; /* True if the client is also configured for other clusters. */
+	bool client_has_other_clusters; /* True if the client is also configured for other clusters.
+					 */
 	/* The --cluster-id value for suggested commands, or NULL if they must omit the option. */
 	const char *option_id;
 
@@ -280,7 +281,7 @@ struct inventory {
 	enum inventory_step step; /* The last step that was started. Used only in assertions. */
 	unsigned char lineage[16];
 	struct partition *partitions; /* The storage of each ACTIVE HSM. */
-	size_t *places; /* For each entry in 'partitions', the index of its HSM in 'hsms'. */
+	size_t *hsm_indexes; /* For each entry in 'partitions', the index of its HSM in 'hsms'. */
 	/* Key counts for each entry in 'partitions'. Set by inventory_open_active(). */
 	struct key_counts *key_counts;
 	size_t n_partitions;
@@ -313,7 +314,7 @@ const struct key_record *inventory_key(const struct inventory *inventory, uint64
  * Returns true if all HSMs in the mask 'hsms' have the same password or signing key for a user.
  * 'same' is the user's 'same_password' or 'same_key' array.
  */
-bool inventory_agree(const uint64_t *same, uint64_t hsms);
+bool inventory_hsms_agree(const uint64_t *same, uint64_t hsms);
 /* Returns true if every property in 'facts', a mask of enum shown_fact, has a known value. */
 bool inventory_shows(const struct inventory *inventory, unsigned facts);
 /* Returns true if two simulated clusters are clones. Don't use it for saved inventories. */
@@ -344,7 +345,7 @@ MUST_CHECK int inventory_open_active(struct pool *pool, struct estate *estate, c
  * Reads the cluster's tags, subnets, backups, key stores, certificates, and quotas. 'config' is the
  * configuration of the client that will use the cluster, or NULL.
  */
-MUST_CHECK int inventory_read_surroundings(struct inventory *inventory, struct estate *estate,
+MUST_CHECK int inventory_read_settings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err);
 /*
  * Makes the inventory of a local replica describe the real cluster. Assumed values are marked as
@@ -374,7 +375,7 @@ MUST_CHECK int inventory_read_keys(
     struct inventory *inventory, struct store *fingerprints, struct error *err);
 /*
  * Determines whether the client and KMS could connect to each HSM. Call it after
- * inventory_read_surroundings() and before inventory_use_facts().
+ * inventory_read_settings() and before inventory_use_facts().
  */
 MUST_CHECK int inventory_read_dependents(
     struct inventory *inventory, const struct config *config, struct error *err);
@@ -416,7 +417,7 @@ MUST_CHECK int inventory_open_key(
  * key material or templates, but is sufficient for most HSM policy checks. The caller must call
  * key_object_done(), even on failure.
  */
-MUST_CHECK int inventory_outline_key(
+MUST_CHECK int inventory_key_metadata(
     const struct inventory *inventory, size_t index, struct key_object *object, struct error *err);
 
 #endif

@@ -34,7 +34,7 @@ static uint64_t real_facts(const struct key_record *origin)
 
 static void copy_real_values(struct key_record *key, const struct key_record *listed)
 {
-	key_record_complete(key, listed, DUMMY_MATERIAL_FACTS);
+	key_record_fill_unknown(key, listed, DUMMY_MATERIAL_FACTS);
 	key->presumed = listed->presumed;
 	key->disputed = listed->disputed;
 	key->has_conflict = listed->has_conflict;
@@ -74,7 +74,7 @@ int inventory_open_key(
 	    &inventory->partitions[merged->first], merged->handle, object, err);
 }
 
-int inventory_outline_key(
+int inventory_key_metadata(
     const struct inventory *inventory, size_t index, struct key_object *object, struct error *err)
 {
 	assert(inventory->step == INVENTORY_KEYS_READ);

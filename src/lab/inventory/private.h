@@ -8,7 +8,7 @@
 /* Returns the bit that represents partitions[partition] in a mask of HSMs. */
 static inline uint64_t inventory_hsm_bit(const struct inventory *inventory, size_t partition)
 {
-	return UINT64_C(1) << inventory->places[partition];
+	return UINT64_C(1) << inventory->hsm_indexes[partition];
 }
 
 /*

@@ -80,7 +80,7 @@ void key_index_add_at(
 	const enum material_test test = index->round.material;
 	const enum group group = test == ANY_MATERIAL ? GROUP_OTHER : group_of(key);
 
-	if (test != ANY_MATERIAL && test != ALIKE_MATERIAL && key_has_fingerprint(key))
+	if (test != ANY_MATERIAL && test != EQUAL_EVIDENCE && key_has_fingerprint(key))
 		add(pool, index, key, GROUP_FINGERPRINTS, position);
 	if (test == POSSIBLE_MATERIAL && group == GROUP_COMPARABLE_GENERATED)
 		add(pool, index, key, GROUP_REFERENCES, position);

@@ -235,7 +235,7 @@ static void copy_fields(struct key_record *key, const struct key_record *other, 
 		key->use_quorum = other->use_quorum;
 }
 
-void key_record_complete(struct key_record *key, const struct key_record *other, uint64_t facts)
+void key_record_fill_unknown(struct key_record *key, const struct key_record *other, uint64_t facts)
 {
 	const uint64_t copied = facts & other->known & ~key->known;
 

@@ -67,7 +67,7 @@ struct listed_cluster *lists_find_cluster(const struct lists *lists, const char 
 	return NULL;
 }
 
-const char *lists_name_clusters(const struct lists *lists, struct bytes *ids)
+const char *lists_format_cluster_ids(const struct lists *lists, struct bytes *ids)
 {
 	for (size_t i = 0; i < lists->n_clusters && i < LISTED_MAX; i++) {
 		const char *id = lists->clusters[i].cluster_id;
@@ -90,7 +90,7 @@ int lists_require_cluster(
 	rc = error_raisef(err, code,
 	    "The inventory doesn't contain cluster %s. It contains only %s. To add the missing "
 	    "cluster, run the collect script with --cluster-id",
-	    cluster_id, lists_name_clusters(lists, &ids));
+	    cluster_id, lists_format_cluster_ids(lists, &ids));
 	bytes_done(&ids);
 	return rc;
 }

@@ -407,7 +407,7 @@ static void find_only_unlisted(const struct census *census)
 		only = &cluster->users[i];
 	}
 	if (only && cluster->evidence->has_users)
-		memcpy(cluster->evidence->only_unlisted, only->name, sizeof(only->name));
+		memcpy(cluster->evidence->only_unlisted_user, only->name, sizeof(only->name));
 }
 
 void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster)

@@ -57,7 +57,7 @@ struct lists_evidence {
 	 * If exactly one crypto user has no key list, this is the user's name. Otherwise it is
 	 * empty.
 	 */
-	char only_unlisted[USERNAME_MAX + 1];
+	char only_unlisted_user[USERNAME_MAX + 1];
 	struct sdk3_response *responses;
 	size_t n_responses;
 	/* The path of a file whose name was interpreted as a key handle or user ID, or NULL. */

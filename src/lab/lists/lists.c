@@ -60,7 +60,7 @@ void lists_note_backups(
 {
 	lists_note(lists, cluster, "backups", "%s", reason);
 	if (!lists->pool.failed)
-		lists->notes[lists->n_notes - 1].is_of_backups = true;
+		lists->notes[lists->n_notes - 1].is_about_backups = true;
 }
 
 void lists_mark_cause(struct lists *lists, enum gap_cause cause)

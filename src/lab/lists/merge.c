@@ -92,7 +92,7 @@ static bool check_key(
 	if (key->refusal) {
 		lists_gap(lists, cluster, name, "%s", key->refusal);
 		if (key->view.owner[0] == '\0') {
-			lists_mark_keys_of(lists, cluster->evidence->only_unlisted);
+			lists_mark_keys_of(lists, cluster->evidence->only_unlisted_user);
 			lists_mark_cause(lists, GAP_PRESUMED);
 		}
 		return false;

@@ -117,6 +117,6 @@ int plan_configure_new_cluster(struct planner *planner, struct error *err)
 	plan->retention_days =
 	    inventory_shows(source, SHOWN_RETENTION) ? source->retention_days : 0;
 	if (plan->kind == DESTINATION_NEW_CLONE)
-		SET_TEXT(plan->extra_hsm_zone, source->hsms[source->places[0]].zone);
+		SET_TEXT(plan->extra_hsm_zone, source->hsms[source->hsm_indexes[0]].zone);
 	return choose_subnets(planner, err);
 }

@@ -182,7 +182,7 @@ static void copy_inventory_notes(struct plan *plan, const struct lists *lists)
 		    strcmp(id, plan->destination.cluster_id) != 0)
 			continue;
 		/* Missing data about backups doesn't affect the plan. */
-		if (lists->notes[i].is_of_backups)
+		if (lists->notes[i].is_about_backups)
 			continue;
 		*POOL_ADD(&plan->pool, plan->inventory_notes, plan->n_inventory_notes) =
 		    lists->notes[i];

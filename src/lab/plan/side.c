@@ -96,7 +96,7 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 	    &planner->plan->pool, planner->estate, id, "used in a plan", false, cluster, err);
 
 	if (rc == 0)
-		rc = inventory_read_surroundings(
+		rc = inventory_read_settings(
 		    cluster, planner->estate, planner->request->config, err);
 	if (rc == 0)
 		rc = inventory_read_dependents(cluster, planner->request->config, err);

@@ -155,7 +155,7 @@ static void put_lines(struct json_writer *out, const char *lines, bool of_lenien
 	X(LIST, "changes", EACH(command->n_changes), put_change, &command->changes[i])             \
 	X(TEXTS_BY, "guesses", put_lines(out, command->guesses, false))                            \
 	X(TEXTS_BY, "leniencies", put_lines(out, command->guesses, true))                          \
-	X(NUMBER, "seconds", (uint64_t)(command->lasts / USEC_PER_SEC))                            \
+	X(NUMBER, "seconds", (uint64_t)(command->duration / USEC_PER_SEC))                         \
 	X(TEXT, "answer", command->answer)
 JSON_ROW(put_command, COMMAND_COLUMNS, const struct journal_command *command)
 
@@ -185,7 +185,7 @@ JSON_ROW(put_leniency, LENIENCY_COLUMNS, const struct guess_usage *usage)
 	IF(rehearsal->gap.exists, TEXT, "logs", "changes")                                         \
 	IF(rehearsal->gap.until != 0, TIME, "logs-until", rehearsal->gap.until)                    \
 	X(NUMBER, "refused", rehearsal->n_failed)                                                  \
-	X(NUMBER, "seconds", (uint64_t)(rehearsal->full_journal.lasts / USEC_PER_SEC))             \
+	X(NUMBER, "seconds", (uint64_t)(rehearsal->full_journal.duration / USEC_PER_SEC))          \
 	X(DECIMAL, "hsm-hours", (int64_t)(rehearsal->full_journal.hsm_hours * MILLION))            \
 	IF(rehearsal->options.has_price, DECIMAL, "cost", (int64_t)(rehearsal->cost * MILLION))    \
 	X(OBJECT, "migration", put_movement, &rehearsal->movement)                                 \

@@ -69,7 +69,7 @@ int run_hide_user_directories(
 	if (rc != 0 || !directory)
 		return rc;
 	drop_capabilities();
-	if ((is_new && !sandbox_describe(directory, places)) || !sandbox_keep(directory))
+	if ((is_new && !sandbox_describe(directory, places)) || !sandbox_become_keeper(directory))
 		return error_raisef(err, ERR_RUN,
 		    "Cannot isolate the command from your own simulated AWS account: %s",
 		    strerror(errno));

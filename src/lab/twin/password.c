@@ -194,7 +194,7 @@ static int assign_passwords(
 	return rc;
 }
 
-int twin_give_passwords(
+int twin_assign_passwords(
     struct lists *twin, const struct twin_passwords *passwords, struct error *err)
 {
 	char name[sizeof("user ") + USERNAME_MAX];

@@ -83,7 +83,7 @@ static void prepare(struct verification *verification, struct planned_key *key)
 	key->on_source = FIND_REFERENCE(source->keys, source->n_keys, reference);
 	key->wanted = key->facts;
 	if (key->on_source) {
-		key_record_complete(&key->wanted, key->on_source, ALL_FACTS);
+		key_record_fill_unknown(&key->wanted, key->on_source, ALL_FACTS);
 		source->is_paired[key->on_source - source->keys] = true;
 	}
 	decide_if_required(&verification->plan, key);

@@ -194,7 +194,7 @@ void verify_judge_kms_key(
 	 * before comparing.
 	 */
 	held = copy->facts;
-	key_record_complete(&held, &key->wanted, FACT(ATTR_CLASS));
+	key_record_fill_unknown(&held, &key->wanted, FACT(ATTR_CLASS));
 	verify_compare_material(verification, row, &key->wanted, &held);
 	if (!key_evidence(&copy->facts).digits)
 		row->detail = "The key material can't be compared, because KMS doesn't provide a "

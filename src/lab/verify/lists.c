@@ -102,7 +102,7 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
 		 * to kmsuser.
 		 */
 		if (!key_knows(key, FACT(FACT_OWNER)) &&
-		    strcmp(cluster->lists.only_unlisted, KMS_USER) == 0)
+		    strcmp(cluster->lists.only_unlisted_user, KMS_USER) == 0)
 			key_record_set_owner(key, KMS_USER);
 	}
 }

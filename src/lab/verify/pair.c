@@ -23,7 +23,7 @@ static const struct key_round rounds[] = {
     {NAME_AND_TYPE_FACTS, SAME_MATERIAL},
     /* These rounds match copies whose labels were changed. */
     {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, ANY_MATERIAL, KEY_IN_RESULTS},
-    {FACT(FACT_OWNER) | KIND_FACTS, ALIKE_MATERIAL},
+    {FACT(FACT_OWNER) | KIND_FACTS, EQUAL_EVIDENCE},
     /* These rounds match keys whose material the inventory doesn't identify. */
     {NAME_AND_TYPE_FACTS | SETTING_FACTS, POSSIBLE_MATERIAL},
     {NAME_AND_TYPE_FACTS, POSSIBLE_MATERIAL},
@@ -51,7 +51,7 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 
 	if (round->purpose == LABEL_ONLY_KEY && key_knows(key, FACT(ATTR_KEY_TYPE)))
 		return false;
-	if (round->material == SAME_MATERIAL || round->material == ALIKE_MATERIAL ||
+	if (round->material == SAME_MATERIAL || round->material == EQUAL_EVIDENCE ||
 	    !verify_is_preexisting(verification, key))
 		return true;
 	/*

@@ -17,13 +17,13 @@ END_TEST
 
 START_TEST(what_is_not_shown_is_counted)
 {
-	struct more_words words = and_more(10, 3);
+	struct more_words words = plural_and_more(10, 3);
 
 	ck_assert_str_eq(words.text, " and 7 more");
-	words = and_more(UINT64_MAX, 0);
+	words = plural_and_more(UINT64_MAX, 0);
 	ck_assert_str_eq(words.text, " and 18446744073709551615 more");
-	ck_assert(and_more(3, 3).text[0] == '\0');
-	ck_assert(and_more(2, 3).text[0] == '\0');
+	ck_assert(plural_and_more(3, 3).text[0] == '\0');
+	ck_assert(plural_and_more(2, 3).text[0] == '\0');
 }
 END_TEST
 

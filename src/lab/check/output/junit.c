@@ -53,7 +53,8 @@ static size_t append_rows(struct junit *junit, const struct check_result *result
 			append_row(&junit->detail, list, &result->rows[list][i]);
 	}
 	if (count > LISTED_MAX)
-		bytes_append_format(&junit->detail, "\n...%s", and_more(count, LISTED_MAX).text);
+		bytes_append_format(
+		    &junit->detail, "\n...%s", plural_and_more(count, LISTED_MAX).text);
 	return count;
 }
 

@@ -254,7 +254,7 @@ void check_write_page(
 		put_findings(&page, result);
 	if (page.form == PAGE_TEXT) {
 		page_raw(&page);
-		page_append_coloured(&page, tone, result->verdict);
+		page_append_colored(&page, tone, result->verdict);
 	}
 	page_end(&page);
 }

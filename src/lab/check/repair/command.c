@@ -137,13 +137,14 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 	 * repair commands for the first cluster would then need --cluster-id. An interactive
 	 * session can't run 'localhsm join' either.
 	 */
-	if ((needs_session || checker->cluster->client_has_others) && must_join(checker->cluster))
+	if ((needs_session || checker->cluster->client_has_other_clusters) &&
+	    must_join(checker->cluster))
 		return defer_repair(checker, JOIN_FIRST);
 	advise(checker, " Run the command as %s.%s", who,
 	    approval        ? NEEDS_APPROVAL
 	    : needs_session ? NEEDS_MFA
 			    : "");
-	if (checker->cluster->lists.are_of_sdk3)
+	if (checker->cluster->lists.is_from_sdk3)
 		advise(checker, " The command requires a Client SDK 5 installation that is "
 				"configured for this cluster.");
 	checker->terms = (struct repair_terms){user->name, approval, needs_session};

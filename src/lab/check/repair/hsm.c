@@ -132,9 +132,9 @@ static bool has_quota(struct checker *checker)
 	if (fits && quotas->used_in_region + planned + added < quotas->per_region)
 		return true;
 	if (added > 0) {
-		advise(
-		    checker, " Run the 'create-hsm' command of this cluster's other finding, and "
-			     "don't add a second HSM. A second HSM would exceed your HSM quota.");
+		advise(checker,
+		    " Run the 'create-hsm' command of this cluster's other finding, and "
+		    "don't add a second HSM. A second HSM would exceed your HSM quota.");
 		return false;
 	}
 	if (cluster->n_hsms >= quotas->per_cluster)
@@ -254,7 +254,7 @@ static void assess_item(struct impact *impact, const struct spread *spread, uint
 	else if (spread->is_deleted && !(spread->missing_on & survivors))
 		add_name(&impact->losses, key ? "the deletion of key" : "the deletion of user",
 		    name, key);
-	else if (!is_alike && (spread->is_tangled || !(spread->newest_on & survivors)))
+	else if (!is_alike && (spread->has_diverged || !(spread->newest_on & survivors)))
 		add_name(&impact->losses, key ? "a change to key" : "a change to user", name, key);
 }
 
@@ -503,7 +503,8 @@ static void advise_names(struct checker *checker, const char *lead, const struct
 {
 	if (names->count > 0)
 		advise(checker, " %s %s%s.", lead, bytes_text(&names->text),
-		    and_more(names->count, names->count < NAMES_MAX ? names->count : NAMES_MAX)
+		    plural_and_more(
+			names->count, names->count < NAMES_MAX ? names->count : NAMES_MAX)
 			.text);
 }
 

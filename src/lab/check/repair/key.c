@@ -85,7 +85,7 @@ static void finish_deletion(
 	 * the configuration.
 	 */
 	if (is_only_copy &&
-	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
+	    (needs_session || cluster->client_has_other_clusters || !cluster->client.is_known)) {
 		advise(checker,
 		    " Use a client whose configuration lists this cluster and no others. Only one "
 		    "HSM still has the key, so run 'configure-cli "
@@ -279,7 +279,7 @@ static bool can_make_consistent(
 	 * itself missed an older change.
 	 */
 	const bool is_model_behind =
-	    spread->is_tangled && shares + count_attributes(attributes) > spread->n_missed;
+	    spread->has_diverged && shares + count_attributes(attributes) > spread->n_missed;
 	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
 
 	if (user)
@@ -325,7 +325,7 @@ static int make_consistent(struct checker *checker, const struct key_record *key
 
 	if (!can_make_consistent(checker, key, UINT64_C(1) << hsm))
 		return 0;
-	while (cluster->places[partition] != hsm)
+	while (cluster->hsm_indexes[partition] != hsm)
 		partition++;
 	rc = partition_inspect_key(&cluster->partitions[partition], key->reference, &model, err);
 	if (rc != 0)

@@ -253,7 +253,7 @@ static bool has_inconsistent_mfa(const struct inventory_user *user)
 {
 	return user->mfa_on != 0 && !repair_drops_mfa(user) &&
 	       (user->mfa_on != user->spread.held_by ||
-		   !inventory_agree(user->same_key, user->mfa_on));
+		   !inventory_hsms_agree(user->same_key, user->mfa_on));
 }
 
 static void repair_present(struct checker *checker, const struct inventory_user *user)
@@ -261,7 +261,7 @@ static void repair_present(struct checker *checker, const struct inventory_user 
 	const struct inventory *cluster = checker->cluster;
 	const bool needs_password = user->is_locked || repair_drops_mfa(user) ||
 				    repair_drops_quorum(user) ||
-				    !inventory_agree(user->same_password, cluster->serving);
+				    !inventory_hsms_agree(user->same_password, cluster->serving);
 
 	if (needs_password && !access_can_manage_users(cluster, cluster->serving) &&
 	    access_is_unlocked_on(user, ROLE_ADMIN, cluster->serving))

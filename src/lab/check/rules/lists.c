@@ -19,7 +19,7 @@ static bool is_gap(
 	if (!note->is_gap || note->cause != cause)
 		return false;
 	if (note->cluster_id[0] == '\0')
-		return cluster->lists.is_first;
+		return cluster->lists.is_first_cluster;
 	return strcmp(note->cluster_id, cluster->cluster_id) == 0;
 }
 

@@ -82,7 +82,7 @@ static void put_guess(struct page *page, enum guess_id guess)
 {
 	page_say_visible(page, guess_text(guess));
 	page_fact(page, "Assumption");
-	page_say_visible(page, guess_other_answer(guess));
+	page_say_visible(page, guess_alternative(guess));
 	page_say(page, " The drill simulated that behavior in this trial.");
 	if (is_probed(guess))
 		page_say(page, " To check how AWS behaves, run the script share/localhsm/probe "
@@ -275,7 +275,7 @@ static void put_other_trials(
 		page_say(page, "%s", count > 1 ? ", " : "");
 		page_quote(page, trial->name);
 	}
-	page_say(page, "%s", and_more(count, OTHER_TRIALS_MAX).text);
+	page_say(page, "%s", plural_and_more(count, OTHER_TRIALS_MAX).text);
 	if (count > 0)
 		page_fact(page, "Other trials");
 }

@@ -200,7 +200,7 @@ static void put_text_row(
 	}
 	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
 		bytes_append_format(out, "%*s", blanks, "");
-		page_append_coloured(grid->page, cells[fault]->tone, cells[fault]->narrow);
+		page_append_colored(grid->page, cells[fault]->tone, cells[fault]->narrow);
 		blanks = padding(grid, fault, strlen(cells[fault]->narrow));
 	}
 	out->failed = out->failed || bytes_failed(&label);
@@ -276,7 +276,7 @@ static void put_guesses(const struct grid *grid, const struct drill_trial *trial
 			say_mark(page, mark_of(&trials[i]));
 			page_end_block(page, PAGE_CELL);
 			page_put(page, PAGE_CELL, "%s",
-			    guess_other_answer((enum guess_id)trials[i].guess));
+			    guess_alternative((enum guess_id)trials[i].guess));
 		}
 		page_end_table(page);
 		return;
@@ -289,7 +289,7 @@ static void put_guesses(const struct grid *grid, const struct drill_trial *trial
 		const struct mark *mark = mark_of(&trials[i]);
 
 		bytes_append_format(page->out, "\n  %-*s  ", widest, trials[i].name);
-		page_append_coloured(page, mark->tone, mark->narrow);
+		page_append_colored(page, mark->tone, mark->narrow);
 	}
 }
 
@@ -368,7 +368,7 @@ static void put_repetitions(const struct grid *grid, const struct drill_trial *t
 		if (mark && page->form == PAGE_TEXT) {
 			bytes_append_format(
 			    page->out, "\n  %-*s  %6zu  ", widest, suffix_of(worst), n_alike);
-			page_append_coloured(page, mark->tone, mark->narrow);
+			page_append_colored(page, mark->tone, mark->narrow);
 		} else if (mark) {
 			page_put_quoted(page, suffix_of(worst));
 			page_put(page, PAGE_CELL, "%zu", n_alike);

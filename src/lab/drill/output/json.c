@@ -30,7 +30,7 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 	IF(trial->guess >= 0, TEXT, "guess", guess_name((enum guess_id)trial->guess))              \
 	IF(trial->guess >= 0, TEXT, "guess-text", guess_text((enum guess_id)trial->guess))         \
 	IF(trial->guess >= 0, NONEMPTY, "other-answer",                                            \
-	    guess_other_answer((enum guess_id)trial->guess))                                       \
+	    guess_alternative((enum guess_id)trial->guess))                                        \
 	IF(trial->change, TEXT, "fault", trial_fault_name(trial->fault))                           \
 	IF(trial->change, OBJECT, "change", put_change, trial->change)                             \
 	IF(trial->change, BOOL, "fault-met", trial->was_injected)                                  \

@@ -21,7 +21,7 @@ static void put_varying(struct page *page, const struct drill *drill)
 		page_say(page, "%s", i > 0 ? ", " : "");
 		page_quote(page, drill->varying[i]);
 	}
-	page_put(page, PAGE_PARAGRAPH, "%s.", and_more(drill->n_varying, VARYING_MAX).text);
+	page_put(page, PAGE_PARAGRAPH, "%s.", plural_and_more(drill->n_varying, VARYING_MAX).text);
 }
 
 static void put_caveats(struct page *page, const struct drill *drill)

@@ -222,7 +222,7 @@ static int add_key(struct planner *planner, size_t index, struct error *err)
 {
 	struct key_object outline;
 	struct candidate candidate = {planner, index, &outline};
-	int rc = inventory_outline_key(&planner->source.cluster, index, &outline, err);
+	int rc = inventory_key_metadata(&planner->source.cluster, index, &outline, err);
 
 	if (rc == 0) {
 		candidate.is_selected = key_filter_matches(planner->request->filter, &outline.view);

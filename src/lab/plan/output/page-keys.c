@@ -82,7 +82,7 @@ static void say_first_keys(struct page *page, const struct plan *plan, size_t de
 		page_say(page, "%s", named++ > 0 ? ", " : "");
 		say_key(page, &plan->keys[i]);
 	}
-	page_say(page, "%s", and_more(plan->decisions[decision].n_keys, named).text);
+	page_say(page, "%s", plural_and_more(plan->decisions[decision].n_keys, named).text);
 }
 
 static void say_reason(struct page *page, const struct plan_decision *decision)

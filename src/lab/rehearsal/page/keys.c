@@ -90,7 +90,7 @@ static void say_labels(
 		page_say(page, "%s", shown > 0 ? ", " : "");
 		page_quote(page, bytes_text(&label));
 	}
-	page_say(page, "%s", and_more(count, shown).text);
+	page_say(page, "%s", plural_and_more(count, shown).text);
 	page->block.failed = page->block.failed || bytes_failed(&label);
 	bytes_done(&label);
 }

@@ -96,7 +96,7 @@ static void put_estimates(struct page *page, const struct rehearsal *rehearsal)
 	const struct journal_report *report = &rehearsal->journal;
 	char span[SPAN_MAX];
 
-	format_span(report->lasts, span);
+	format_span(report->duration, span);
 	page_say(
 	    page, "The commands would take about %s on AWS, not including manual steps.", span);
 	page_fact(page, "Time");

@@ -29,7 +29,7 @@ struct status_query status_page_query(const struct status_page_options *options)
 		    .sorts_by_label = true,
 		    .events = EVENTS};
 	return (struct status_query){.search = session->search,
-	    .inconsistent = {(uint64_t)session->gap_page * INCONSISTENCIES_PER_PAGE,
+	    .inconsistent = {(uint64_t)session->inconsistent_page * INCONSISTENCIES_PER_PAGE,
 		INCONSISTENCIES_PER_PAGE},
 	    .users = {(uint64_t)session->user_page * ROWS_PER_PAGE, ROWS_PER_PAGE},
 	    .sorts_by_label = true,
@@ -52,7 +52,8 @@ bool status_page_limit_pages(struct status_page_session *session, const struct s
 	bool has_changed = limit_page(&session->key_page, &status->keys, ROWS_PER_PAGE);
 
 	has_changed |= limit_page(&session->user_page, &status->users, ROWS_PER_PAGE);
-	return limit_page(&session->gap_page, &status->inconsistent, INCONSISTENCIES_PER_PAGE) ||
+	return limit_page(
+		   &session->inconsistent_page, &status->inconsistent, INCONSISTENCIES_PER_PAGE) ||
 	       has_changed;
 }
 
@@ -104,16 +105,16 @@ static void put_link(
 	if (is_searching(to))
 		append_parameter(out, STATUS_PAGE_SEARCH, to->search);
 	bytes_append_format(out,
-	    STATUS_PAGE_GAP_PAGE "=%zu&amp;" STATUS_PAGE_USER_PAGE "=%zu&amp;" STATUS_PAGE_KEY_PAGE
-				 "=%zu\">%s</a>",
-	    to->gap_page + 1, to->user_page + 1, to->key_page + 1, text);
+	    STATUS_PAGE_INCONSISTENT_PAGE "=%zu&amp;" STATUS_PAGE_USER_PAGE
+					  "=%zu&amp;" STATUS_PAGE_KEY_PAGE "=%zu\">%s</a>",
+	    to->inconsistent_page + 1, to->user_page + 1, to->key_page + 1, text);
 }
 
 static void put_pager(struct page *page, const struct status_list *list,
     const struct status_page_session *session, enum list which)
 {
 	struct status_page_session to = *session;
-	size_t *const numbers[] = {&to.gap_page, &to.user_page, &to.key_page},
+	size_t *const numbers[] = {&to.inconsistent_page, &to.user_page, &to.key_page},
 		      *number = numbers[which];
 	const size_t size = which == LIST_INCONSISTENT ? INCONSISTENCIES_PER_PAGE : ROWS_PER_PAGE,
 		     now = *number;

@@ -140,7 +140,7 @@ static void put_cluster_problems(
 			page_say(page, ": ");
 			page_quote(page, group.first->subject);
 		}
-		page_say(page, "%s.", and_more(group.count, 1).text);
+		page_say(page, "%s.", plural_and_more(group.count, 1).text);
 	} while (check_next_group(&status->checks, cluster->cluster_id, &group));
 	page_say(page, " For details and fixes, run ");
 	page_quote(page, "localhsm check");

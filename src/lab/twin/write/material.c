@@ -96,7 +96,7 @@ static void fill_jobs(const struct lists *twin, struct crypto_job *jobs, size_t 
 	for (size_t i = keys; i < count; i++)
 		jobs[i].spec = *RSA_SPEC(USER_KEY_BITS, RSA_EXPONENT_DEFAULT);
 	for (size_t i = 0; i < count; i++)
-		jobs[i].is_stand_in = twin->has_stand_ins;
+		jobs[i].is_stand_in = twin->uses_placeholder_keys;
 }
 
 int twin_make_materials(

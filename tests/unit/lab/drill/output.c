@@ -244,7 +244,7 @@ START_TEST(a_finding_names_its_guess_and_the_probe)
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME);
 	add_guess(DRILL_STUCK);
 	find(page(PAGE_TEXT), "guess:TRUSTED_RSA  STUCK\n");
-	find(page(PAGE_HTML), guess_other_answer(GUESS_TRUSTED_RSA));
+	find(page(PAGE_HTML), guess_alternative(GUESS_TRUSTED_RSA));
 	find(page(PAGE_HTML), guess_text(GUESS_TRUSTED_RSA));
 	find(page(PAGE_MARKDOWN), "share/localhsm/probe");
 	ck_assert(drill_passes(&view));
