@@ -146,7 +146,7 @@ int store_kms_list(struct store *store, const struct kms_query *query, struct km
     size_t *count, struct error *err)
 {
 	static const struct sql_reader reader = {sizeof(struct kms_row), read_row, done};
-	int64_t most = query->most ? (int64_t)query->most : INT64_MAX;
+	int64_t limit = query->limit ? (int64_t)query->limit : INT64_MAX;
 	struct db_rows *s = NULL;
 	int rc;
 
@@ -162,11 +162,11 @@ int store_kms_list(struct store *store, const struct kms_query *query, struct km
 	else if (query->owner)
 		rc = db_query(store->db, err, &s,
 		    COLUMNS "owner = ? AND kind = ? AND number > ? ORDER BY number LIMIT ?", "iiii",
-		    query->owner, (int64_t)query->kind, query->after, most);
+		    query->owner, (int64_t)query->kind, query->after, limit);
 	else
 		rc = db_query(store->db, err, &s,
 		    COLUMNS "kind = ? AND region = ? AND number > ? ORDER BY number LIMIT ?",
-		    "itii", (int64_t)query->kind, query->region, query->after, most);
+		    "itii", (int64_t)query->kind, query->region, query->after, limit);
 	return rc ? rc : sql_list(store, s, &reader, NULL, rows, count, err);
 }
 

@@ -49,7 +49,7 @@ struct kms_query {
 	const char *name; /* NULL matches any name. */
 	int64_t owner;    /* Row ID of the parent resource, or 0 to match any parent */
 	int64_t after;    /* Only rows with a greater row ID match. */
-	uint64_t most;    /* Maximum number of rows, or 0 for no limit */
+	uint64_t limit;   /* Maximum number of rows, or 0 for no limit */
 };
 /* Lists the matching rows in creation order. Free the result with kms_rows_free(). */
 MUST_CHECK int store_kms_list(struct store *store, const struct kms_query *query,
