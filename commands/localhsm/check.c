@@ -32,7 +32,7 @@ static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_
 
 static const struct option_spec options[] = {
     INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Check real clusters, using the directory of files that the 'collect' script saved"),
+	"Check real clusters, using the inventory directory that the 'collect' script created"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
@@ -44,7 +44,7 @@ static const struct option_spec options[] = {
 	CHOICES(thresholds),
 	.metavar = "SEVERITY",
 	.default_text = "critical",
-	.help = "The lowest severity that causes exit status 1"},
+	.help = "Exit with status 1 if a finding has this severity or a higher one"},
     [OPT_IGNORE] = {.name = "ignore",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -147,36 +147,37 @@ const struct command command_check = {
 	"keys, and settings. Then pass the inventory directory to --inventory. The command doesn't "
 	"log in or change anything. The rules are listed in localhsm-check(1).\n\nEach finding has "
 	"a severity: critical, warning, or advice. The exit status is 1 if there is a critical "
-	"finding, or if there are no clusters to check. To make less severe findings fail the "
-	"check too, use --fail-on. On a terminal, the most severe findings are printed last, just "
+	"finding, or if there are no clusters to check. To make the check also fail on less severe "
+	"findings, use --fail-on. On a terminal, the most severe findings are printed last, just "
 	"above the summary. Text output shows only the first few affected resources for each rule, "
 	"and the other formats show all of them.\n\nA finding includes a repair command only if "
 	"that command is safe. You can run any of the repair commands, in any order. If there is "
 	"no safe command, the finding explains why or tells you what to fix first. Run the check "
-	"again after each round of repairs. An irreversible repair command is shown only after you "
-	"have fixed the other problems with the same resource.\n\nFor a simulated cluster, run the "
-	"repair commands in a shell on this host. For a real cluster, run them on the host where "
-	"you collected the inventory. In JSON output, the 'run-as' field names the HSM user who "
-	"must run the repair command. Export that user's credentials in CLOUDHSM_ROLE and "
-	"CLOUDHSM_PIN first. If a repair requires 'cloudhsm-cli interactive', the "
-	"'session-command' field contains the line to enter in the session. If a repair requires "
-	"quorum approval, pass the value of the 'approval' field to 'quorum token-sign generate' "
-	"as the --service option.\n\nA damaged inventory is reported as a warning, and so is an "
-	"inventory that is more than 30 days old. An incomplete inventory produces a finding with "
-	"the severity 'advice'. In JSON output, the 'not-checked' field lists the rules that were "
-	"skipped because data is missing. Some rules need information that localhsm can't access, "
-	"such as the passwords on a real cluster. The 'limits' field lists those rules. A skipped "
-	"rule doesn't cause the check to fail.\n\nTo accept a finding, list it in a file and pass "
-	"that file to --ignore. Each line of the file contains a rule name, a resource, and your "
-	"reason for accepting the finding. Lines that begin with # are comments. If you write the "
-	"rule as RULE:SEVERITY, findings with a higher severity aren't ignored. Write the resource "
-	"name as it appears in the finding. For a key, you can also use just the key reference or "
-	"the label. Use * to match all resources. Other wildcards aren't supported. Put the "
-	"resource in quotes if it contains spaces. To limit an entry to one cluster, write the "
-	"resource as CLUSTER-ID/RESOURCE. Ignored findings are still shown in the output, together "
-	"with your reasons. Entries that don't match any finding are reported, but they don't "
-	"cause the check to fail. You can safely remove an entry that is marked as stale. An entry "
-	"isn't marked as stale if it might match a resource that wasn't checked.",
+	"again after each round of repairs. If a repair can't be undone, its command is shown only "
+	"after you fix the resource's other problems.\n\nFor a simulated cluster, run the repair "
+	"commands in a shell on this host. For a real cluster, run them on the host where you "
+	"collected the inventory. In JSON output, the 'run-as' field names the HSM user who must "
+	"run the repair command. Export that user's credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN "
+	"first. If a repair requires 'cloudhsm-cli interactive', the 'session-command' field "
+	"contains the line to enter in the session. If a repair requires quorum approval, the "
+	"'approval' field contains the --service value for 'quorum token-sign generate'.\n\nA "
+	"damaged inventory is reported as a warning, and so is an inventory that is more than 30 "
+	"days old. An incomplete inventory produces a finding with the severity 'advice'. In JSON "
+	"output, the 'not-checked' field lists the rules that were skipped because data is "
+	"missing. Some rules need information that localhsm can't access, such as the passwords on "
+	"a real cluster. The 'limits' field lists those rules. A skipped rule doesn't cause the "
+	"check to fail.\n\nTo accept a finding, list it in a file and pass that file to --ignore. "
+	"Each line of the file contains a rule name, a resource, and your reason for accepting the "
+	"finding. Lines that begin with # are comments. To ignore a rule's findings only up to a "
+	"certain severity, write the rule as RULE:SEVERITY. Write the resource name as it appears "
+	"in the finding. For a key, you can also use just the key reference or the label. Use * to "
+	"match all resources. Other wildcards aren't supported. Put the resource in quotes if it "
+	"contains spaces. To limit an entry to one cluster, write the resource as "
+	"CLUSTER-ID/RESOURCE. Ignored findings are still shown in the output, together with your "
+	"reasons. Entries that don't match any finding are reported, but they don't cause the "
+	"check to fail. If such an entry might match a resource that wasn't checked, the output "
+	"tells you to keep it. You can safely remove the other unused entries, which JSON output "
+	"marks as 'stale'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -128,11 +128,12 @@ static void put_no_clusters(struct bytes *out, const struct status_view *view)
 {
 	const struct status *status = &view->status;
 
-	bytes_append_text(out, "no clusters");
-	if (status->n_clusters > 0)
+	if (status->n_clusters == 0)
+		bytes_append_text(out, "no clusters");
+	else
 		bytes_append_format(out,
-		    " in %s, but other Regions have %zu cluster%s (try 'localhsm status --region "
-		    "%s')",
+		    "no clusters in %s, but other Regions have %zu cluster%s (try 'localhsm status "
+		    "--region %s')",
 		    view->region, status->n_clusters, status->n_clusters == 1 ? "" : "s",
 		    status->clusters[0].region);
 }

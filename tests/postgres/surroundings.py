@@ -74,7 +74,7 @@ class SurroundingsTest(SharedTest):
                     {"PGSERVICE": "app", "PGSERVICEFILE": host.path("services")}):
             with self.subTest(env):
                 host.ask("key", "list", as_user=ALICE, env=env)
-                self.assertIn(f"ok: localhsm doesn't use the current value of {min(env)}",
+                self.assertIn(f"when it connects to the database: {min(env)}",
                               self.findings(host, env))
                 other = self.team.host()
                 joined = other.run("localhsm", "join", self.team.invitation, env=env)
@@ -92,7 +92,8 @@ class SurroundingsTest(SharedTest):
         file.write_text(file.read_text().partition("\0")[0])
         env = {"PGUSER": "bob", "PGDATABASE": "lab"}
         host.ask("user", "list", env=env)
-        self.assertIn("warning: The database connection depends on PGUSER, PGDATABASE", self.findings(host, env))
+        self.assertIn("warning: The database connection depends on environment variables (PGUSER, PGDATABASE",
+                      self.findings(host, env))
 
     def test_a_worker_without_variables(self):
         self.team.share(self.address(), self.snapshot)

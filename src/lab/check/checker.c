@@ -257,8 +257,8 @@ void checker_note_unknown_keys(struct checker *checker, size_t count)
 	if (count > 0)
 		checker_note_missing(checker, "keys",
 		    pool_format(&checker->scratch,
-			"The inventory is missing the owner or some attributes of %zu %s.",
-			COUNTED(count, "key")));
+			"The inventory has incomplete owner or attribute data for %zu key%s.",
+			count, plural(count, "", "s")));
 }
 
 void checker_for_each_key(struct checker *checker, uint64_t attributes,
@@ -287,8 +287,8 @@ static void note_scope(struct checker *checker)
 		checker_note_missing(checker, cluster->cluster_id,
 		    cluster->is_from_lists
 			? "The inventory doesn't include this cluster's users, keys, or policies."
-			: "The users, keys, and policies can't be read while the cluster is in its "
-			  "current state.");
+			: "The users, keys, and policies can't be read, because the cluster isn't "
+			  "ready or has no active HSM.");
 	else if (inventory_is_partly_listed(cluster))
 		check_omit(checker->report, RULE_COUNT, cluster->cluster_id, false,
 		    "Some HSMs didn't respond when the inventory was collected, so their users and "
@@ -297,8 +297,8 @@ static void note_scope(struct checker *checker)
 		checker_note_limit(checker,
 		    "This cluster is a local replica (twin) of a real cluster, and has "
 		    "only dummy keys. The real cluster might have problems that the "
-		    "replica doesn't have. To check the real cluster, pass its inventory "
-		    "directory to 'localhsm check --inventory DIR'.");
+		    "replica doesn't have. To check the real cluster, run 'localhsm check "
+		    "--inventory DIR' on that cluster's saved inventory.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)

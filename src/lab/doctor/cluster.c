@@ -79,8 +79,11 @@ static void report_absent(struct doctor *doctor, const struct doctor_entry *entr
 	const char *id = config_cluster_id(entry->config, entry->index);
 
 	doctor_report(doctor, entry->component->name, DOCTOR_BROKEN,
-	    "%s refers to %s %s, which doesn't exist in your simulated AWS account",
-	    config_path(entry->config), id[0] != '\0' ? "cluster" : "the HSM address",
+	    id[0] != '\0' ? "The file %s refers to cluster %s, which doesn't exist in your "
+			    "simulated AWS account"
+			  : "The file %s refers to the HSM address %s, which doesn't exist in your "
+			    "simulated AWS account",
+	    config_path(entry->config),
 	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
 	doctor_repair_with_any_cluster(doctor, entry);
 }
@@ -150,8 +153,8 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 		return;
 	if (!summary.is_configured_reachable && summary.is_configured_unreachable) {
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "The client can't connect to cluster %s, because the 'unreachable' fault was "
-		    "injected into every HSM in the client's configuration",
+		    "The client can't connect to cluster %s, because the simulated 'unreachable' "
+		    "fault is set on every configured HSM",
 		    id);
 		doctor_repair_unreachable(doctor, &target->view);
 	} else if (!summary.is_configured_reachable) {
@@ -238,7 +241,7 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 
 	if (recorder->used[LENIENCY_WRONG_PORT]) {
 		doctor_report(doctor, check, result,
-		    "%s specifies a port other than 2223 for cluster %s. %s",
+		    "The file %s specifies a port other than 2223 for cluster %s. %s",
 		    config_path(entry->config), target->view.cluster_id, effect);
 		doctor_repair_entry(doctor, entry, target, ca_file);
 	}

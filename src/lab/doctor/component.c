@@ -159,7 +159,7 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 		report_unconfigured(doctor, &entry, config_path(config));
 	} else if (config_cluster_count(config) > 1 && !component->allows_several_clusters) {
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
-		    "%s lists several clusters, but this library supports only one", own);
+		    "The file %s lists several clusters, but this library supports only one", own);
 		doctor_repair_with_any_cluster(doctor, &entry);
 	} else {
 		check_clusters(doctor, entry);

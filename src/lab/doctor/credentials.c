@@ -85,8 +85,8 @@ static void check_login(struct doctor *doctor, const struct login_variables *log
 		    "The username in %s doesn't exist in any configured cluster", login->variable);
 	} else if (characters < HSM_PASSWORD_MIN || characters > PASSWORD_MAX) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "The password that goes with %s is invalid. A password must be %d to %d "
-		    "characters long",
+		    "The password for the user in %s has an invalid length. A password must be %d "
+		    "to %d characters long",
 		    login->variable, HSM_PASSWORD_MIN, PASSWORD_MAX);
 	} else if (user && causes[best]) {
 		doctor_report(doctor, CHECK,
@@ -96,8 +96,8 @@ static void check_login(struct doctor *doctor, const struct login_variables *log
 	} else {
 		if (best == LOGIN_NOT_CHECKED)
 			doctor_report(doctor, CHECK, DOCTOR_SKIPPED,
-			    "The username in %s wasn't verified, because localhsm couldn't list "
-			    "the users in a cluster",
+			    "The username in %s wasn't verified, because localhsm couldn't "
+			    "retrieve the list of HSM users",
 			    login->variable);
 		return;
 	}
@@ -125,7 +125,8 @@ static void check_pair(struct doctor *doctor, const struct doctor_login *login)
 	 */
 	if (rc == ERR_CREDENTIALS_ROLE)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "%s must be set to admin or crypto-user", role_variable);
+		    "The environment variable %s must be set to admin or crypto-user",
+		    role_variable);
 	else
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s", login->error.text);
 	if (login->has_pin && rc != ERR_CREDENTIALS_FORM)

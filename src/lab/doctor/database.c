@@ -17,16 +17,18 @@ static void check_variables(struct doctor *doctor, const struct share_view *view
 	}
 	if (view->followed[0] != '\0') {
 		doctor_report(doctor, "database-address", DOCTOR_WARNING,
-		    "The database connection depends on %s, so an application with a different "
-		    "environment might connect to a different database. Run 'localhsm join' again "
-		    "with a database URL that includes the host name",
+		    "The database connection depends on environment variables (%s), so an "
+		    "application with a different environment might connect to a different "
+		    "database. Run 'localhsm join' again with a database URL that includes the "
+		    "host name",
 		    view->followed);
 		doctor_localhsm(doctor, "join");
 		doctor_append(doctor, " <INVITATION> --database <URL>");
 	}
 	if (view->ignored[0] != '\0')
 		doctor_report(doctor, "database-address", DOCTOR_OK,
-		    "localhsm doesn't use the current value of %s to connect to the database",
+		    "localhsm ignores the following environment variables when it connects to the "
+		    "database: %s",
 		    view->ignored);
 }
 
@@ -49,7 +51,7 @@ void doctor_check_database(struct doctor *doctor, const struct share_view *view)
 	if (has_other_owner) {
 		doctor_report(doctor, "database-tables", DOCTOR_WARNING,
 		    "Some of localhsm's database tables have a different owner than the schema. "
-		    "Users who get their access from the schema owner's role can't use those "
+		    "Membership in the schema owner's role doesn't give users access to those "
 		    "tables. Run the repair command as the tables' current owner");
 		doctor_localhsm(doctor, "upgrade");
 	}

@@ -224,8 +224,8 @@ static bool report_removed_files(struct doctor *doctor)
 		return false;
 	doctor_report(doctor, "estate", DOCTOR_WARNING,
 	    "The database file estate.db-shm or estate.db-wal was deleted while process %ld had it "
-	    "open. Restart that process. A process that runs an old release of localhsm could "
-	    "otherwise corrupt the database",
+	    "open. Restart that process. If it runs an old release of localhsm, it could corrupt "
+	    "the database",
 	    process);
 	bytes_append_format(doctor_command(doctor), "kill %ld", process);
 	return true;

@@ -117,6 +117,7 @@ static void check_module(void *context, const struct openssl_module *module)
 	const char *dir = directory_of(doctor, module->kind);
 	const char *file = module->path ? module->path : module->name;
 	const bool is_ours = strcmp(module->name, OUR_MODULE) == 0;
+	const enum doctor_result result = is_ours ? DOCTOR_BROKEN : DOCTOR_WARNING;
 	char installed[PATH_MAX];
 	bool is_installed;
 
@@ -135,11 +136,16 @@ static void check_module(void *context, const struct openssl_module *module)
 		reading->has_module_path[module->kind] = true;
 	if (module->is_ignored || has_module(dir, file))
 		return;
-	doctor_report(doctor, CONFIG_CHECK, is_ours ? DOCTOR_BROKEN : DOCTOR_WARNING,
-	    "The configuration file %s tells OpenSSL to load the %s %s, but the module %s%s%s "
-	    "doesn't exist",
-	    reading->path, kind->noun, module->name, file, file[0] == '/' ? "" : " in ",
-	    file[0] == '/' ? "" : dir);
+	if (file[0] == '/')
+		doctor_report(doctor, CONFIG_CHECK, result,
+		    "The configuration file %s tells OpenSSL to load the %s named %s, but the "
+		    "module file %s doesn't exist",
+		    reading->path, kind->noun, module->name, file);
+	else
+		doctor_report(doctor, CONFIG_CHECK, result,
+		    "The configuration file %s tells OpenSSL to load the %s named %s, but the "
+		    "module %s isn't in the directory %s",
+		    reading->path, kind->noun, module->name, file, dir);
 	is_installed = is_ours && find_installed(doctor, module->kind, installed);
 	if (is_installed && module->kind == OPENSSL_KIND_PROVIDER)
 		repair_provider(doctor, reading->path, module->section, installed);
@@ -168,8 +174,8 @@ static void check_config(struct config_reading *reading)
 		if (is_named)
 			repair_config(doctor, path);
 	} else if (!S_ISREG(status.st_mode)) {
-		doctor_report(
-		    doctor, CONFIG_CHECK, DOCTOR_SKIPPED, "%s is not a regular file", path);
+		doctor_report(doctor, CONFIG_CHECK, DOCTOR_SKIPPED,
+		    "The OpenSSL configuration path %s is not a regular file", path);
 	} else if (openssl_config_read(path, check_module, reading, &error) != 0) {
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_BROKEN, "%s", error.text);
 		repair_config(doctor, path);
@@ -192,12 +198,14 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 		   !(reading->has_module_path[id] && file_exists(dir))) {
 		if (file_exists(dir))
 			doctor_report(doctor, PATH_CHECK, DOCTOR_WARNING,
-			    "%s is set to the directory %s, which doesn't contain cloudhsm.so",
+			    "The environment variable %s is set to the directory %s, which doesn't "
+			    "contain cloudhsm.so",
 			    kind->variable, dir);
 		else
 			doctor_report(doctor, PATH_CHECK, DOCTOR_BROKEN,
-			    "%s is set to the directory %s, which does not exist", kind->variable,
-			    dir);
+			    "The environment variable %s is set to the directory %s, which does "
+			    "not exist",
+			    kind->variable, dir);
 		doctor_step(doctor, "unset", kind->variable);
 	} else if (reading->has_module_path[id]) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
@@ -205,12 +213,12 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 		    reading->path, kind->noun);
 	} else if (find_installed(doctor, id, installed)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
-		    "To use the CloudHSM %s, add '%s = %s/cloudhsm.so' to its section of your "
-		    "OpenSSL configuration file",
+		    "To use the CloudHSM %s module, add '%s = %s/cloudhsm.so' to the module's "
+		    "section of your OpenSSL configuration file",
 		    kind->noun, kind->setting, installed);
 	} else {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
-		    "The CloudHSM %s for OpenSSL is not installed", kind->noun);
+		    "The CloudHSM %s module for OpenSSL is not installed", kind->noun);
 	}
 }
 

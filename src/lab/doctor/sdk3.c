@@ -76,14 +76,15 @@ static bool check_server(
 	doctor_target_find(doctor, entry, &target);
 	if (rc == ERR_CERTIFICATE)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "%s: The CA certificate in %s can't be used to verify the HSM at %s", path,
-		    ca_file, address);
+		    "The file %s specifies the CA certificate in %s, but that certificate can't be "
+		    "used to verify the HSM at %s",
+		    path, ca_file, address);
 	else if (rc == ERR_HSM_DISCONNECTED && target.estate)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "%s: There is no response from the HSM at %s", path, address);
+		    "The file %s lists an HSM at %s, but that HSM doesn't respond", path, address);
 	else if (rc == ERR_HSM_DISCONNECTED)
-		doctor_report(
-		    doctor, CHECK, DOCTOR_BROKEN, "%s: No HSM has the address %s", path, address);
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
+		    "The file %s lists the address %s, but no HSM has that address", path, address);
 	else
 		doctor_report(doctor, CHECK, result_of(doctor, rc), "%s: %s", path, error.text);
 	if (rc != ERR_HSM_DISCONNECTED || !target.estate ||

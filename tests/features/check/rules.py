@@ -110,7 +110,8 @@ class Case(lab.LabTest):
     def repair(self, finding, *approval):
         """Runs its command as the user whom it names: in bash on a terminal, or in a session if it says so."""
         name = finding.get("run-as")
-        self.assertEqual(bool(re.search(f"command as (an admin|{name})\\.", finding["message"])), bool(name), finding)
+        self.assertEqual(bool(re.search(f"command as (an admin|user {name})\\.", finding["message"])), bool(name),
+                         finding)
         self.assertEqual("quorum token file with --approval" in finding["message"], bool(approval), finding)
         self.assertEqual(finding.get("approval"), approval[0] if approval else None)
         if approval:
@@ -338,7 +339,7 @@ class Rules(Case):
                 self.approved("admin", SET_QUORUM.format(service, 2), "quorum", "admin officer1 officer2")
             self.approved("admin", delete.format(2), "user", "admin officer1")
         self.waits("inconsistent-policy", "warning", "user", says="value to 2 on all HSMs")
-        self.repair(self.finds("quorum-unmet", "critical", "user", says="of the following: user officer2"))
+        self.repair(self.finds("quorum-unmet", "critical", "user", says="following users or keys: user officer2"))
         self.approved("admin", delete.format(1), "user", "admin officer1")
         self.waits("quorum-unmet", "critical", "user", says="backup")
 
@@ -360,7 +361,7 @@ class Rules(Case):
         lock(self.estate, "officer2")
         self.finds("quorum-unmet", "critical", "cluster", says="user officer2. That user must then register")
         self.do("admin", new_password("officer2"))
-        self.finds("quorum-unmet", "critical", "cluster", says="Ask officer2 to register")
+        self.finds("quorum-unmet", "critical", "cluster", says="Ask user officer2 to register")
         self.register("officer2")
         self.quiet("quorum-unmet")
 
@@ -396,7 +397,7 @@ class Rules(Case):
         self.finds("quorum-no-spare", "warning", "user", says="Create another admin")
         self.listed("quorum-no-spare")
         self.approved("admin", create("officer3"), "user", "admin officer1 officer2")
-        self.finds("quorum-no-spare", "warning", "user", says="Ask officer3 to register")
+        self.finds("quorum-no-spare", "warning", "user", says="Ask user officer3 to register")
         self.estate.shell("for half in key pub; do cp admin.$half officer3.$half; done")
         self.register("officer3")
         self.quiet("quorum-no-spare")
@@ -411,7 +412,7 @@ class Rules(Case):
         self.quiet("key-quorum-unmet")
         self.do("admin", new_password("bob") + " --deregister-quorum true")
         self.quiet("key-quorum-unmet", "trio")
-        self.finds("key-quorum-unmet", "critical", "pair", says="Ask bob to register")
+        self.finds("key-quorum-unmet", "critical", "pair", says="Ask user bob to register")
         self.listed("key-quorum-unmet", "alice")
         self.register("bob")
         self.quiet("key-quorum-unmet")
@@ -458,7 +459,7 @@ class Rules(Case):
         with Away(self.estate, away):
             self.estate.session(login("admin"), SECOND_ANCHOR)
         self.localhsm("clock advance --by 3651d")
-        self.finds("mtls-anchor", "critical", says=f"No client can connect to {away}. The other HSMs still work")
+        self.finds("mtls-anchor", "critical", says=f"the following HSMs: {away}. The other HSMs still work")
         self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {away}")
         self.finds("mtls-anchor", "warning", says="deregister the old trust anchor")
 
@@ -500,7 +501,7 @@ class Rules(Case):
         self.estate.shell("""cd "$LOCALHSM_CLIENT/etc"
             jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' cloudhsm-cli.cfg >new
             mv new cloudhsm-cli.cfg""")
-        self.finds("mtls-client", "critical", says=f"can't currently reach ({hsm}) has locked")
+        self.finds("mtls-client", "critical", says=f"is locked on an HSM ({hsm})")
 
     # Consistency
 
@@ -606,7 +607,7 @@ class Rules(Case):
     def test_two_hsms(self):
         self.on("hsm2m")
         self.listed("two-hsms")
-        self.repair(self.finds("two-hsms", "advice", says="If one fails, no key can be used"))
+        self.repair(self.finds("two-hsms", "advice", says="If one HSM fails, clients can't use any keys"))
 
     def test_no_hsm_is_offered_beyond_a_quota(self):
         for quota in "quota-hsms", "quota-hsms-per-cluster":
@@ -672,7 +673,7 @@ class Rules(Case):
         self.on("hsm2m")
         for backup in self.backups():
             self.localhsm(f"cloudhsmv2 delete-backup --backup-id {backup}")
-        self.waits("no-backup", "warning", says="If its HSMs fail")
+        self.waits("no-backup", "warning", says="If the cluster's HSMs fail")
 
     def test_backup_age(self):
         self.on("hsm2m")
@@ -751,7 +752,7 @@ class Rules(Case):
         self.assertEqual(check(self.estate)["counts"]["warning"], 0)
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))
-        self.repair(self.finds("no-quorum", "advice", says="A smaller group of admins"))
+        self.repair(self.finds("no-quorum", "advice", says="too small to manage users"))
 
     def test_no_mtls_quorum(self):
         self.on("three")
@@ -1221,7 +1222,7 @@ class Whole(Case):
         self.estate.lab_command("fault", "set", "--hsm-id", hsms(self.estate)[1], "--kind", "lost-write")
         self.do("alice", "key delete --filter attr.label=old")
         os.remove(self.estate.config_path())
-        self.waits("inconsistent-key", "warning", says="lists this cluster and no others")
+        self.waits("inconsistent-key", "warning", says="configured for only this cluster")
 
     def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
         away = hsms(self.on("sdk3"))[1]

@@ -73,7 +73,7 @@ BROKEN = {
             LIBRARY.format("jce")),
     "dyn": ("hsm2m", 'echo [] >"${CFG/-cli.cfg/-dyn.cfg}"', "dyn", "is not valid", LIBRARY.format("dyn")),
     "variable": ("hsm2m", "export CLOUDHSM_CONFIG_FILENAME=/none", "config-variable", "/none", KEY),
-    "sdk3_address": ("hsm1", "configure -a 10.9.9.9", "sdk3", "No HSM has the address", KMU),
+    "sdk3_address": ("hsm1", "configure -a 10.9.9.9", "sdk3", "no HSM has that address", KMU),
     "no_role": ("hsm2m", f"export CLOUDHSM_PIN='alice:{PASSWORD}'", "credentials", "CLOUDHSM_ROLE is not",
                 "cloudhsm-cli key list"),
     "no_pin": ("hsm2m", "export CLOUDHSM_ROLE=admin", "credentials", "CLOUDHSM_PIN is not", LIST),
@@ -302,7 +302,7 @@ class DoctorTest(LabTest):
         self.type(PROVIDER + " | sed '/^providers/d; s/\\[p]/[provider_sect]/' >a.cnf;"
                   "export OPENSSL_CONF=$PWD/a.cnf OPENSSL_MODULES=$PWD")
         self.repair("openssl-config", "providers = provider_sect")
-        self.repair("openssl-config", "load the provider cloudhsm")
+        self.repair("openssl-config", "load the provider named cloudhsm")
         self.assertEqual(self.findings(), [])
         self.assertEqual(self.type("tail -n 2 a.cnf").stdout, f"[c]\nmodule = {modules}/cloudhsm.so\n")
         # That variable would hide OpenSSL's own providers.

@@ -128,12 +128,12 @@ class StatusTest(LabTest):
         self.estate.ask("user", "create", *spare, "--password", PASSWORD, as_user=ADMIN)
         with self.missed_by(self.hsms[1]):
             self.estate.ask("user", "change-password", *spare, "--password", "Other-passw0rd", as_user=ADMIN)
-        self.assertIn("Run the command as admin.", self.repair(ADMIN)["advice"])
+        self.assertIn("Run the command as user admin.", self.repair(ADMIN)["advice"])
         self.estate.ask("user", "delete", *spare, as_user=ADMIN)
         with self.missed_by(self.hsms[1]):
             self.estate.ask("user", "change-password", "--username", "admin", "--role", "admin", "--password",
                             "Other-passw0rd", as_user=ADMIN)
-        self.assertIn("once for each old password", self.status()["inconsistent"]["items"][0]["advice"])
+        self.assertIn("each old password in turn", self.status()["inconsistent"]["items"][0]["advice"])
         self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", self.hsms[1])
         self.assertEqual(self.status()["clusters"][0]["health"], "one-hsm")
         self.assertIn("The cluster cannot be used.", self.page())
@@ -173,8 +173,9 @@ class StatusTest(LabTest):
         self.assertEqual([row[0] for row in self.rows("keys")], ["alpha", "bravo", "charlie", "delta", "echo"])
         events = [row[2:] for row in self.rows("events") if row[1] == self.cluster]
         self.assertEqual(events[:4], [
-            ["admin", "user created", "dave", "ok"], *[["admin", "user created", "carol", "only on 1 of 2 HSMs"]] * 2,
-            ["alice", "key generated", f"charlie {key}", "only on 1 of 2 HSMs"]])
+            ["admin", "user created", "dave", "ok"],
+            *[["admin", "user created", "carol", "applied to only 1 of 2 HSMs"]] * 2,
+            ["alice", "key generated", f"charlie {key}", "applied to only 1 of 2 HSMs"]])
         self.assertEqual([(what, subject.split()[0], result) for _, what, subject, result in events[4:6]],
                          [("key generated", "alpha", "ok"), ("key generated", "echo", "ok")])
 
@@ -209,7 +210,7 @@ class StatusTest(LabTest):
         self.assertNotIn('id="twins"', self.page())
         self.estate = self.lab.estate("listed")
         self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD)
-        self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.* is a local replica')
+        self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.*: This cluster is a local replica')
         self.assertIn("This is a local replica (twin)", self.screen("--region", "eu-west-1"))
 
     def test_a_locked_user_is_named(self):

@@ -27,8 +27,8 @@ static int read_severity(const char *name, struct check_ignore *entry, struct er
 	}
 	if (!name || strcmp(name, severity_name(SEVERITY_CRITICAL)) == 0)
 		return 0;
-	return error_raisef(
-	    err, ERR_LAB, "There is no severity '%s'. Use advice, warning, or critical", name);
+	return error_raisef(err, ERR_LAB,
+	    "Unknown severity '%s'. The severity must be 'advice', 'warning', or 'critical'", name);
 }
 
 static int read_rule(char **at, struct check_ignore *entry, struct error *err)

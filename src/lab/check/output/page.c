@@ -98,8 +98,8 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 	page_say(page, "%s%s", row->rule ? row->rule : "all rules", row->subject ? " " : "");
 	say_subject(page, row, has_one_cluster && row->line == 0);
 	if (row->line > 0 && !row->is_stale)
-		page_say(page, " (keep this entry for now, because it might match a resource that "
-			       "wasn't checked)");
+		page_say(page, " (keep this entry in the ignore file, because it might match a "
+			       "resource that wasn't checked)");
 	page_say(page, ": ");
 	page_say_visible(page, row->reason ? row->reason : "");
 	page_end_block(page, PAGE_ITEM);
@@ -216,8 +216,8 @@ void check_write_page(
     struct bytes *out, const struct check_result *result, struct page_medium medium)
 {
 	static const char *const headings[] = {NULL, "Ignored findings",
-	    "Not checked because data is missing",
-	    "Not checked because localhsm can't access the required data",
+	    "Rules that weren't checked because data is missing",
+	    "Rules that weren't checked because localhsm can't access the required data",
 	    "Unused entries in the ignore file"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];

@@ -135,8 +135,8 @@ static void write_verdict(struct check_result *result, enum severity fail_on)
 	append_counts(&text, result->counts);
 	bytes_append_char(&text, '.');
 	if (ignored > 0)
-		bytes_append_format(
-		    &text, " The ignore file excluded %zu %s.", COUNTED(ignored, "finding"));
+		bytes_append_format(&text, " The ignore file excluded %zu finding%s.", ignored,
+		    plural(ignored, "", "s"));
 	if (result->n_rows[CHECK_OMITTED] > 0)
 		bytes_append_text(&text, " Some rules could not be checked.");
 	result->verdict = pool_take(&result->report.pool, &text);

@@ -53,8 +53,8 @@ static const char *find_obstacle(const struct checker *checker)
 		return "An HSM is rejecting mutual TLS connections from this host. Fix that "
 		       "problem first.";
 	if (must_join(cluster) && cluster->mtls_level != MTLS_NONE)
-		return "First add the cluster and a mutual TLS certificate to this host's client "
-		       "configuration.";
+		return "First configure the client on this host with the cluster and a mutual TLS "
+		       "certificate.";
 	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
 				      has_expired(cluster, cluster->ca_expires)))
 		return "Clients can't connect, because a certificate has expired. To make localhsm "
@@ -123,7 +123,7 @@ static void add_preparation_steps(struct checker *checker)
 		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
 }
 
-static bool run_as(struct checker *checker, const struct inventory_user *user, const char *who,
+static bool run_as(struct checker *checker, const struct inventory_user *user, bool any_admin,
     const char *approval)
 {
 	const bool needs_session = approval || user->mfa_on != 0;
@@ -140,10 +140,12 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 	if ((needs_session || checker->cluster->client_has_other_clusters) &&
 	    must_join(checker->cluster))
 		return defer_repair(checker, JOIN_FIRST);
-	advise(checker, " Run the command as %s.%s", who,
-	    approval        ? NEEDS_APPROVAL
-	    : needs_session ? NEEDS_MFA
-			    : "");
+	if (any_admin)
+		advise(checker, " Run the command as an admin.");
+	else
+		advise(checker, " Run the command as user %s.", user->name);
+	if (needs_session)
+		advise(checker, approval ? NEEDS_APPROVAL : NEEDS_MFA);
 	if (checker->cluster->lists.is_from_sdk3)
 		advise(checker, " The command requires a Client SDK 5 installation that is "
 				"configured for this cluster.");
@@ -155,7 +157,7 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 bool repair_run_as_user(
     struct checker *checker, const struct inventory_user *user, const char *approval)
 {
-	return run_as(checker, user, user->name, approval);
+	return run_as(checker, user, false, approval);
 }
 
 bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
@@ -173,7 +175,7 @@ bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 		return defer_repair(checker,
 		    "This change requires quorum approval, but too few admins can approve "
 		    "it. First fix the problem that the 'quorum-unmet' rule reports.");
-	if (!run_as(checker, admin, checker->repairs.any_admin_works ? "an admin" : admin->name,
+	if (!run_as(checker, admin, checker->repairs.any_admin_works,
 		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
 		return false;
 	for (size_t i = 0; checker->terms.approval && i < cluster->n_users; i++) {
@@ -201,8 +203,8 @@ static const char *find_key_obstacle(const struct inventory *cluster, const stru
 	    (owner->spread.differs && !spread->is_deleted) || repair_drops_mfa(owner))
 		return "First fix the reported problems with the key owner's account.";
 	if (check_count_hsms(holders) == 1 && !cluster->client.takes_one_hsm && !spread->is_deleted)
-		return "By default, the client can use a key only if two HSMs have it. First make "
-		       "sure that this key exists on at least two HSMs.";
+		return "By default, the client can use a key only if at least two HSMs have it. "
+		       "First make sure that this key exists on at least two HSMs.";
 	return NULL;
 }
 
@@ -214,11 +216,11 @@ bool repair_run_as_owner(struct checker *checker, const struct key_record *key, 
 	const struct approvers managers = approvers_for_key_management(cluster, key);
 
 	if (check_is_kms_user(cluster, key->owner)) {
-		advise(checker, " No repair command is shown, because you must log in as kmsuser "
-				"and only KMS knows the password. Disconnect the key store, and "
-				"set a new password for kmsuser. Log in with the new password, and "
-				"make the change to the key. Then pass the new password to 'kms "
-				"update-custom-key-store', and reconnect the key store.");
+		advise(checker, " No repair command is shown, because the key belongs to kmsuser "
+				"and only KMS knows that user's password. Disconnect the key "
+				"store, and set a new password for kmsuser. Log in as kmsuser with "
+				"the new password, and update the key. Then pass the new password "
+				"to 'kms update-custom-key-store', and reconnect the key store.");
 		return false;
 	}
 	if (obstacle)

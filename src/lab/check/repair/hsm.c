@@ -79,8 +79,8 @@ static const char *find_blocker(const struct inventory *cluster)
 	if (cluster_state_is_migrating(cluster->state))
 		return AWAIT_MIGRATION;
 	if (needs_backup && backups->deleted.created > backups->own.created)
-		return "The newest backup is scheduled for deletion, so a new HSM wouldn't receive "
-		       "the keys in that backup. First cancel the deletion by calling "
+		return "A new HSM gets its keys from a backup, but it can't use the newest backup, "
+		       "which is scheduled for deletion. First cancel the deletion by calling "
 		       "restore-backup. " NEXT_CHECK;
 	if (needs_backup && backups->own.backup_id[0] == '\0' &&
 	    backups->source.backup_id[0] == '\0')
@@ -132,21 +132,22 @@ static bool has_quota(struct checker *checker)
 	if (fits && quotas->used_in_region + planned + added < quotas->per_region)
 		return true;
 	if (added > 0) {
-		advise(checker,
-		    " Run the 'create-hsm' command of this cluster's other finding, and "
-		    "don't add a second HSM. A second HSM would exceed your HSM quota.");
+		advise(checker, " Another finding for this cluster already includes a 'create-hsm' "
+				"command. Run that command only once, because a second new HSM "
+				"would exceed your quota.");
 		return false;
 	}
 	if (cluster->n_hsms >= quotas->per_cluster)
 		advise(checker,
 		    " No repair command is shown, because the cluster has reached its quota of %zu "
-		    "%s.",
-		    COUNTED(quotas->per_cluster, "HSM"));
+		    "HSM%s.",
+		    (size_t)quotas->per_cluster, plural(quotas->per_cluster, "", "s"));
 	else if (fits)
 		advise(checker,
-		    " No repair command is shown, because this Region has a quota of %zu %s. The "
-		    "HSMs that this report recommends for other clusters would use up that quota.",
-		    COUNTED(quotas->per_region, "HSM"));
+		    " No repair command is shown, because another HSM would exceed this Region's "
+		    "quota of %zu HSM%s. This report already recommends new HSMs for other "
+		    "clusters, and they would use the rest of the quota.",
+		    (size_t)quotas->per_region, plural(quotas->per_region, "", "s"));
 	else if (cluster->is_from_lists)
 		advise(checker,
 		    " No repair command is shown, because this Region already has %zu HSMs and "
@@ -155,8 +156,8 @@ static bool has_quota(struct checker *checker)
 	else
 		advise(checker,
 		    " No repair command is shown, because this Region has reached its quota of %zu "
-		    "%s.",
-		    COUNTED(quotas->per_region, "HSM"));
+		    "HSM%s.",
+		    (size_t)quotas->per_region, plural(quotas->per_region, "", "s"));
 	if (cluster->is_from_lists)
 		advise(checker, " Check your account's quota in the Service Quotas console, and "
 				"request an increase if necessary.");
@@ -177,8 +178,9 @@ void repair_by_new_hsm(struct checker *checker)
 
 	if ((inventory_hsms(cluster, HSM_CREATE_IN_PROGRESS) |
 		inventory_hsms(cluster, HSM_DEGRADED)) != 0) {
-		advise(checker, "An HSM is already being %s. ",
-		    inventory_hsms(cluster, HSM_DEGRADED) != 0 ? "replaced" : "created");
+		advise(checker, inventory_hsms(cluster, HSM_DEGRADED) != 0
+				    ? "An HSM is already being replaced. "
+				    : "An HSM is already being created. ");
 		repair_by_waiting(checker);
 		return;
 	}
@@ -284,19 +286,20 @@ static void assess_policies(
 								   cluster->last_quorum[service];
 		if (!survives && count_item(effects))
 			bytes_append_format(&effects->text,
-			    " If you delete those HSMs now, you will lose the latest change to the "
-			    "quorum value for the '%s' service.",
+			    " If you delete the affected HSMs now, you will lose the latest change "
+			    "to the quorum value for the '%s' service.",
 			    quorum_service_name(service));
 	}
 	for (size_t i = 0; i < cluster->n_anchors; i++) {
 		if (!(cluster->anchors[i].held_by & survivors) && count_item(effects))
-			bytes_append_text(&effects->text, " If you delete those HSMs now, you will "
-							  "lose a mutual TLS trust anchor.");
+			bytes_append_text(&effects->text,
+			    " If you delete the affected HSMs now, you will lose a "
+			    "mutual TLS trust anchor.");
 	}
 	if (cluster->mtls_enforced_on != 0 && !(cluster->mtls_enforced_on & survivors) &&
 	    count_item(effects))
 		bytes_append_text(&effects->text,
-		    " If you delete those HSMs now, mutual TLS will no longer be enforced.");
+		    " If you delete the affected HSMs now, mutual TLS will no longer be enforced.");
 }
 
 /*
@@ -309,15 +312,16 @@ static void assess_dependents(
 	const uint64_t with_kms = access_kms_hsms(cluster);
 
 	if (with_kms != 0 && !(with_kms & survivors) && count_item(effects))
-		bytes_append_text(&effects->text, " If you delete those HSMs now, KMS will no "
-						  "longer be able to log in as kmsuser.");
+		bytes_append_text(&effects->text, " If you delete the affected HSMs now, KMS will "
+						  "no longer be able to log in as kmsuser.");
 	for (size_t i = 0; i < cluster->n_kms_keys; i++) {
 		const struct key_record *key = inventory_key(cluster, cluster->kms_keys[i].handle);
 
 		if (key && !(check_key_spread(cluster, key)->held_by & survivors) &&
 		    count_item(effects))
 			bytes_append_format(&effects->text,
-			    " If you delete those HSMs now, KMS key %s will lose its key material.",
+			    " If you delete the affected HSMs now, KMS key %s will lose its key "
+			    "material.",
 			    cluster->kms_keys[i].id);
 	}
 	for (size_t i = 0; i < cluster->n_keys; i++) {
@@ -331,8 +335,8 @@ static void assess_dependents(
 		if (!spread->is_deleted && (spread->held_by & survivors) &&
 		    approvers_suffice(&users) && !approvers_suffice(&left) && count_item(effects))
 			bytes_append_format(&effects->text,
-			    " If you delete those HSMs now, too few users will remain to meet the "
-			    "quorum for key %s.",
+			    " If you delete the affected HSMs now, too few users will remain to "
+			    "meet the quorum for key %s.",
 			    key_reference_text(key->reference, reference));
 	}
 }
@@ -519,10 +523,11 @@ static void advise_for_lists(struct checker *checker)
 	    "\"Client SDK 5 user contains inconsistent values\"). Log in as the affected admin, "
 	    "and repeat the procedure until 'user list' shows no inconsistencies. The procedure "
 	    "might fail if some HSMs have locked the admin's account or don't have the account. "
-	    "How AWS behaves in those cases is unconfirmed. For details, search for PARTIAL_LOCK "
-	    "and SELF_REPAIR in the localhsm-fidelity(7) man page. If the procedure fails, use the "
-	    "audit logs to find the HSMs that are out of sync, and replace them. No repair command "
-	    "is shown, because replacing an HSM could destroy the only copy of a user or key.");
+	    "AWS's behavior in those cases hasn't been confirmed. For details, search for "
+	    "PARTIAL_LOCK and SELF_REPAIR in the localhsm-fidelity(7) man page. If the procedure "
+	    "fails, use the audit logs to find the HSMs that are out of sync, and replace them. No "
+	    "repair command is shown, because replacing an HSM could destroy the only copy of a "
+	    "user or key.");
 }
 
 void repair_by_replacement(struct checker *checker)
@@ -547,30 +552,32 @@ void repair_by_replacement(struct checker *checker)
 	    "The other HSMs still work. Delete the affected HSMs (%s), and create replacements "
 	    "only after the deletion has finished.",
 	    checker_hsm_names(checker, to_replace));
-	advise_names(
-	    checker, "If you delete those HSMs now, you will lose the following:", &impact.losses);
+	advise_names(checker,
+	    "If you delete the affected HSMs now, you will lose the following users, keys, or "
+	    "changes:",
+	    &impact.losses);
 	advise(checker, "%s", bytes_text(&impact.effects.text));
 	if (impact.effects.count > NAMES_MAX)
-		advise(checker,
-		    " This list omits %zu other %s that deleting those HSMs would cause.",
-		    COUNTED(impact.effects.count - NAMES_MAX, "problem"));
+		advise(checker, " Deleting the affected HSMs would also cause %zu other problem%s.",
+		    impact.effects.count - NAMES_MAX,
+		    plural(impact.effects.count - NAMES_MAX, "", "s"));
 	advise_names(checker,
-	    "Some users or keys were already deleted from the other HSMs. Deleting the affected "
-	    "HSMs removes the last copies of the following:",
+	    "Some users or keys were already deleted from the working HSMs. Deleting the affected "
+	    "HSMs will remove the last copies of the following users or keys:",
 	    &impact.leftovers);
 	if (count_losses(&impact) + impact.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");
 	if (check_count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
 		advise(checker,
-		    " Only one HSM will remain until a replacement is ACTIVE. During that time, "
-		    "clients can't use any keys, because they require two HSMs by default.");
+		    " Only one HSM will remain until a replacement is ACTIVE. Clients require two "
+		    "HSMs by default, so they won't be able to use any keys during that time.");
 	if (checker->repairs.is_replacement_safe)
 		replace_hsms(checker, to_replace);
 	else if (count_losses(&impact) > 0)
-		advise(checker, " No repair command is shown, because deleting those HSMs would "
-				"destroy data or settings that the other HSMs don't have.");
+		advise(checker, " No repair command is shown, because deleting the affected HSMs "
+				"would destroy data or settings that the other HSMs don't have.");
 	else if (!replacement_fits_quotas(cluster, to_replace))
-		advise(checker, " No repair command is shown, because the replacements would "
+		advise(checker, " No repair command is shown, because the replacement HSMs would "
 				"exceed the HSM quota. Raise the quota first.");
 	else
 		advise(checker,

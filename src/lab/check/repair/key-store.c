@@ -79,9 +79,9 @@ static const char *find_blocker(const struct checker *checker, const struct inve
 		return "User kmsuser was deleted from some HSMs, but still exists on others. To "
 		       "keep using the key store, first re-create the user.";
 	if (user && user->quorum_on != 0 && user->is_inconsistent)
-		return "The kmsuser account differs between HSMs. A new password won't fix a "
-		       "difference in the account's quorum signing key. First make sure that the "
-		       "same signing key is registered for this user on every HSM.";
+		return "The kmsuser account differs between HSMs. Its quorum signing key might be "
+		       "one of the differences, and a password reset doesn't repair signing keys. "
+		       "First make sure that kmsuser has the same signing key on every HSM.";
 	if (strcmp(state, "CONNECTED") != 0 && strcmp(state, "FAILED") != 0 &&
 	    strcmp(state, "DISCONNECTED") != 0)
 		return "First wait for the key store to finish connecting or disconnecting.";

@@ -32,13 +32,16 @@ static bool is_false_on_any_hsm(
 
 static void advise_unmodifiable(struct checker *checker, const struct spread *spread)
 {
-	const uint64_t outdated = spread->newest_on != 0 ? spread->held_by & ~spread->newest_on : 0;
+	const uint64_t older = spread->newest_on != 0 ? spread->held_by & ~spread->newest_on : 0;
+	const uint64_t outdated = spread->is_deleted ? spread->held_by : older;
 
-	advise(checker,
-	    "The key can't be repaired, because its 'modifiable' attribute is false on some HSMs. "
-	    "You can remove the inconsistency by replacing %s. However, any users and keys that "
-	    "exist only on the replaced HSMs would be lost.",
-	    checker_hsm_names(checker, spread->is_deleted ? spread->held_by : outdated));
+	advise(checker, "The key can't be repaired, because its 'modifiable' attribute is false on "
+			"some HSMs. You can remove the inconsistency by replacing the HSMs that "
+			"have an outdated copy of the key. However, any users and keys that exist "
+			"only on the replaced HSMs would be lost.");
+	if (outdated != 0)
+		advise(checker, " The following HSMs have an outdated copy of the key: %s.",
+		    checker_hsm_names(checker, outdated));
 }
 
 /* Keys that are missing from some HSMs */
@@ -87,10 +90,10 @@ static void finish_deletion(
 	if (is_only_copy &&
 	    (needs_session || cluster->client_has_other_clusters || !cluster->client.is_known)) {
 		advise(checker,
-		    " Use a client whose configuration lists this cluster and no others. Only one "
-		    "HSM still has the key, so run 'configure-cli "
-		    "--disable-key-availability-check' on that client. Then log in as user %s to "
-		    "delete the key.",
+		    " Only one HSM still has the key, but clients require two HSMs by default. To "
+		    "remove that requirement, run 'configure-cli --disable-key-availability-check' "
+		    "on a client that is configured for only this cluster. Then log in as user %s "
+		    "to delete the key.",
 		    key->owner);
 		return;
 	}
@@ -134,7 +137,8 @@ static void await_copy(
 	if (user) {
 		advise(checker,
 		    "The account for user %s is missing from some HSMs. Fix that account first. "
-		    "The cluster will then copy the key automatically.",
+		    "The cluster will then automatically copy the key to the HSMs that don't have "
+		    "it.",
 		    user);
 	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
 		advise(checker, "The key will be copied to the other HSMs when the cluster returns "
@@ -236,7 +240,7 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 		return;
 	if (attributes & (ENDS_FALSE | ENDS_TRUE))
 		advise(checker,
-		    " This repair permanently restricts how the key can be exported or changed.");
+		    " This repair permanently restricts your ability to export or modify the key.");
 	set_shares(checker, key, model_hsm, has_quorum);
 	set_shares(checker, key, model_hsm, !has_quorum);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
@@ -290,8 +294,8 @@ static bool can_make_consistent(
 	else if (attributes == 0 && shares == 0)
 		advise(checker,
 		    "No repair command is shown, because the HSMs store different keys under the "
-		    "same key reference. If you need one of these keys, replace the HSMs that have "
-		    "a different key. If you need none of the keys, delete them.");
+		    "same key reference. To keep one of these keys, replace every HSM that doesn't "
+		    "have that key. If you don't need any of the keys, delete them.");
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
 		 is_false_on_any_hsm(key, spread, ATTR_MODIFIABLE))
 		advise_unmodifiable(checker, spread);
@@ -303,10 +307,11 @@ static bool can_make_consistent(
 		    "intended value.",
 		    key->owner);
 	else if (breaks_quorum(checker->cluster, key, model))
-		advise(checker, "A user's access to the key was removed on some HSMs, but not on "
-				"others. No repair command is shown, because the key's quorum "
-				"can't be met without that user's approval. First share the key "
-				"with another user who can approve quorum requests.");
+		advise(checker,
+		    "A user's access to the key was removed on some HSMs, but not on "
+		    "others. No repair command is shown, because removing that user's access on "
+		    "all HSMs would leave the key with too few quorum approvers. First share the "
+		    "key with another user who can approve quorum requests.");
 	else
 		return true;
 	return false;

@@ -57,18 +57,17 @@ static const char *find_blocker(const struct checker *checker, enum quorum_servi
 	const struct approvers then = approvers_for_value(cluster, value);
 
 	if (value == 0)
-		return "No repair command is shown, because the audit logs don't show which value "
-		       "was set last.";
+		return "No repair command is shown, because the audit logs don't show which quorum "
+		       "value was set most recently.";
 	if (value >= QUORUM_MIN && (count_admins_on_all(cluster) < value ||
 				       (then.ready_after_repairs < value &&
 					   (approvers_suffice(&now) || !approvers_suffice(&then)))))
-		return "No repair command is shown, because too few admins could approve "
-		       "operations with that quorum value. First ask more admins to register a "
-		       "signing key.";
+		return "No repair command is shown, because there aren't enough approvers to meet "
+		       "that quorum value. First ask more admins to register a signing key.";
 	if (cluster->is_strict && !respects_quorum_order(cluster, service))
 		return "No repair command is shown, because AWS would reject that quorum value. "
-		       "Managing users can't require more approvals than changing quorum values "
-		       "does.";
+		       "The quorum value for the 'user' service can't exceed the value for the "
+		       "'quorum' service.";
 	if (service == QUORUM_USER && value < QUORUM_MIN && repair_may_change_users(checker) &&
 	    access_can_manage_users(cluster, cluster->serving))
 		return "First fix the reported problems with user accounts. " NEXT_CHECK;
@@ -104,8 +103,8 @@ void repair_quorum_value(struct checker *checker, enum quorum_service service)
 		advise(checker, "Set the quorum value again while all HSMs are reachable.");
 	else
 		advise(checker,
-		    "Set the quorum value to %s on all HSMs, because that is the most recent "
-		    "setting.",
+		    "Set the quorum value to %s on all HSMs, because that is the value that was "
+		    "set most recently.",
 		    value);
 	if (blocker)
 		advise(checker, " %s", blocker);

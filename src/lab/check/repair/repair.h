@@ -15,9 +15,9 @@
 	"The inventory can't show which HSMs are up to date. Repeat the most recent change while " \
 	"all HSMs are reachable."
 #define EARLIER_BACKUP                                                                             \
-	"AWS can't restore your access. To recover, create a new cluster from a backup that was "  \
-	"made before the lockout."
-#define CLEAR_FAULTS_FIRST "First clear the faults that were injected into the HSMs."
+	"AWS can't restore your access to the cluster. To recover, create a new cluster from a "   \
+	"backup that was made before the lockout."
+#define CLEAR_FAULTS_FIRST "First clear the simulated faults that were injected into the HSMs."
 #define JOIN_FIRST "First add the cluster to this host's configuration with 'localhsm join'."
 #define AWAIT_MIGRATION "First wait for the migration that is in progress to finish."
 

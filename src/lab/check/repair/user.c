@@ -109,15 +109,15 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 
 	if (helper->is_locked)
 		advise(checker,
-		    "Admin %s can unlock user %s. However, some HSMs have locked the account of "
-		    "admin %s. To let that admin log in, temporarily disconnect those HSMs with "
-		    "'localhsm fault set'.",
+		    "Admin %s can unlock user %s. However, admin %s can't log in now, because some "
+		    "HSMs have locked that admin's account. To allow the login, temporarily make "
+		    "those HSMs unreachable with 'localhsm fault set'.",
 		    helper->name, user->name, helper->name);
 	else
 		advise(checker,
-		    "Admin %s can create user %s on the HSMs that don't have that user. Logging in "
-		    "might fail if some HSMs don't have the admin's own account. If the login "
-		    "fails, run the command again.",
+		    "Admin %s can create user %s on the HSMs where that user is missing. The "
+		    "admin's login might fail if the admin's account is also missing from some "
+		    "HSMs. If the login fails, run the command again.",
 		    helper->name, user->name);
 	advise(
 	    checker, " When you are prompted, enter the current password for user %s.", user->name);
@@ -153,14 +153,13 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 	advise(
 	    checker, "User %s was deleted from some HSMs, but still exists on others.", user->name);
 	if (key) {
-		advise(checker, " On those HSMs, the user still owns key %s.",
-		    checker_key_name(checker, key));
+		advise(checker, " The user still owns key %s.", checker_key_name(checker, key));
 		advise(checker,
 		    check_key_spread(checker->cluster, key)->is_deleted
-			? " That key was already deleted from the other HSMs, so delete its "
-			  "remaining copies first. " NEXT_CHECK
+			? " The user's key was also deleted from only some HSMs. Delete the "
+			  "remaining copies of the key first. " NEXT_CHECK
 			: " If you need the user's keys, create the user again. If you don't need "
-			  "the keys, log in to the user's remaining account and delete them.");
+			  "the keys, log in as the user and delete them.");
 		return;
 	}
 	advise(checker, " Delete the user again.");
@@ -171,9 +170,10 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 static void repair_missing(struct checker *checker, const struct inventory_user *user)
 {
 	if (checker->cluster->is_from_lists) {
-		advise(checker, "The inventory can't show whether someone meant to create this "
-				"user or to delete it. To keep the user, run 'user create' again "
-				"as an admin. To remove the user, run 'user delete' instead.");
+		advise(checker,
+		    "The inventory doesn't show whether this user was only partly created "
+		    "or only partly deleted. To keep the user, run 'user create' again as "
+		    "an admin. To remove the user, run 'user delete' instead.");
 		return;
 	}
 	if (user->spread.is_deleted) {
@@ -214,11 +214,11 @@ static void step_password(struct checker *checker, const struct inventory_user *
 static void repair_own_password(struct checker *checker, const struct inventory_user *user)
 {
 	advise(checker,
-	    "Set the password for user %s again so that it is the same on all HSMs. If the user's "
-	    "password differs between HSMs, each run of the command updates only the HSMs that "
-	    "accept your login. Run the command once for each old password, and use that old "
-	    "password to log in. Then run the command one last time, logging in with the new "
-	    "password. Set the same new password each time. Each rejected login counts toward "
+	    "Set the password for user %s again so that it is the same on all HSMs. The command "
+	    "updates only the HSMs that accept the password that you log in with. If the HSMs have "
+	    "different old passwords, log in with each old password in turn and run the command. "
+	    "Finally, log in with the new password and run the command once more. Specify the same "
+	    "new password every time you run the command. Each rejected login counts toward "
 	    "locking the account.",
 	    user->name);
 	if (repair_drops_quorum(user) && is_needed_for_quorum(checker, user))
@@ -290,8 +290,8 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 
 	if (user->spread.held_by & ~(user->admin_on | user->crypto_user_on) & ~LISTED_HSMS)
 		advise(checker, "When the cluster was activated, one HSM didn't receive the "
-				"admin's new password. Delete that HSM before you add another one, "
-				"because a new HSM might be cloned from it.");
+				"admin's new password. Delete that HSM before you add any HSMs, so "
+				"that no new HSM is cloned from it.");
 	else if (user->role == ROLE_INCONSISTENT)
 		advise(checker, "Delete the account that has the wrong role, and then create the "
 				"user again with the correct role.");

@@ -41,8 +41,8 @@ static void examine_algorithm(struct checker *checker, const struct key_record *
 		    (unsigned)bits);
 	else
 		say(checker,
-		    "This is a %s key, and that algorithm is no longer approved for protecting new "
-		    "data.",
+		    "The key uses the %s algorithm, which NIST no longer approves for protecting "
+		    "new data.",
 		    key->spec.type == KEY_DES3 ? "3DES" : "DSA");
 	advise(checker,
 	    "User %s should create a replacement key, and keep the old key only to process "
@@ -97,8 +97,8 @@ void rule_certificate_expiry(struct checker *checker)
 		checker_note_limit(
 		    checker, "The inventory doesn't include the cluster's CA certificates.");
 	else
-		examine_certificate(checker,
-		    "A root or intermediate certificate of the cluster's CA", cluster->ca_expires);
+		examine_certificate(
+		    checker, "A certificate in the cluster's CA chain", cluster->ca_expires);
 	if (!checker_require(checker, SHOWN_ANCHORS))
 		return;
 	for (size_t i = 0; cluster->mtls_level == MTLS_NONE && i < cluster->n_anchors; i++) {

@@ -28,9 +28,10 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	if (locked) {
 		advise(checker,
 		    " No repair command is shown, because clearing the fault would lock out a "
-		    "user. An unreachable HSM (%s) has locked the account of user %s. A user can't "
-		    "log in if any reachable HSM has locked the account. When you are ready to "
-		    "unlock that user, run 'localhsm fault clear'. " NEXT_CHECK,
+		    "user. An unreachable HSM (%s) has locked the account of user %s. As soon as "
+		    "that HSM is reachable again, the lock will prevent the user from logging in. "
+		    "Run 'localhsm fault clear' when an admin is available to unlock the "
+		    "account. " NEXT_CHECK,
 		    checker_hsm_names(checker, locked->locked_on), locked->name);
 		return;
 	}
@@ -98,8 +99,8 @@ void rule_unreachable(struct checker *checker)
 	if (active == 0 || unreachable_hsms(checker->cluster) != active)
 		return;
 	finding_begin(checker, NULL);
-	say(checker,
-	    "The 'unreachable' fault was injected into every HSM, so clients can't connect.");
+	say(checker, "Clients can't connect, because the simulated 'unreachable' fault is set on "
+		     "every HSM.");
 	repair_unreachable(checker);
 }
 
@@ -128,8 +129,8 @@ static void examine_listed_hsms(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const size_t active = check_count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
 
-	checker_note_limit(
-	    checker, "The inventory can't show whether an HSM is slow or fails to save changes.");
+	checker_note_limit(checker, "The inventory doesn't show whether an HSM is responding "
+				    "slowly or failing to save changes.");
 	if (inventory_is_partly_listed(cluster)) {
 		finding_begin(checker, NULL);
 		say(checker,
@@ -219,8 +220,8 @@ void rule_key_availability(struct checker *checker)
 	if (!cluster->client.is_known) {
 		checker_note_limit(checker,
 		    "Only one HSM is available. Clients must disable the key availability "
-		    "check to use keys on a single HSM. That setting wasn't verified, "
-		    "because the cluster isn't in this host's client configuration.");
+		    "check to use keys on a single HSM. localhsm couldn't verify that setting, "
+		    "because the client on this host isn't configured for the cluster.");
 		return;
 	}
 	finding_begin(checker, NULL);

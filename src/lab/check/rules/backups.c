@@ -77,13 +77,13 @@ static void examine_without_hsms(struct checker *checker)
 	if (loses_newest) {
 		report_deletion(checker);
 	} else if (loses_source) {
-		say(checker, " The cluster's source backup expires on %s.",
+		say(checker, " The backup that the cluster was created from expires on %s.",
 		    day_of(backups->source_expires, date));
 		advise(checker, "Add an HSM before the backup expires.");
 	} else if (exists(&backups->copy)) {
 		advise(checker,
-		    "Create a new cluster from backup %s, which is stored in another Region and is "
-		    "dated %s.",
+		    "Create a new cluster from backup %s, which was created on %s and is stored in "
+		    "another Region.",
 		    backups->copy.backup_id, day_of(backups->copy.created, date));
 	} else {
 		advise(checker, "You can recover the keys only if they still exist in a clone of "
@@ -106,8 +106,9 @@ void rule_no_backup(struct checker *checker)
 	if (exists(&backups->own) || exists(&backups->source))
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "The cluster has no backup%s. If its HSMs fail, you could lose all its keys.",
-	    exists(&backups->copy) ? " in its own Region" : "");
+	say(checker, exists(&backups->copy) ? "The cluster has no backup in its own Region."
+					    : "The cluster has no backup.");
+	say(checker, " If the cluster's HSMs fail, you could lose all its keys.");
 	advise(checker, NEXT_BACKUP);
 	if (exists(&backups->deleted))
 		advise(checker,
@@ -198,7 +199,8 @@ void rule_backup_copy_age(struct checker *checker)
 	    "The newest backup copy in another Region is from %s, so it doesn't include any later "
 	    "changes.",
 	    day_of(copy->created, date));
-	advise(checker, "Copy the newest backup to that Region, and repeat the copy regularly.");
+	advise(checker,
+	    "Copy the newest backup to the other Region, and copy new backups there regularly.");
 	if (copy->region[0] != '\0')
 		step_api(checker, "cloudhsmv2", "copy-backup-to-region", "--backup-id",
 		    own->backup_id, "--destination-region", copy->region);

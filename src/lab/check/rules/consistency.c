@@ -4,13 +4,6 @@
  */
 #include "lab/check/repair/repair.h"
 
-static void say_missing(struct checker *checker, const char *noun, const struct spread *spread)
-{
-	if (spread->missing_on != 0)
-		say(checker, " The %s is missing from %s.", noun,
-		    checker_hsm_names(checker, spread->missing_on));
-}
-
 /*
  * Adds the repair that check_find_repairs() stored for the key, or general advice if there is none.
  */
@@ -51,7 +44,9 @@ void rule_inconsistent_user(struct checker *checker)
 			    user->name);
 		else
 			say(checker, "The account for user %s differs between HSMs.", user->name);
-		say_missing(checker, "account", &user->spread);
+		if (user->spread.missing_on != 0)
+			say(checker, " The account is missing from %s.",
+			    checker_hsm_names(checker, user->spread.missing_on));
 		repair_user(checker, user);
 	}
 }
@@ -83,7 +78,9 @@ static void examine_quorum_value(struct checker *checker, enum quorum_service se
 	if (cluster->quorum_lower_on[service] == 0)
 		return;
 	finding_begin(checker, quorum_service_name(service));
-	say(checker, "The quorum value for the '%s' service is %u on some HSMs, but lower on %s.",
+	say(checker,
+	    "The quorum value for the '%s' service is %u on some HSMs, but is lower on others "
+	    "(%s).",
 	    quorum_service_name(service), cluster->quorum[service],
 	    checker_hsm_names(checker, cluster->quorum_lower_on[service]));
 	repair_quorum_value(checker, service);
@@ -123,6 +120,8 @@ void rule_inconsistent_key(struct checker *checker)
 	size_t n_ambiguous = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
+		const struct spread *spread = check_key_spread(cluster, &cluster->keys[i]);
+
 		if (check_has_ambiguous_label(cluster, &cluster->keys[i]) && n_ambiguous++ == 0)
 			checker_note_limit(checker,
 			    "A key in the inventory has the label 'inconsistent'. That "
@@ -132,11 +131,13 @@ void rule_inconsistent_key(struct checker *checker)
 			continue;
 		finding_begin_key(checker, &cluster->keys[i]);
 		say(checker, "The key is not the same on all HSMs.");
-		say_missing(checker, "key", check_key_spread(cluster, &cluster->keys[i]));
+		if (spread->missing_on != 0)
+			say(checker, " The key is missing from %s.",
+			    checker_hsm_names(checker, spread->missing_on));
 		if (cluster->is_from_lists && cluster->keys[i].disputed != 0)
 			advise(checker, ASK_THE_HSMS);
 		else
-			load_key_repair(checker, check_key_spread(cluster, &cluster->keys[i]));
+			load_key_repair(checker, spread);
 	}
 }
 
@@ -175,9 +176,9 @@ static void examine_key_access(
 	if (check_count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "To use this key, its owner must log in to at least two HSMs that have the "
-		    "key. The owner, user %s, might have a different password on each of those "
-		    "HSMs.",
+		    "The owner can use this key only after logging in to at least two HSMs that "
+		    "have it. That login might fail, because the password for user %s might be "
+		    "different on each of those HSMs.",
 		    key->owner);
 		repair_user(checker, owner);
 		return;

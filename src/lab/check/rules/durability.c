@@ -35,11 +35,10 @@ void rule_two_hsms(struct checker *checker)
 	if (count_active(checker) != 2)
 		return;
 	finding_begin(checker, NULL);
-	say(checker,
-	    "The cluster has only two HSMs. If one fails, no key can be used until AWS replaces "
-	    "the failed HSM. The reason is that clients require two HSMs by default. You can "
-	    "remove that requirement by disabling the key availability check. However, keys that "
-	    "you create during an outage would then exist on only one HSM.");
+	say(checker, "The cluster has only two HSMs, and clients require two HSMs by default. If "
+		     "one HSM fails, clients can't use any keys until AWS replaces it. You can let "
+		     "clients use a single HSM by disabling the key availability check. However, "
+		     "keys that you create during an outage would then exist on only one HSM.");
 	repair_by_new_hsm(checker);
 }
 

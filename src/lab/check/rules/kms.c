@@ -121,7 +121,7 @@ void rule_key_store(struct checker *checker)
 	    strcmp(store->state, "FAILED") == 0)
 		return;
 	finding_begin(checker, store->id);
-	say(checker, "The key store is %s, so KMS can't use its keys.", store->state);
+	say(checker, "The key store is in the %s state, so KMS can't use its keys.", store->state);
 	if (strcmp(store->state, "DISCONNECTED") == 0)
 		repair_disconnected(checker, store);
 	else
@@ -254,7 +254,7 @@ static void examine_kms_key(
 	if (!spread) {
 		say(checker,
 		    "HSM key %s, which backs this KMS key, no longer exists. KMS can't decrypt "
-		    "data that was encrypted with the key.",
+		    "data that was encrypted with this KMS key.",
 		    reference);
 		advise(checker,
 		    "Create a cluster from a backup that has the HSM key. Then associate the key "
@@ -282,7 +282,7 @@ static void examine_kms_key(
 		    "HSM key %s, which backs this KMS key, has its 'encrypt' or 'decrypt' "
 		    "attribute set to false on at least one HSM.",
 		    reference);
-		advise(checker, "Set both attributes to true again.");
+		advise(checker, "Set the key's 'encrypt' and 'decrypt' attributes to true.");
 		(void)repair_run_as_owner(checker, key, true);
 	}
 }

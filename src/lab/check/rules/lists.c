@@ -112,9 +112,9 @@ static void note_unlisted_users(struct checker *checker)
 	}
 	if (cluster->lists.relies_on_admin)
 		checker_note_limit(checker,
-		    "The inventory has no 'key list' output for some users. Every key "
-		    "that the admin listed belongs to someone else, so localhsm assumes "
-		    "that these users own no keys.");
+		    "The inventory has no 'key list' output for some users. localhsm "
+		    "assumes that these users own no keys, because none of them appears "
+		    "as an owner in the admin's 'key list' output.");
 	checker->rule = RULE_MISSING_LIST;
 }
 

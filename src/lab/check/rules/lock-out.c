@@ -72,8 +72,8 @@ void rule_admins_locked(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_any_missing |= cluster->users[i].admin_on != 0 && !cluster->users[i].is_locked;
 	finding_begin(checker, NULL);
-	say(checker, is_any_missing ? "No admin has an unlocked account on every HSM, so you can't "
-				      "make cluster-wide changes to users."
+	say(checker, is_any_missing ? "Every admin's account is locked or missing on at least one "
+				      "HSM, so you can't make cluster-wide changes to users."
 				    : "Every admin is locked, so nobody can manage users.");
 	if (admin && refused_on(cluster, admin) != cluster->serving)
 		say(checker, " Admin %s has an unlocked account on every HSM except %s.",
@@ -94,9 +94,9 @@ void rule_admin_password(struct checker *checker)
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "Each unlocked admin might have different passwords on different HSMs, "
-		     "because some password changes didn't reach every HSM. If the passwords do "
-		     "differ, you can't make cluster-wide changes to users.");
+	say(checker, "Every admin who isn't locked has had a password change that didn't reach all "
+		     "HSMs. If their passwords now differ between HSMs, you can't make "
+		     "cluster-wide changes to users.");
 	repair_user(checker, admin);
 }
 

@@ -59,7 +59,8 @@ static void report_lock_out(struct checker *checker)
 		advise(checker, "You can't register a new trust anchor, because no client can "
 				"connect. " EARLIER_BACKUP);
 	} else if (closed != 0 && !cluster->is_from_lists) {
-		say(checker, " No client can connect to %s.", checker_hsm_names(checker, closed));
+		say(checker, " No client can connect to the following HSMs: %s.",
+		    checker_hsm_names(checker, closed));
 		repair_by_replacement(checker);
 	} else {
 		advise(checker,
@@ -90,9 +91,8 @@ void rule_mtls_anchor(struct checker *checker)
 			    checker_hsm_names(checker, cluster->serving & ~anchor->held_by));
 			advise(checker, "As an admin, register the trust anchor again while all "
 					"HSMs are reachable.");
-		} else if (finding_begin_if_expiring(checker,
-			       "A trust anchor that clients need for mutual TLS",
-			       anchor->expires)) {
+		} else if (finding_begin_if_expiring(
+			       checker, "A required mutual TLS trust anchor", anchor->expires)) {
 			advise(checker, REPLACE_ANCHOR);
 		}
 	}
@@ -138,9 +138,10 @@ void rule_mtls_client(struct checker *checker)
 			"anchor on all HSMs. " INSTALL_CERTIFICATE);
 	if (locked)
 		advise(checker,
-		    " Installing the certificate will lock out user %s. An HSM that the client "
-		    "can't currently reach (%s) has locked that user's account. A user can't log "
-		    "in if any reachable HSM has locked the account.",
+		    " After you install the certificate, user %s won't be able to log in. That "
+		    "user's account is locked on an HSM (%s) that the client can't currently "
+		    "reach. The lock will block logins as soon as the client can connect to that "
+		    "HSM.",
 		    locked->name, checker_hsm_names(checker, locked->locked_on));
 }
 

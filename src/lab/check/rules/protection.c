@@ -25,8 +25,8 @@ void rule_no_quorum(struct checker *checker)
 	else
 		say(checker,
 		    "Managing users requires %u approvals, but changing a quorum value requires "
-		    "only %u. A smaller group of admins can therefore lower the number of "
-		    "approvals.",
+		    "only %u. A group of admins that is too small to manage users could therefore "
+		    "lower the quorum for user management.",
 		    value, quorum[QUORUM_QUORUM]);
 	/*
 	 * Don't offer to set a quorum unless there is a spare approver, because losing one admin
@@ -230,9 +230,10 @@ static bool allows_irreversible_repair(
     struct checker *checker, const struct key_record *key, bool needs_quorum)
 {
 	if (has_finding(checker, key) || find_paired_key(checker, key, has_finding)) {
-		advise(checker,
-		    " First fix the other problems that are reported for this %s. " NEXT_CHECK,
-		    key->class == KEY_CLASS_SECRET ? "key" : "key pair");
+		advise(checker, " %s " NEXT_CHECK,
+		    key->class == KEY_CLASS_SECRET
+			? "First fix the other problems that are reported for this key."
+			: "First fix the other problems that are reported for this key pair.");
 		return false;
 	}
 	checker->has_finding[key - checker->cluster->keys] =
@@ -301,13 +302,13 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 	}
 	if (keys.untrusted)
 		advise(checker,
-		    " No repair command is shown, because setting 'wrap-with-trusted' could "
-		    "prevent the owner from wrapping this key with key %s.",
+		    " No repair command is shown, because setting 'wrap-with-trusted' could break "
+		    "exports that use wrapping key %s.",
 		    checker_key_name(checker, keys.untrusted));
 	else if (!keys.trusted || keys.trusted == key)
 		advise(checker, " No repair command is shown, because the owner has no trusted AES "
-				"key to wrap this key with. If you set 'wrap-with-trusted' to true "
-				"now, the owner could no longer export the key.");
+				"key to wrap this key with. Setting 'wrap-with-trusted' to true "
+				"now would prevent the owner from exporting the key.");
 	return !keys.untrusted && keys.trusted && keys.trusted != key;
 }
 
@@ -320,8 +321,8 @@ static void examine_extractable(struct checker *checker, const struct key_record
 	say(checker, "The owner can export this key from the cluster by wrapping it with any key, "
 		     "including a key that isn't trusted.");
 	if (advise_change(checker, key,
-		"Set the key's 'wrap-with-trusted' attribute to true, unless you need to export "
-		"the key with untrusted or temporary wrapping keys. " IRREVERSIBLE) &&
+		"If you don't need to export the key with untrusted or temporary wrapping keys, "
+		"set its 'wrap-with-trusted' attribute to true. " IRREVERSIBLE) &&
 	    keeps_exports_working(checker, key) && allows_irreversible_repair(checker, key, true))
 		repair_add_key_step(checker, key, "wrap-with-trusted", "true");
 }
@@ -358,8 +359,8 @@ static void report_usage(struct checker *checker, const struct key_record *key,
 		    "user can therefore obtain other keys in plaintext.",
 		    checker_key_name(checker, paired));
 	if (trusted)
-		say(checker, " The wrapping key is trusted, so 'wrap-with-trusted' doesn't prevent "
-			     "this attack.");
+		say(checker, " Because the wrapping key is trusted, even keys that have "
+			     "'wrap-with-trusted' set to true can be revealed.");
 	(void)advise_change(checker, key,
 	    "Find out which of the 'wrap' and 'decrypt' attributes your applications need. Set the "
 	    "unneeded attribute to false with 'key set-attribute'. No repair command is shown, "
@@ -439,8 +440,8 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 		(void)advise_change(checker, key,
 		    "First make sure that the key has an unwrap template, or set its 'unwrap' "
 		    "attribute to false. Then set its 'modifiable' attribute to false. No repair "
-		    "command is shown, because you can't change 'unwrap' after the key becomes "
-		    "unmodifiable.");
+		    "command is shown, because making the key unmodifiable now would prevent you "
+		    "from changing its 'unwrap' attribute.");
 	} else if (!can_export) {
 		if (advise_change(checker, key,
 			"Set the key's 'modifiable' attribute to false. " IRREVERSIBLE) &&

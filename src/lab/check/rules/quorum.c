@@ -18,8 +18,8 @@ static enum rule_id classify_quorum(const struct approvers *approvers, bool is_o
 }
 
 /*
- * Describes a quorum's approvers in the finding's message. 'operation' is used as the subject of
- * the first sentence.
+ * Describes a quorum's approvers in the finding's message. 'operation' is a noun phrase that
+ * names what the quorum protects.
  */
 static void describe_approvers(
     struct checker *checker, const char *operation, const struct approvers *approvers)
@@ -31,11 +31,14 @@ static void describe_approvers(
 	    approvers->ready + (approvers_suffice(approvers) ? 0 : approvers->locked);
 
 	if (count == 0)
-		say(checker, "%s requires %u approvals, but there are no eligible approvers.",
+		say(checker,
+		    "The quorum for %s requires %u approvals, but there are no eligible approvers.",
 		    operation, approvers->value);
 	else
-		say(checker, "%s requires %u approvals, and only %zu %s can approve requests.",
-		    operation, approvers->value, COUNTED(count, "user"));
+		say(checker,
+		    "The quorum for %s requires %u approvals, and only %zu user%s can approve "
+		    "requests.",
+		    operation, approvers->value, count, plural(count, "", "s"));
 	if (checker->rule == RULE_QUORUM_NO_SPARE || checker->rule == RULE_KEY_QUORUM_NO_SPARE)
 		say(checker,
 		    " If one approver becomes unavailable, the quorum can no longer be met.");
@@ -63,12 +66,14 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 
 	if (locked && checker->rule == RULE_LOCKED_APPROVER)
 		repair_user(checker, locked);
+	else if (approvers->unregistered > 1 && approvers_could_suffice(approvers))
+		advise(checker, "Ask each user who has no signing key to register one with 'user "
+				"change-quorum token-sign register'.");
 	else if (approvers->first_unregistered && approvers_could_suffice(approvers))
 		advise(checker,
-		    "Ask %s to register a signing key with 'user change-quorum token-sign "
+		    "Ask user %s to register a signing key with 'user change-quorum token-sign "
 		    "register'.",
-		    approvers->unregistered > 1 ? "those users"
-						: approvers->first_unregistered->name);
+		    approvers->first_unregistered->name);
 	else if (locked && can_repair)
 		advise(checker, "Ask an admin to set a new password for user %s.%s", locked->name,
 		    locked->quorum && !locked->mfa
@@ -117,9 +122,9 @@ static void downgrade_if_uncertain(struct checker *checker, enum quorum_service 
 	if (!approvers_suffice(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
-	say(checker, " Some HSMs are missing an approver's account or signing key. Each HSM stores "
-		     "its own quorum value, so those HSMs might not require approvals at all. Any "
-		     "of those HSMs that does require approvals will reject the operation.");
+	say(checker, " Some HSMs are missing an approver's account or signing key. If those HSMs "
+		     "require quorum approval, they will reject the operation. However, they might "
+		     "not require approval, because each HSM stores its own quorum value.");
 	checker_note_limit(
 	    checker, "The inventory can't show the quorum value of each individual HSM.");
 }
@@ -139,7 +144,7 @@ void rule_service_quorum(struct checker *checker)
 		finding_begin(checker, quorum_service_name(service));
 		describe_approvers(checker,
 		    pool_format(
-			&checker->scratch, "The '%s' quorum service", quorum_service_name(service)),
+			&checker->scratch, "the '%s' service", quorum_service_name(service)),
 		    &approvers);
 		if (checker->rule == RULE_QUORUM_UNMET && cluster->is_from_lists)
 			downgrade_if_uncertain(checker, service);
@@ -172,7 +177,7 @@ static void examine_key(struct checker *checker, const struct key_record *key)
 	if (worse->is_presumed || classify_quorum(worse, true) != checker->rule)
 		return;
 	finding_begin_key(checker, key);
-	describe_approvers(checker, worse == &users ? "Using the key" : "Managing the key", worse);
+	describe_approvers(checker, worse == &users ? "using the key" : "managing the key", worse);
 	if (advise_existing(checker, worse))
 		return;
 	if (approvers_could_suffice(&managers))
@@ -182,8 +187,8 @@ static void examine_key(struct checker *checker, const struct key_record *key)
 		    key->owner);
 	else
 		advise(checker, "To add an approver, you would have to share the key with another "
-				"user. However, sharing the key also requires more approvals than "
-				"you can get. " EARLIER_BACKUP);
+				"user. However, sharing the key requires quorum approval, and "
+				"there are too few approvers. " EARLIER_BACKUP);
 }
 
 void rule_key_quorum(struct checker *checker)

@@ -158,7 +158,8 @@ static void put_other_problems(struct page *page, const struct status *status)
 			    "longer exists.",
 			    store->key_store_id, store->cluster_id);
 		else if (store->error[0] != '\0')
-			page_put(page, PAGE_ITEM, "Key store %s is %s, with error code %s.",
+			page_put(page, PAGE_ITEM,
+			    "Key store %s is in the %s state, with error code %s.",
 			    store->key_store_id, store->state, store->error);
 	}
 	for (size_t i = 0; i < status->n_appliances; i++) {
@@ -219,8 +220,8 @@ static void put_twins(struct page *page, const struct status *status)
 			page_section(page, "twins");
 		status_page_say_cluster(page, &status->clusters[i]);
 		page_put(page, PAGE_PARAGRAPH,
-		    " is a local replica (twin) of a real cluster, and has only dummy keys. This "
-		    "page doesn't show the state of the real cluster.");
+		    ": This cluster is a local replica (twin) of a real cluster, and has only "
+		    "dummy keys. This page doesn't show the state of the real cluster.");
 	}
 	if (count > 0)
 		page_end_section(page);
