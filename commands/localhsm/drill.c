@@ -49,12 +49,12 @@ enum option {
 
 /* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
 static const struct option_choice verdicts[] = {
-    {"recovered", "Fail unless the command succeeds on the first attempt in every trial"},
-    {"stuck", "Fail unless the command produces the correct result in every trial, either on the "
-	      "first attempt or on a rerun"},
-    {"silent", "Fail if the command produces a wrong result, causes damage, or hangs"},
-    {"lost", "Fail only if key material is lost"},
-    {"never", "Report the results, but don't fail because of them"},
+    {"recovered", "The drill passes only if the command always succeeds on the first attempt"},
+    {"stuck", "The drill passes only if the command always produces the correct result, either on "
+	      "the first attempt or on a rerun"},
+    {"silent", "The drill fails if the command produces a wrong result, causes damage, or hangs"},
+    {"lost", "The drill fails only if key material is lost"},
+    {"never", "The drill reports problems, but doesn't fail because of them"},
 };
 static_assert(ARRAY_LENGTH(verdicts) == DRILL_VERDICTS - DRILL_RECOVERED + 1,
     "read_fail_on() maps each choice to a verdict");
@@ -74,9 +74,10 @@ static const struct option_spec options[] = {
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Start each run with the resources that are described in the specified JSON file. "
-		"The resources are created in an empty simulated AWS account. If you also specify "
-		"--snapshot, they are created in a temporary copy of the snapshot instead"},
+	.help =
+	    "Start each run with the resources that are described in the specified JSON file. By "
+	    "default, the drill creates these resources in an empty simulated AWS account. If you "
+	    "also specify --snapshot, the drill adds them to a temporary copy of the snapshot"},
     [OPT_JOBS] = {.name = "jobs",
 	.type = OPTION_U64,
 	.metavar = "N",
@@ -98,19 +99,20 @@ static const struct option_spec options[] = {
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
 	.default_text = "silent",
-	.help = "Exit with status 1 if any trial has this result or a worse one. The main "
-		"description of this command explains each result"},
+	.help = "Choose which test results make the drill fail with exit status 1. The drill fails "
+		"if any test case has the specified result or a more severe one"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
 	.help = "Stop as soon as one trial fails"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
-	.default_text = "10 minutes for a baseline run, and a calculated limit for each trial",
+	.default_text =
+	    "10 minutes for a run without faults; otherwise based on that run's duration",
 	.help = "The time limit for each run of the command, such as 90s or 10m. A number without "
-		"a unit means seconds. By default, the limit for a trial is 10 times the duration "
-		"of the baseline run, plus 10 seconds. The command's longest sleep doesn't count "
-		"toward that default limit, unless the sleep lasts more than about a minute"},
+		"a unit means seconds. By default, a run with a fault can take 10 times as long as "
+		"a run without faults, plus 10 seconds. If the command sleeps, the drill extends "
+		"this default limit by the length of the longest sleep, up to about a minute"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -403,9 +405,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 static void write_details(struct bytes *text)
 {
 	static const char *const paragraphs[] = {
-	    "The two baseline runs must both succeed and produce the same result. Key labels and "
-	    "resource names can differ between the runs, for example if they contain a timestamp. "
-	    "If standard input is not a terminal, every run receives the same input.",
+	    "The drill starts by running the command twice without faults. Both runs must succeed "
+	    "and produce the same result. Key labels and resource names can differ between the "
+	    "runs, for example if they contain a timestamp. If standard input is not a terminal, "
+	    "every run receives the same input.",
 
 	    "Each trial has a name of the form TYPE:N:FAULT, which means that the fault is "
 	    "injected into the Nth request of that type. For example, in the trial "
@@ -420,40 +423,43 @@ static void write_details(struct bytes *text)
 	    "tested only with 'unreachable' and 'throttled'. These requests include logging in, "
 	    "listing keys, and wrapping keys.",
 
-	    "localhsm makes assumptions about undocumented AWS behavior. If the command relies on "
-	    "one of these assumptions, a trial named 'guess:NAME' tests what happens if the "
-	    "assumption is wrong. The report lists problems from these trials separately.",
+	    "localhsm makes assumptions about undocumented AWS behavior. The drill adds a test "
+	    "case for each assumption that the command relies on. This test case, named "
+	    "'guess:NAME', shows what happens if the assumption is wrong. The report lists "
+	    "problems from these trials separately.",
 
 	    "If the command handles a fault without causing damage, the drill repeats the trial "
 	    "with several variations. A suffix in the trial's name identifies each variation. An "
-	    "uppercase suffix is the name of an assumption that localhsm makes about AWS. A trial "
-	    "with an uppercase suffix injects the fault, and also simulates what happens if the "
-	    "assumption is wrong. An '+at-once' trial reruns the failed command immediately, while "
-	    "background operations are still in progress. A '+rerun' trial runs the command twice, "
-	    "and injects a fault into a read request during the second run.",
+	    "uppercase suffix is the name of an assumption that localhsm makes about AWS. In that "
+	    "variation, the drill injects the fault while simulating that the assumption is wrong. "
+	    "In the '+at-once' variation, the drill reruns the failed command immediately, while "
+	    "background operations are still in progress. In the '+rerun' variation, the drill "
+	    "runs the command twice, and injects a fault into a read request during the second "
+	    "run.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
 	    "hours so that background operations, such as key synchronization, can finish. Before "
 	    "the drill checks the final state, it advances the clock again, so that every run ends "
-	    "twelve simulated hours after it began. If the command makes no changes for an "
-	    "unusually long time, the drill advances the clock by six minutes, in case the command "
-	    "is waiting for key synchronization. New HSMs and clusters are ready immediately "
-	    "unless you run 'localhsm set lag realistic' before the drill.",
+	    "twelve simulated hours after it began. A command that makes no changes for an "
+	    "unusually long time might be waiting for key synchronization. In that case, the drill "
+	    "advances the clock by six minutes. New HSMs and clusters are ready immediately unless "
+	    "you run 'localhsm set lag realistic' before the drill.",
 
 	    "The drill reports a key as lost if a fault causes the command to destroy the last "
 	    "copy of the key. Some commands export keys and then delete them. For such a command, "
-	    "the drill reports a loss if a fault causes fewer keys to be exported. The drill also "
-	    "notes which files the command normally writes in the working directory. A trial fails "
-	    "if the command reports success but one of those files is missing or empty.",
+	    "the drill reports a lost key if a fault causes the command to export fewer keys than "
+	    "usual. The drill also notes which files the command normally writes in the working "
+	    "directory. A trial fails if the command reports success but one of those files is "
+	    "missing or empty.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in the files that it copied for the command, in the "
 	    "command's temporary files, and in the last lines of the command's output. The drill "
 	    "also considers a password safe if you passed it to the command in an argument or an "
 	    "environment variable. Some commands store an admin's password elsewhere, such as in a "
-	    "secrets manager. The report tells you if the drill couldn't find a password for this "
-	    "reason. In that case, the drill relies on the command's last login attempt to "
-	    "determine whether the admin is locked out.",
+	    "secrets manager. The drill can't find such a password, and says so in the report. To "
+	    "determine whether that admin is locked out, the drill checks whether the command's "
+	    "last login attempt succeeded.",
 
 	    "Each trial has a private copy of your simulated AWS account, client configuration, "
 	    "working directory, home directory, and script directory. The script directory is the "
@@ -466,16 +472,17 @@ static void write_details(struct bytes *text)
 	    "By default, mount namespaces aren't allowed on Ubuntu 24.04 or inside Docker "
 	    "containers. In those environments, the command runs in a copy of the working "
 	    "directory, and the drill rewrites paths in its arguments and environment to point to "
-	    "the copies. Without mount namespaces, the drill copies the home and script "
-	    "directories only in part. It copies up to about 500 small files from each directory, "
-	    "starting at the top level. The command can read the remaining files, but must not "
-	    "change them. The drill uses Landlock, a Linux security feature, to prevent the "
-	    "command from writing to your original files or connecting to your own 'localhsm "
-	    "serve' process. If Landlock is not available, the drill checks your files after each "
-	    "run, and stops if one has changed. This check covers all files in the working "
-	    "directory, and the first 20,000 files in each of the other directories that the drill "
-	    "copies. Landlock can't block changes to file permissions. To detect such changes, the "
-	    "drill checks the first 2,000 files in each protected directory after every run.",
+	    "the copies. Without mount namespaces, the drill copies only part of your home "
+	    "directory and your script's directory. It copies up to about 500 small files from "
+	    "each directory, starting at the top level. The command can read the remaining files, "
+	    "but must not change them. The drill uses Landlock, a Linux security feature, to "
+	    "prevent the command from writing to your original files or connecting to your own "
+	    "'localhsm serve' process. If Landlock is not available, the drill checks your files "
+	    "after each run, and stops if one has changed. This check covers all files in the "
+	    "working directory, and the first 20,000 files in each of the other directories that "
+	    "the drill copies. Landlock can't block changes to file permissions. To detect such "
+	    "changes, the drill checks the first 2,000 files in each protected directory after "
+	    "every run.",
 
 	    "The drill doesn't inject faults into signing operations on an HSM. It also doesn't "
 	    "inject faults into CloudHSM Classic (Luna) appliances, or into localhsm's own "
@@ -512,12 +519,13 @@ const struct command command_drill = {
 	"other location, the drill doesn't undo those changes.\n\n"
 	"By default, localhsm accepts a few requests that AWS rejects. The drill turns on strict "
 	"mode, so these requests fail as they do on AWS.\n\n"
-	"Each trial has one of five results. 'same' means that the command succeeded and the final "
-	"state matches the baseline. 'recovered' means that the command failed, but a rerun "
-	"produced the correct state. 'stuck' means that the rerun failed too, or that a run timed "
-	"out. 'silent' means a silent failure: the command reported success, but the final state "
-	"is wrong. A missing or empty output file also counts as a silent failure. 'lost' means "
-	"that the command destroyed the last copy of a key.\n\n"
+	"Each trial has one of five results. The result 'same' means that the command succeeded, "
+	"and the final state is the same as after a run without faults. The result 'recovered' "
+	"means that the command failed, but a rerun produced the correct state. The result 'stuck' "
+	"means that the command failed twice in a row or timed out. The result 'silent' means a "
+	"silent failure: the command reported success, but the final state is wrong. A missing or "
+	"empty output file also counts as a silent failure. The result 'lost' means that the "
+	"command destroyed the last copy of a key.\n\n"
 	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. A 'stuck' "
 	"result counts as a failure only if the command timed out or caused damage. Examples of "
 	"damage are a duplicate key, a deleted user, and a lost password. The drill also exits "

@@ -65,7 +65,7 @@ static const struct option_spec options[] = {
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
 	.default_text = "FIPS",
-	.help = "The FIPS mode of the cluster that --crypto-user creates"},
+	.help = "Whether the temporary cluster that --crypto-user creates runs in FIPS mode"},
     [OPT_FRESH] = {.name = "fresh",
 	.type = OPTION_FLAG,
 	.help = "Use a new, empty simulated AWS account, and delete it when the command exits"},
@@ -123,8 +123,8 @@ static int check(const struct args *args, struct error *err)
 {
 	if (!args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_MODE))
 		return error_raise(err, ERR_USAGE,
-		    "'--mode' requires '--crypto-user <NAME:PASSWORD>', because it sets the mode "
-		    "of the cluster that is created for that user");
+		    "'--mode' requires '--crypto-user <NAME:PASSWORD>'. The FIPS mode applies only "
+		    "to the temporary cluster that '--crypto-user' creates");
 	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_APPLY))
 		return error_raise(err, ERR_USAGE,
 		    "'--crypto-user' can't be used with '--apply'. Declare the cluster and its "
@@ -205,14 +205,15 @@ static int read_settings(
 	}
 	rc = aws_settings_read(NULL, settings, &ignored);
 	if (rc == ERR_AWS_PROFILE) {
-		error_prefix(
-		    &ignored, "Using the Region and output format from your default AWS profile");
+		error_prefix(&ignored,
+		    "localhsm is using the Region and output format from your default AWS profile");
 		context_warn(context, ignored.text);
 		rc = aws_settings_read("default", settings, &ignored);
 	}
 	if (rc == 0)
 		return 0;
-	error_prefix(&ignored, "Ignoring the Region and output format in your AWS profiles");
+	error_prefix(
+	    &ignored, "localhsm is ignoring the Region and output format in your AWS profiles");
 	context_warn(context, ignored.text);
 	return aws_settings_set_region(settings, aws_region_of_environment(), err);
 }
@@ -419,9 +420,9 @@ const struct command command_run = {
 	"LOCALHSM_PKCS11_MODULE to the path of the PKCS #11 library, and sets LOCALHSM_RUN to 1. "
 	"The AWS CLI and the AWS SDKs call a local endpoint, whose address is in AWS_ENDPOINT_URL. "
 	"The command receives dummy AWS credentials instead of your real ones. It can still use "
-	"the names, Regions, and output formats of your AWS profiles. If you set AWS_ENDPOINT_URL "
-	"yourself and specify --network, requests to services that localhsm doesn't simulate go to "
-	"your URL. localhsm-environment(7) lists all the variables.\n\n"
+	"the names, Regions, and output formats of your AWS profiles. To use your own endpoint for "
+	"services that localhsm doesn't simulate, set AWS_ENDPOINT_URL and specify --network. For "
+	"a list of all the environment variables, see localhsm-environment(7).\n\n"
 	"If the command fails, 'localhsm run' summarizes the errors that the PKCS #11, JCE, and "
 	"OpenSSL libraries returned. For each distinct error, the summary shows the number of "
 	"occurrences, the cause, and the fix. The summary also warns about likely mistakes, such "
@@ -436,8 +437,8 @@ const struct command command_run = {
 	"leaves the network available. This isolation protects against mistakes, not against "
 	"malicious code: the command can still read your files.\n\n"
 	"localhsm makes assumptions about undocumented AWS behavior. To test whether your code "
-	"depends on one of these assumptions, pass its name to --guess. The simulator then behaves "
-	"as AWS might if the assumption is wrong. LOCALHSM_GUESS is set to the name of the "
+	"depends on one of these assumptions, pass its name to --guess. localhsm then simulates a "
+	"different behavior that AWS might have. LOCALHSM_GUESS is set to the name of the "
 	"assumption. The --guess option affects the CloudHSM tools, the libraries, and the AWS API "
 	"endpoint. It doesn't affect localhsm's own commands, such as 'localhsm status'.\n\n"
 	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "

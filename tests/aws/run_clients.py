@@ -89,7 +89,7 @@ class ClientsTest(EndpointTest):
         self.estate.write(".aws/config", "broken")
         done = self.script(f"localhsm {REGION_OF_CALL}")
         self.assertEqual("us-east-1\n", done.stdout)
-        self.assertIn("Ignoring the Region and output format", done.stderr)
+        self.assertIn("ignoring the Region and output format", done.stderr)
 
     def test_a_temporary_directory_whose_name_aws_would_expand(self):
         os.mkdir(directory := self.estate.path("a$HOME"))

@@ -68,17 +68,18 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 	if (rc != 0)
 		return rc;
 	error_raisef(err, ERR_RUN,
-	    "The command failed with exit status %d before any fault was injected, so the drill "
-	    "has no baseline to compare trials with.",
+	    "The command failed with exit status %d before any fault was injected. The drill can "
+	    "test only a command that normally succeeds.",
 	    run->status);
 	if (message)
 		error_append(
 		    err, " Its last message was \"%s\".", obstacles_quote(setup->pool, message));
 	if (is_strict_only)
 		error_append(err,
-		    " The command succeeds when strict mode is off. This means that the "
-		    "command sends a request that AWS is likely to reject. To reproduce the "
-		    "failure, run 'localhsm set strict on', and then run the command");
+		    " The drill uses strict mode, in which localhsm rejects requests that AWS "
+		    "is likely to reject. The command succeeds when strict mode is off, so it "
+		    "probably sends such a request. To reproduce the failure, run 'localhsm "
+		    "set strict on', and then run the command");
 	else if (!has_started)
 		error_append(err,
 		    " This status usually means that a program was not found or is not executable");
@@ -104,10 +105,10 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 		    setup->limit_ms / 1000);
 	if (setup->n_baseline_runs > 1)
 		return error_raisef(err, ERR_RUN,
-		    "The command succeeded in the first baseline run, but failed with exit status "
-		    "%d in the second, although no fault was injected into either run. The command "
-		    "may depend on a file that all runs share, such as one in /var. Keep the "
-		    "command's state in the working directory",
+		    "The drill ran the command twice without injecting faults. The first run "
+		    "succeeded, but the second run failed with exit status %d. The command may "
+		    "depend on a file that all runs share, such as one in /var. Keep the command's "
+		    "state in the working directory",
 		    run->status);
 	return explain_status(setup, run, err);
 }
@@ -224,12 +225,13 @@ static int check_baselines_match(
 		return rc;
 	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
 		bytes_append_format(explanation,
-		    "The second baseline run ended in a different state than the first: %s %s.\n",
+		    "The second run without faults ended in a different state than the first: %s "
+		    "%s.\n",
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
-	    "Two runs without faults produced different results (%zu %s), so the drill has no "
-	    "baseline to compare trials with. Change the command so that it creates the same "
-	    "resources in every run. The resources can have different labels and names in each run",
+	    "Two runs without faults produced different results (%zu %s), so the drill can't tell "
+	    "which result is correct. Change the command so that it creates the same resources in "
+	    "every run. Only the labels and names of the resources may differ between runs",
 	    COUNTED(differences.count, "difference"));
 }
 

@@ -78,15 +78,16 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 		return 0;
 	if (trial->n_wraps < setup->n_wraps)
 		detail = pool_format(setup->pool,
-		    "is lost, because it was deleted without being exported. The command exported "
-		    "only %zu %s in this trial, but it exported %zu in the baseline run",
+		    "is lost. The command deleted the key without exporting it. The command "
+		    "exported only %zu %s in this run, compared with %zu in a run without faults",
 		    COUNTED(trial->n_wraps, "key"), setup->n_wraps);
 	else if (setup->n_saved > 0)
 		rc = count_saved(setup, number, &n_saved, err);
 	if (rc == 0 && !detail && n_saved < setup->n_saved)
 		detail = pool_format(setup->pool,
-		    "is lost, because no exported copy of it was kept. The command saved only %zu "
-		    "exported %s in this trial, but it saved %zu in the baseline run",
+		    "is lost. The command didn't keep an exported copy of the key. The command "
+		    "saved only %zu exported %s in this run, compared with %zu in a run without "
+		    "faults",
 		    COUNTED(n_saved, "key"), setup->n_saved);
 	if (!detail)
 		return rc;

@@ -58,9 +58,9 @@ static const char *explain_path(const struct setup *setup, const char *path)
 		return NULL;
 	if (outer && !outer->has_overlay && isolation->has_mounts)
 		return pool_format(setup->pool,
-		    "The command couldn't write to %s. The drill couldn't create a private copy of "
-		    "the directory %s, so it made the directory read-only. Keep the file in the "
-		    "working directory instead.",
+		    "The command couldn't write to %s. The drill made the directory %s read-only, "
+		    "because it couldn't create a private copy of that directory. Keep the file in "
+		    "the working directory instead.",
 		    shown, obstacles_quote(setup->pool, outer->path));
 	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
 		if (path_within(isolation->landlock.guarded[i], path))
@@ -79,11 +79,11 @@ static const char *explain_path(const struct setup *setup, const char *path)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
 					 "The drill blocked a write to %s. This system doesn't "
-					 "allow mount namespaces, so the drill write-protects the "
-					 "directory %s instead. This protection also prevents the "
-					 "command from creating files in any parent of that "
-					 "directory. Create the file in $TMPDIR or in the working "
-					 "directory instead.",
+					 "allow mount namespaces, so the drill protects the "
+					 "directory %s by blocking writes to it. This protection "
+					 "also prevents the command from creating files in any "
+					 "parent of that directory. Create the file in $TMPDIR or "
+					 "in the working directory instead.",
 					 shown,
 					 obstacles_quote(
 					     setup->pool, isolation->landlock.guarded[i]));
@@ -146,9 +146,9 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 		    !isdigit((unsigned char)at[strlen(port)]))
 			return pool_format(setup->pool,
 			    "The drill blocked a connection to port %s, because 'localhsm serve' "
-			    "might be listening on that port. Through that server, the command "
-			    "could change your own simulated AWS account. Change the command to "
-			    "use the address in AWS_ENDPOINT_URL instead.",
+			    "might be listening on that port. Requests to that server could change "
+			    "your simulated AWS account instead of the drill's temporary copy. "
+			    "Change the command to use the address in AWS_ENDPOINT_URL instead.",
 			    port);
 	}
 	return NULL;
@@ -163,11 +163,11 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 {
 	if (reports_cross_device(line))
 		return pool_format(setup->pool,
-		    "A rename or hard link failed with the message \"%s\". During the drill, the "
-		    "directory %s and your home directory are on temporary mounts. Files can't be "
-		    "renamed or hard-linked from one mount to another. The temporary mounts can "
-		    "also prevent the command from renaming directories that are outside the "
-		    "working directory. Use 'mv', or create the file in its destination directory.",
+		    "A rename or hard link failed with the message \"%s\". The drill mounts "
+		    "temporary file systems over your home directory and the directory %s. Files "
+		    "can't be renamed or hard-linked from one mount to another. These mounts can "
+		    "also prevent the command from renaming a directory outside the working "
+		    "directory. Use 'mv', or create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))

@@ -129,11 +129,10 @@ static bool check_admins(struct password_check *c, const struct drill_login *log
 	if (open == n_hsms)
 		return true;
 	if (open > 0)
-		where = pool_format(c->setup->pool, " (on %zu of %zu HSMs)", n_hsms - open, n_hsms);
+		where = pool_format(c->setup->pool, " on %zu of %zu HSMs", n_hsms - open, n_hsms);
 	report(c, logins->cluster,
 	    pool_format(c->setup->pool,
-		"is inaccessible, because the command didn't save a working password for any "
-		"admin%s",
+		"is inaccessible%s. The command didn't save a working password for any admin",
 		where),
 	    found);
 	return false;
@@ -149,7 +148,9 @@ static void check_new_passwords(struct password_check *c, const struct drill_log
 		    !has_name(&c->setup->passwords.untraced_users, logins[i].subject) &&
 		    !is_saved(c, &logins[i]))
 			report(c, logins[i].subject,
-			    "has a new password that the command didn't save", found);
+			    "has a new password. The command set this user's password, but didn't "
+			    "save it",
+			    found);
 	}
 }
 

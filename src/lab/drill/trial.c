@@ -370,8 +370,8 @@ int trial_load(
 		    err, ERR_RUN, "The drill could not complete trial '%s': %s", name, failure);
 	else if (rc != 0 || !read_result(setup->pool, &reader, trial))
 		rc = error_raisef(err, ERR_RUN,
-		    "Trial '%s' ended without recording a result. Check that there is enough free "
-		    "memory, and enough disk space in %s",
+		    "The process that ran the test case '%s' ended without reporting a result. "
+		    "Check that there is enough free memory, and enough disk space in %s",
 		    name, setup->request->workspace);
 	bytes_done(&text);
 	return rc;

@@ -308,7 +308,7 @@ static void print_errors(struct summary *summary)
 			continue;
 		if (previous && previous->first.kind != group->first.kind)
 			print_sentences(summary, "\n" LABEL,
-			    "The remaining errors are often side effects of other errors. Fix the "
+			    "The following errors are often side effects of another error. Fix the "
 			    "errors above first.");
 		print_error(summary, group, ++number);
 		previous = group;

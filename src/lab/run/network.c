@@ -181,7 +181,7 @@ int network_guard(
 		return error_raisef(err, ERR_RUN,
 		    "Cannot create a network namespace: %s. Try again%s", strerror(failure),
 		    policy == NETWORK_OPTIONAL
-			? ", or use --network to run the command without network isolation"
+			? ". To run the command without network isolation, use --network"
 			: "");
 	}
 	if (policy == NETWORK_QUIET)
@@ -195,9 +195,9 @@ int network_guard(
 		warn(context, warning);
 	}
 	if (run_has_real_sdk())
-		warn(context, SDK_CLIENT
-		    " is AWS's own client, not the localhsm simulator. If the command loads AWS's "
-		    "programs or libraries from /opt/cloudhsm, it could change your real clusters");
+		warn(context, "AWS's own CloudHSM client is installed in /opt/cloudhsm. If the "
+			      "command uses the programs or libraries in that directory, it could "
+			      "change your real clusters");
 	return 0;
 }
 

@@ -129,7 +129,7 @@ class CommandTest(DrillCase):
         self.assertIn("succeeds when strict mode is off", result.data)
 
     def test_a_command_that_works_only_once(self):
-        self.assertIn("succeeded in the first baseline run", self.run_drill('mkdir "$OUTSIDE/once"', env=self.env).data)
+        self.assertIn("but the second run failed", self.run_drill('mkdir "$OUTSIDE/once"', env=self.env).data)
 
     def test_a_command_that_ends_differently_each_time(self):
         result = self.run_drill('aes key-$$; mkdir "$OUTSIDE/first" || aes key-again', env=self.env)

@@ -108,7 +108,7 @@ class IsolationTest(LabTest):
             rm cloudhsm-cli; : >cloudhsm-cli; localhsm run true 2>&1
             localhsm run --network true""")
         self.assertEqual("", done.stdout)
-        self.assertIn("/opt/cloudhsm/bin/cloudhsm-cli is AWS's own client", done.stderr)
+        self.assertIn("AWS's own CloudHSM client is installed in /opt/cloudhsm", done.stderr)
 
     def test_the_drill_names_a_real_sdk_if_the_system_refuses(self):
         drill = "localhsm drill --only CreateKey:1:throttled -- localhsm kms create-key >/dev/null"
@@ -116,7 +116,7 @@ class IsolationTest(LabTest):
         isolated, refused = done.stderr.split("refused\n", 1)
         self.assertEqual("", isolated)
         self.assertIn("The command can reach the network", refused)
-        self.assertIn("/opt/cloudhsm/bin/cloudhsm-cli is AWS's own client", refused)
+        self.assertIn("AWS's own CloudHSM client is installed in /opt/cloudhsm", refused)
         self.assertNotIn("--network", refused)
 
     def test_a_trial_captures_only_the_output_of_the_command_if_the_system_refuses(self):

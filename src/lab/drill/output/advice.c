@@ -72,8 +72,8 @@ static const struct row {
 	    RETRY}},
     {PROBLEM_PASSWORD, RESOURCE_OTHER,
 	{"password", "A password is lost",
-	    "Save a new password before you set it, and keep the old password until every HSM has "
-	    "the new one.",
+	    "Store the new password in a safe place first, and then change the password on the "
+	    "cluster. Keep the old password until every HSM has the new one.",
 	    "[ -s pw.new ] || openssl rand -hex 12 >pw.new\n"
 	    "set_password \"$(cat pw.new)\" && cp pw pw.old && mv pw.new pw\n"}},
     {PROBLEM_OUTPUT, RESOURCE_OTHER,

@@ -83,7 +83,7 @@ static void put_guess(struct page *page, enum guess_id guess)
 	page_say_visible(page, guess_text(guess));
 	page_fact(page, "Assumption");
 	page_say_visible(page, guess_alternative(guess));
-	page_say(page, " The drill simulated that behavior in this trial.");
+	page_say(page, " This trial simulated the alternative AWS behavior.");
 	if (is_probed(guess))
 		page_say(page, " To check how AWS behaves, run the script share/localhsm/probe "
 			       "against a real cluster, as described in localhsm-probe(7).");
@@ -159,11 +159,11 @@ static void put_differences(struct page *page, const struct drill_differences *a
 	for (size_t i = 0; i < all->count && i < max; i++)
 		put_difference(page, &all->items[i], i == 0 ? "Final state" : "Also");
 	if (all->count > max) {
-		page_say(page, "To see %zu more %s, run this trial with --only.",
+		page_say(page, "To see %zu more %s, pass this trial's name to --only.",
 		    COUNTED(all->count - max, "difference"));
 		page_fact(page, "Also");
 	} else if (all->count == 0) {
-		page_say(page, "The final state matches the baseline.");
+		page_say(page, "The final state is the same as after a run without faults.");
 		page_fact(page, "Final state");
 	}
 }

@@ -47,7 +47,8 @@ static const struct mark {
 };
 
 static const char *const fault_meanings[TRIAL_FAULTS] = {
-    [TRIAL_UNREACHABLE] = "One HSM is unreachable. For a read request, all HSMs are unreachable.",
+    [TRIAL_UNREACHABLE] =
+	"One HSM is unreachable. If the request only reads data, all HSMs are unreachable instead.",
     [TRIAL_REFUSES] = "One HSM rejects the change.",
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",

@@ -15,8 +15,9 @@ static void put_sample(struct page *page, const struct drill *drill)
 
 static void put_varying(struct page *page, const struct drill *drill)
 {
-	page_say(page, "The following resource names change from run to run, so the drill ignored "
-		       "the varying part when it compared results: ");
+	page_say(page,
+	    "Some resource names contain a part that changes in every run, such as a timestamp. "
+	    "The drill ignored that part when it compared results. The affected names are ");
 	for (size_t i = 0; i < drill->n_varying && i < VARYING_MAX; i++) {
 		page_say(page, "%s", i > 0 ? ", " : "");
 		page_quote(page, drill->varying[i]);
@@ -50,8 +51,8 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 
 	if (drill->n_changes == 0 && drill->n_reads == 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The command didn't send any CloudHSM or KMS requests that support fault "
-		    "injection. Check that the command doesn't exit early.");
+		    "The command didn't send any CloudHSM or KMS requests that the drill can "
+		    "inject faults into. Check that the command doesn't exit early.");
 	else if (drill->n_changes == 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The command made no changes, so only its read requests were tested.");
@@ -88,11 +89,12 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "These failures occur only if localhsm's assumptions about AWS are wrong.");
+		    "These failures can occur only if AWS behaves differently than localhsm "
+		    "assumes.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "Of these failures, %zu can occur only if localhsm's assumptions about AWS are "
-		    "wrong.",
+		    "Of these failures, %zu can occur only if AWS behaves differently than "
+		    "localhsm assumes.",
 		    n_guessed);
 }
 
@@ -101,9 +103,8 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "In the trials that are marked 'stuck', the command caused no damage, but "
-		    "rerunning it didn't fix the failure. To treat stuck trials as failures, add "
-		    "--fail-on stuck.");
+		    "A test case is marked 'stuck' if the command failed twice in a row but caused "
+		    "no damage. To make the drill fail in this case, add '--fail-on stuck'.");
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 
@@ -149,9 +150,9 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 		put_banner(&page, view);
 	if (view->drill->n_trials > 0)
 		page_put(&page, PAGE_PARAGRAPH,
-		    "Each trial injects one fault, and reruns the command if it fails. The drill "
-		    "then checks that the users, keys, and clusters are the same as after a normal "
-		    "run (the baseline).");
+		    "In each test case (trial), the drill injects one fault and reruns the command "
+		    "if it fails. The drill then compares the users, keys, and clusters with those "
+		    "from a run without faults (the baseline).");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);

@@ -84,29 +84,41 @@ bool drill_passes(const struct drill_view *view)
 		   drill_count_untested(view->drill) == 0);
 }
 
-/* Appends a clause that describes all trials whose result is 'severity' or worse. */
+/*
+ * Appends the overall result, followed by a description of all trials whose result is 'severity' or
+ * worse. The caller ends the sentence.
+ */
 static void describe_trials(
-    const struct drill *drill, enum drill_verdict severity, struct bytes *out)
+    const struct drill *drill, const char *result, enum drill_verdict severity, struct bytes *out)
 {
 	const size_t count = count_at_least(drill, severity);
 	const bool are_all_severe = count == count_at_least(drill, DRILL_SILENT);
-	const char *clause = "the command produced a wrong result";
 	size_t n_hung = 0;
 
 	for (size_t i = 0; i < drill->n_trials; i++)
 		n_hung += drill_has_timeout(&drill->trials[i]);
 	if (severity == DRILL_LOST)
-		clause = "the command lost key material";
+		bytes_append_format(out, "Drill %s: the command lost key material in %zu of %zu %s",
+		    result, count, COUNTED(drill->n_trials, "trial"));
 	else if (!are_all_severe && severity == DRILL_RECOVERED)
-		clause = "the command didn't succeed on the first attempt";
+		bytes_append_format(out,
+		    "Drill %s: the command didn't succeed on the first attempt in %zu of %zu %s",
+		    result, count, COUNTED(drill->n_trials, "trial"));
 	else if (!are_all_severe)
-		clause = "the command didn't finish its work correctly";
+		bytes_append_format(out,
+		    "Drill %s: the command didn't finish its work correctly in %zu of %zu %s",
+		    result, count, COUNTED(drill->n_trials, "trial"));
 	else if (n_hung == count)
-		clause = "the command timed out";
+		bytes_append_format(out, "Drill %s: the command timed out in %zu of %zu %s", result,
+		    count, COUNTED(drill->n_trials, "trial"));
 	else if (n_hung > 0)
-		clause = "the command produced a wrong result or timed out";
-	bytes_append_format(
-	    out, "%s in %zu of %zu %s", clause, count, COUNTED(drill->n_trials, "trial"));
+		bytes_append_format(out,
+		    "Drill %s: the command produced a wrong result or timed out in %zu of %zu %s",
+		    result, count, COUNTED(drill->n_trials, "trial"));
+	else
+		bytes_append_format(out,
+		    "Drill %s: the command produced a wrong result in %zu of %zu %s", result, count,
+		    COUNTED(drill->n_trials, "trial"));
 }
 
 static void append_failure(const struct drill_view *view, struct bytes *out)
@@ -114,8 +126,7 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 	const struct drill *drill = view->drill;
 
 	if (count_failed(view) > 0) {
-		bytes_append_text(out, "Drill failed: ");
-		describe_trials(drill, view->fail_on, out);
+		describe_trials(drill, "failed", view->fail_on, out);
 		bytes_append_char(out, '.');
 	} else if (!has_injected_fault(view)) {
 		bytes_append_text(out, "Drill failed: the command was not tested, because the "
@@ -136,18 +147,19 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 	const size_t n_stuck = count_at_least(drill, DRILL_STUCK) - n_wrong;
 
 	if (n_wrong > 0) {
-		bytes_append_format(out, "Drill %s, but ", result);
-		describe_trials(drill, DRILL_SILENT, out);
+		describe_trials(drill,
+		    view->fail_on == DRILL_VERDICTS ? "finished" : "passed with problems",
+		    DRILL_SILENT, out);
 		bytes_append_format(out, " (stuck trials: %zu).", n_stuck);
 	} else if (n_stuck > 0) {
 		bytes_append_format(out,
-		    "Drill %s, but in %zu of %zu %s, the command failed again when it was rerun. "
-		    "These trials are marked as stuck.",
+		    "Drill %s, but %zu of %zu %s got stuck (the command failed, and then failed "
+		    "again when it was rerun).",
 		    result, n_stuck, COUNTED(drill->n_trials, "trial"));
 	} else {
 		bytes_append_format(out,
-		    "Drill %s: %zu %s ran. No trial had a wrong result, and no rerun of the "
-		    "command got stuck.",
+		    "Drill %s: %zu %s ran, 0 produced a wrong result, and 0 got stuck (failed "
+		    "again when rerun).",
 		    result, COUNTED(drill->n_trials, "trial"));
 	}
 }
@@ -219,8 +231,9 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 
 	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
-		    "The command locks out every admin of %s even when no fault is injected. The "
-		    "drill therefore doesn't report admin lockouts in that cluster.",
+		    "Even when no fault is injected, the command locks every admin out of a "
+		    "cluster (%s). The drill therefore doesn't report admin lockouts in that "
+		    "cluster.",
 		    drill->locked_clusters.items[index]);
 	else if (user < drill->untraced_users.count)
 		bytes_append_format(out,

@@ -246,8 +246,8 @@ int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
 	for (const struct known_value *old = baseline->start->values; old; old = old->next) {
 		if (!is_lost(&c, old))
 			continue;
-		bytes_append_text(&c.detail,
-		    "is lost, because its key material no longer exists on any HSM or in KMS");
+		bytes_append_text(
+		    &c.detail, "is lost. The key material no longer exists on any HSM or in KMS");
 		report(&c, DIFF_LOST, &baseline->start->items[old->item], DAMAGE_LOSS);
 	}
 	drill_differences_sort(&c.found);

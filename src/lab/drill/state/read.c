@@ -322,8 +322,8 @@ static void add_backup(struct state_reader *r, const struct backup_row *row)
 		/* A backup that existed before the run is listed even if it has since expired. */
 		state_add_item(r, RESOURCE_OTHER, "%s", row->backup_id);
 	else if (*row->source_backup && state_existed_before(r, row->source_backup))
-		state_add_item(
-		    r, RESOURCE_OTHER, "the copy of %s in %s", row->source_backup, row->region);
+		state_add_item(r, RESOURCE_OTHER, "the copy of backup %s in Region %s",
+		    row->source_backup, row->region);
 	else if (*row->source_backup)
 		state_add_item(r, RESOURCE_OTHER, "the backup that was copied to Region %s from %s",
 		    row->region, name_cluster(r, row->source_cluster, name));

@@ -356,9 +356,9 @@ START_TEST(material_that_is_nowhere_is_lost)
 	delete_key("attr.label=data");
 	add_key("data");
 	delete_key("attr.class=private-key");
-	expect("lost: the key \"data\" (owner alice) in CLUSTER is lost, because its key material "
+	expect("lost: the key \"data\" (owner alice) in CLUSTER is lost. The key material "
 	       "no longer exists on any HSM or in KMS\n"
-	       "lost: the private key \"pair\" (owner alice) in CLUSTER is lost, because its key "
+	       "lost: the private key \"pair\" (owner alice) in CLUSTER is lost. The key "
 	       "material no longer exists on any HSM or in KMS\n"
 	       "missing: the private key \"pair\" (owner alice) in CLUSTER is missing\n"
 	       "changed: the key \"data\" (owner alice) in CLUSTER has new key material instead of "
@@ -403,7 +403,7 @@ START_TEST(material_on_one_hsm_or_in_kms_is_not_lost)
 	commit();
 	kms_material_done(&material);
 	expect(
-	    "lost: the KMS key KMS-ID in us-east-1 is lost, because its key material no longer "
+	    "lost: the KMS key KMS-ID in us-east-1 is lost. The key material no longer "
 	    "exists on any HSM or in KMS\n"
 	    "inconsistent: the key \"data\" (owner alice) in CLUSTER exists on only 1 of 2 HSMs\n"
 	    "changed: the KMS key KMS-ID in us-east-1 has key-state=PendingDeletion instead of "
@@ -417,9 +417,9 @@ START_TEST(a_cluster_without_hsms_has_lost_its_keys)
 	succeed(delete_hsm(first.cluster_id, first.hsm_id));
 	expect("changed: CLUSTER has hsms=1 instead of 2\n");
 	succeed(delete_hsm(first.cluster_id, second.hsm_id));
-	expect("lost: the key \"data\" (owner alice) in CLUSTER is lost, because its key material "
+	expect("lost: the key \"data\" (owner alice) in CLUSTER is lost. The key material "
 	       "no longer exists on any HSM or in KMS\n"
-	       "lost: the private key \"pair\" (owner alice) in CLUSTER is lost, because its key "
+	       "lost: the private key \"pair\" (owner alice) in CLUSTER is lost. The key "
 	       "material no longer exists on any HSM or in KMS\n"
 	       "missing: the configuration of CLUSTER is missing\n"
 	       "missing: the key \"data\" (owner alice) in CLUSTER is missing\n"
@@ -462,7 +462,8 @@ START_TEST(backups_count_if_a_user_has_copied_or_deleted_them)
 	succeed(estate_delete_backup(estate, backup, &view, &err));
 	backup_view_done(&view);
 	(void)snprintf(wanted, sizeof(wanted),
-	    "missing: %s is missing\nleft-over: the copy of %s in eu-west-1 was left behind\n",
+	    "missing: %s is missing\nleft-over: the copy of backup %s in Region eu-west-1 was left "
+	    "behind\n",
 	    backup, backup);
 	expect(wanted);
 }

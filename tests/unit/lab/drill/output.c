@@ -135,8 +135,8 @@ START_TEST(findings_come_worst_first_and_once_for_each_cause)
 
 	add_each_verdict();
 	text = find(page(PAGE_TEXT), "Drill failed: the command produced a wrong result in 3 of 7");
-	text = find(
-	    find(text, "Each trial injects one fault"), "  2 silent      The command reported");
+	text =
+	    find(find(text, "the drill injects one fault"), "  2 silent      The command reported");
 	text = find(find(text, "Problem 1 of 3: "), "CreateHsm:1:lost-answer (lost)\n");
 	text = find(text, "Problem 2 of 3: A change doesn't reach every HSM (2 trials)\n\n"
 			  "  Trial         user-create:1:lost-write (silent)\n"
@@ -179,7 +179,7 @@ START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 	trials[1].original_severity = trials[2].original_severity = DRILL_STUCK;
 	find(page(PAGE_TEXT),
 	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
-	text = find(page(PAGE_TEXT), "These failures occur only if");
+	text = find(page(PAGE_TEXT), "These failures can occur only if");
 	text = find(text, "Other trials  user-create:1:killed+REFUSAL_TEXTS\n");
 	text = find(find(text, "\nProblems that occur only if"), "Problem 2 of 2: ");
 	text = find(text, "CreateHsm:1:killed+CLI_EXIT_STATUS (lost)\n");
@@ -194,7 +194,7 @@ START_TEST(stuck_fails_with_harm_or_without_end)
 	trial->differences.count = 0;
 	ck_assert(drill_passes(&view));
 	find(page(PAGE_TEXT), "Impact        The final state is correct");
-	find(find(page(PAGE_TEXT), "Drill passed, but in 1 of 1 trial, the command failed again"),
+	find(find(page(PAGE_TEXT), "Drill passed, but 1 of 1 trial got stuck"),
 	    "The drill didn't check");
 	trial->runs[0].timed_out = true;
 	ck_assert(!drill_passes(&view));
@@ -248,7 +248,7 @@ START_TEST(a_finding_names_its_guess_and_the_probe)
 	find(page(PAGE_HTML), guess_text(GUESS_TRUSTED_RSA));
 	find(page(PAGE_MARKDOWN), "share/localhsm/probe");
 	ck_assert(drill_passes(&view));
-	find(page(PAGE_MARKDOWN), "add --fail-on stuck");
+	find(page(PAGE_MARKDOWN), "--fail-on stuck");
 	view.fail_on = DRILL_STUCK;
 	ck_assert(!drill_passes(&view));
 }
