@@ -16,8 +16,8 @@ import markdown
 from leniency_list import LENIENCIES
 
 PAGE = "docs/fidelity.md"
-PROBE_LINE = "The [probe](parity.md) measures localhsm against a real cluster when that cluster's owner runs it.\n"
-NO_RECORDING = "No recording from AWS exists yet, so there is no figure.\n"
+PROBE_LINE = "If you have a real cluster, the [probe script](parity.md) can measure how closely localhsm matches it.\n"
+NO_RECORDING = "Nobody has contributed measurements from a real cluster yet.\n"
 # By the hundreds of an error's number.
 AREAS = {4: "Users and login", 5: "Keys", 7: "Quorum, MFA and mutual TLS"}
 # Errors of those areas that cloudhsm-cli never gives: those of Client SDK 3, of the libraries and of localhsm.
