@@ -104,7 +104,7 @@ static void finish_renewal(struct command_context *context, struct app *app)
 	if (renewal_finish(&lab, &app->renewal, &error) != 0) {
 		error_after_change(&error);
 		error_prefix(&error, "A configuration file still refers to a deleted cluster. "
-				     "Update the file with the matching tool, such as "
+				     "Update the file with the library's configure tool, such as "
 				     "configure-pkcs11 or configure-jce");
 		context_warn_after(context, error.text);
 	}

@@ -23,7 +23,7 @@ static const struct option_spec options[] = {
 	{
 	    .type = OPTION_PATH,
 	    .metavar = "FILE",
-	    .help = "The JSON file that describes the estate, or - for standard input",
+	    .help = "The JSON file that describes the resources to create, or - for standard input",
 	    .flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	},
 };
@@ -236,14 +236,14 @@ const struct command command_apply = {
     .summary = "Create clusters, users, and keys from a JSON file",
     .description =
 	"Creates the clusters, users, and keys that a JSON file declares, unless they already "
-	"exist. Running the command again changes nothing, and resources that aren't in the file "
-	"are left alone. The output shows whether each item was created, changed, or unchanged.\n\n"
+	"exist. A second run changes nothing, and resources that aren't in the file are left "
+	"alone. The output shows whether each item was created, changed, or unchanged.\n\n"
 	"Clusters are identified by their Name tag, users by their username, and keys by their "
 	"label, class, and owner.\n\n"
 	"A new cluster is created in the same way as with 'localhsm up', using the 'hsm-type', "
 	"'mode', 'hsms', and 'admin-password' fields. If the 'source' field names another cluster "
 	"in the file, the new cluster is created from that cluster's newest backup. If the file "
-	"lists the same user or key in both clusters, the command replicates it to the new "
+	"lists the same user or key in both clusters, that user or key is replicated to the new "
 	"cluster. Each replicated key then gets the attributes that you specified for the new "
 	"cluster. The key type and size must be the same in both clusters. The command sets a "
 	"cluster's quorum values after it has created the users and keys.\n\n"
@@ -253,9 +253,9 @@ const struct command command_apply = {
 	"To register a quorum signing key for a user, set the user's 'quorum' field to true. To "
 	"enable multi-factor authentication (MFA), set 'mfa' for a user or 'admin-mfa' for the "
 	"first admin. If you raise a quorum value, the command automatically registers a signing "
-	"key for each admin. The private keys are saved in the estate's user-keys directory. The "
-	"command rejects any change that would require quorum approval. For an example, see "
-	"quorum.example.json.\n\n"
+	"key for each admin. The private keys are saved in the user-keys directory under "
+	"LOCALHSM_HOME. The command rejects any change that would require quorum approval. For an "
+	"example, see quorum.example.json.\n\n"
 	"The command can update existing passwords, key attributes, and quorum values. It can also "
 	"add HSMs and share keys, but it doesn't unshare a key when you remove a user from the "
 	"key's list. You can't change an HSM type, cluster mode, user role, key type, or key "
@@ -277,14 +277,13 @@ const struct command command_apply = {
 	"the line and field, such as 'line 12, clusters[0].users[2].role'. It also stops early if "
 	"the file asks for an unsupported change, exceeds the cluster or HSM quotas, or declares "
 	"more users or keys than an HSM can store. If the command fails partway through, it keeps "
-	"the changes that it has already made. The error message shows the number of those "
-	"changes. If you interrupt the command, it stops after the current step. Run the command "
-	"again to finish.\n\n"
-	"The share/localhsm directory of your installation contains an example, "
-	"estate.example.json, and a JSON Schema (draft 2020-12) for editors and validators, "
-	"estate.schema.json. The field names match those in the output of cloudhsm-cli. To keep a "
-	"password out of the file, specify the name of an environment variable in 'password-env' "
-	"or 'admin-password-env'.\n\n"
+	"the changes that it has already made. The error message shows how many changes were made. "
+	"If you interrupt the command, it stops after the current step. Run the command again to "
+	"finish.\n\n"
+	"The installed share/localhsm directory contains an example, estate.example.json, and a "
+	"JSON Schema (draft 2020-12) for editors and validators, estate.schema.json. The field "
+	"names match those in the output of cloudhsm-cli. To keep a password out of the file, "
+	"specify the name of an environment variable in 'password-env' or 'admin-password-env'.\n\n"
 	"The file must be encoded in UTF-8 or UTF-16, and can be up to 1 MiB in size. You can "
 	"specify a named pipe instead of a regular file. If FILE is -, the command reads standard "
 	"input, which must not be a terminal. Relative paths in the file are always resolved from "

@@ -61,9 +61,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = approve_file(app->host.estate, &job, err);
 	if (rc == 0) {
 		if (job.is_key_unregistered)
-			context_warn(context, "This key is not registered. You can use the signed "
-					      "token to set up MFA with this key. A login with "
-					      "this token will fail");
+			context_warn(context, "This signing key is not registered, so you can't "
+					      "log in with the signed token. You can use the token "
+					      "only to set up MFA with this key");
 		reply_object(reply, NULL);
 		reply_string(reply, "service", job.service);
 		if (job.token_cluster_id[0] != '\0')
@@ -92,14 +92,14 @@ const struct command command_approve = {
 	"For a quorum token, the command keeps any existing signatures and adds as many as are "
 	"still required. It signs as users who are allowed to approve the operation, have "
 	"registered a signing key, and aren't locked out. By default, it uses the private keys "
-	"that 'localhsm up', 'localhsm apply', and 'localhsm twin' save in the estate directory as "
-	"user-keys/CLUSTER_ID/USERNAME.pem. If you specify --key without --as, the command signs "
-	"as the user who registered that key.\n\n"
+	"that 'localhsm up', 'localhsm apply', and 'localhsm twin' save in the LOCALHSM_HOME "
+	"directory as user-keys/CLUSTER_ID/USERNAME.pem. If you specify --key without --as, the "
+	"command signs as the user who registered that key.\n\n"
 	"A registration token or MFA token is signed by a single user. An MFA token doesn't "
-	"identify its user, so you must specify --as or --key unless only one user has MFA "
-	"enabled. If the token is already signed, you can use --as or --key to sign it again with "
-	"a different key. If the key doesn't belong to a known user, the 'signed-by' output field "
-	"shows the path of the key file.\n\n"
+	"identify its user. If exactly one user has MFA enabled, the command signs as that user. "
+	"Otherwise, you must specify --as or --key. If the token is already signed, you can use "
+	"--as or --key to sign it again with a different key. If the key doesn't belong to a known "
+	"user, the 'signed-by' output field shows the path of the key file.\n\n"
 	"This command doesn't support Client SDK 3 tokens, which require a separate file for each "
 	"signature. For those tokens, see the help for the approveToken command in "
 	"cloudhsm_mgmt_util or key_mgmt_util.",

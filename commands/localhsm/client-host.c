@@ -175,7 +175,8 @@ static int advise(struct command_context *context, struct visit *visit, struct e
 	if (rc != 0 || visit->by_address || visit->commands.len == 0)
 		return rc;
 	bytes_append_format(&text,
-	    "The configuration %s wasn't changed. To use the clusters in this estate, run",
+	    "The configuration file %s wasn't changed. To use the simulated clusters, run these "
+	    "commands:",
 	    config_path(visit->app->host.config));
 	context_warn_lines_after(context, bytes_text(&text), bytes_text(&visit->commands));
 	bytes_done(&text);

@@ -45,7 +45,7 @@ static const struct option_spec advance_options[] = {
 };
 
 static const struct example show_examples[] = {
-    {"Show the estate's time", "clock show"},
+    {"Show the simulated time", "clock show"},
 };
 
 static const struct example set_examples[] = {
@@ -83,7 +83,7 @@ static int show_moved(struct app *app, int rc, struct reply *reply, struct error
 	if (rc != 0 || show(app, reply, err) == 0)
 		return rc;
 	return error_raise(err, ERR_LAB,
-	    "The clock was changed, but the new time couldn't be read from the estate. Run "
+	    "The clock was changed, but the new time couldn't be read from the database. Run "
 	    "'localhsm clock show' to check it");
 }
 
@@ -140,15 +140,15 @@ static int run_reset(struct command_context *context, const struct args *args UN
 }
 
 #define WHAT_IT_RULES                                                                              \
-	"The estate's clock determines when quorum tokens, certificates, and backups expire, and " \
-	"when clusters, HSMs, and backups change state. It also supplies the timestamps in audit " \
-	"logs. It doesn't affect the system clock or the timestamps in client logs. The "          \
-	"'seconds-ahead' output field shows how far the estate's clock is ahead of the system "    \
-	"clock, and is negative if the estate's clock is behind."
+	"The simulated clock determines when quorum tokens, certificates, and backups expire, " \
+	"and when clusters, HSMs, and backups change state. It also supplies the timestamps in " \
+	"audit logs. It doesn't affect the system clock or the timestamps in client logs. The " \
+	"'seconds-ahead' output field shows how far the simulated clock is ahead of the system " \
+	"clock, and is negative if the simulated clock is behind."
 
 const struct command command_clock_show = {
     .path = "clock show",
-    .summary = "Show the current time on the estate's clock",
+    .summary = "Show the current simulated time",
     .description = "Shows the current simulated time, in UTC.\n\n" WHAT_IT_RULES,
     .examples = show_examples,
     .n_examples = ARRAY_LENGTH(show_examples),
@@ -160,17 +160,17 @@ const struct command command_clock_show = {
 
 const struct command command_clock_set = {
     .path = "clock set",
-    .summary = "Set the estate's clock to a specific time",
-    .description = "Sets the estate's clock, which then continues to run from the new time. Timed "
+    .summary = "Set the simulated clock to a specific time",
+    .description = "Sets the simulated clock, which then continues to run from the new time. Timed "
 		   "events, such as the expiration of a backup, are processed when you run the "
 		   "next command.\n\n"
 		   "Setting the clock back doesn't undo past events or postpone future ones. For "
 		   "example, a backup that had two days left still expires in two days. The dates "
 		   "shown in API responses aren't adjusted. As a result, a resource can be deleted "
 		   "before the clock reaches its deletion date. Setting the system clock back has "
-		   "the same effects as setting the estate's clock back. Certificates are the "
-		   "exception: an expired certificate becomes valid again if you set the clock to "
-		   "a date before it expired.\n\n" WHAT_IT_RULES,
+		   "the same effects as setting the simulated clock back. However, an expired "
+		   "certificate becomes valid again if you set the clock to a date before it "
+		   "expired.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -184,8 +184,8 @@ const struct command command_clock_set = {
 
 const struct command command_clock_advance = {
     .path = "clock advance",
-    .summary = "Move the estate's clock forward",
-    .description = "Moves the estate's clock forward, so that you don't have to wait for a delay "
+    .summary = "Move the simulated clock forward",
+    .description = "Moves the simulated clock forward, so that you don't have to wait for a delay "
 		   "or an expiration. Timed events, such as the expiration of a backup, are "
 		   "processed when you run the next command.\n\n" WHAT_IT_RULES,
     .options = advance_options,
@@ -201,11 +201,11 @@ const struct command command_clock_advance = {
 
 const struct command command_clock_reset = {
     .path = "clock reset",
-    .summary = "Reset the estate's clock to the system time",
-    .description = "Sets the estate's clock to the system time, as in a new estate. If this moves "
-		   "the clock back, nothing is undone. Operations in progress finish after the "
-		   "same delay as before. The dates shown in API responses aren't "
-		   "adjusted.\n\n" WHAT_IT_RULES,
+    .summary = "Reset the simulated clock to the system time",
+    .description = "Resets the simulated clock to the system time, which is its initial setting. "
+		   "If this moves the clock back, past events aren't undone. The remaining time "
+		   "for operations in progress doesn't change. The dates shown in API responses "
+		   "aren't adjusted.\n\n" WHAT_IT_RULES,
     .examples = reset_examples,
     .n_examples = ARRAY_LENGTH(reset_examples),
     .reply = &answer,

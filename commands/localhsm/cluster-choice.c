@@ -16,8 +16,9 @@ static int check_is_one(
 	if (clusters->count == 1)
 		return 0;
 	return error_raisef(err, ERR_USAGE,
-	    "there are %zu clusters, so you must choose one with %s: %s", clusters->count, option,
-	    bytes_text(&clusters->ids));
+	    "there are %zu clusters, so you must choose one with the %s option. The cluster IDs "
+	    "are %s",
+	    clusters->count, option, bytes_text(&clusters->ids));
 }
 
 int cluster_choose(struct estate *estate, const char *option, struct cluster_choice *choice,

@@ -53,7 +53,9 @@ int environment_put_programs_first(const struct scratch *scratch, struct error *
 	char directory[PATH_MAX];
 
 	if (!host_program_directory(directory))
-		return error_raisef(
-		    err, ERR_RUN, "Cannot find the directory of localhsm: %s", strerror(errno));
+		return error_raisef(err, ERR_RUN,
+		    "Cannot find the directory that contains the localhsm "
+		    "executable: %s",
+		    strerror(errno));
 	return run_put_programs_first(&environment_variables, scratch, directory, err);
 }

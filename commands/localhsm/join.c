@@ -34,7 +34,7 @@ static const struct option_spec options[] = {
 		"input"},
     [OPT_DATABASE] = DATABASE_OPTION(
 	"The connection string that this host uses for the database. The default is the value "
-	"of " DATABASE_VARIABLE ", or the connection string in the invitation"),
+	"of " DATABASE_VARIABLE ", or the connection string in the invitation file"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.complete = complete_cluster_names,
 	.type = OPTION_STRING,
@@ -44,8 +44,8 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Configure this host for all clusters in the estate", "join"},
-    {"Use an estate that another host has shared", "join team.json"},
+    {"Configure this host for all of the simulated clusters", "join"},
+    {"Use a simulated account that another host has shared", "join team.json"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -117,13 +117,13 @@ static int check_estate(struct join_job *job, struct error *err)
 		return 0;
 	if (job->skipped.len > 0)
 		return error_raisef(err, ERR_JOIN,
-		    "Clients cannot use %s yet, because a cluster must have an HSM and be "
-		    "initialized. Add an HSM to the cluster, and then initialize the cluster",
+		    "Clients cannot use these clusters yet: %s. A cluster must be initialized and "
+		    "have an HSM. Add an HSM to the cluster, and then initialize the cluster",
 		    bytes_text(&job->skipped));
 	if (job->cluster_id)
 		return cluster_refuse_unknown(job->cluster_id, err);
 	return error_raisef(err, ERR_JOIN,
-	    "The estate at %s has no cluster. Run 'localhsm up' to create one", estate);
+	    "The simulated account at %s has no clusters. Run 'localhsm up' to create one", estate);
 }
 
 static int check_host(const struct home *home, struct error *err)
@@ -131,8 +131,8 @@ static int check_host(const struct home *home, struct error *err)
 	if (!home_has_real_sdk(home))
 		return 0;
 	return error_raisef(err, ERR_JOIN,
-	    "%s contains a real AWS Client SDK installation, which localhsm won't modify. Set "
-	    "LOCALHSM_CLIENT to another directory",
+	    "The directory %s contains a real AWS Client SDK installation, which localhsm won't "
+	    "modify. Set LOCALHSM_CLIENT to another directory",
 	    home->client);
 }
 
@@ -140,10 +140,9 @@ static int reject_unknown_cluster(
     const struct config *config, const char *cluster, struct error *err)
 {
 	return error_raisef(err, ERR_JOIN,
-	    "The configuration %s refers to %s, which is not in this estate. Move the file, or set "
-	    "LOCALHSM_CLIENT to another directory{unchanged}",
-	    config_path(config),
-	    cluster[0] != '\0' ? cluster : "a cluster without an ID or address");
+	    "The configuration file %s refers to a cluster (%s) that is not in this simulated "
+	    "account. Move the file, or set LOCALHSM_CLIENT to another directory{unchanged}",
+	    config_path(config), cluster[0] != '\0' ? cluster : "no ID or address");
 }
 
 /*
@@ -189,8 +188,9 @@ static int open_config(struct join_job *job, struct error *err)
 	job->n_before = advice_count_clusters(lab.config);
 	job->is_changed = job->n_before < before;
 	if (rc == 0 && job->is_changed)
-		context_warn_after(
-		    job->context, "The configuration was for another estate, so it was replaced");
+		context_warn_after(job->context,
+		    "The client configuration was replaced because it belonged to a "
+		    "different simulated account");
 	return rc == 0 ? check_config(&app->host, err) : rc;
 }
 
@@ -285,12 +285,12 @@ static void warn(const struct join_job *job)
 	}
 	if (job->n_usable == 0)
 		context_warn_after(job->context,
-		    "The estate has no usable cluster yet. Run 'localhsm up' to create one, or run "
-		    "'localhsm join' again after another host creates one");
+		    "The simulated account has no usable cluster yet. Run 'localhsm up' to create "
+		    "one, or run 'localhsm join' again after another host creates one");
 	if (job->invitation && is_world_readable(job->invitation))
 		context_warn_after(job->context,
-		    "Other users can read the invitation, which contains the estate's encryption "
-		    "key. Change the file's mode to 0600, or delete it");
+		    "Other users can read the invitation file, which contains the simulated "
+		    "account's encryption key. Change the file's mode to 0600, or delete it");
 	bytes_done(&text);
 	advise_several(job->context, host->estate, host->config, job->n_before);
 }
@@ -321,8 +321,9 @@ static int open_estate(struct host *host, struct error *err)
 
 	if (rc == ERR_ESTATE_MISSING)
 		return error_raisef(err, ERR_JOIN,
-		    "There is no estate at %s. Set LOCALHSM_HOME to the directory of the estate "
-		    "that you want to join, or specify the invitation file of a shared estate",
+		    "There is no simulated account at %s. Set LOCALHSM_HOME to the directory of "
+		    "the account that you want to join, or specify the invitation file that "
+		    "'localhsm share' wrote",
 		    host->home.estate);
 	return rc;
 }
@@ -331,8 +332,8 @@ static int check(const struct args *args, struct error *err)
 {
 	if (args_has(args, OPT_DATABASE) && !args_has(args, OPT_INVITATION))
 		return error_raise(err, ERR_USAGE,
-		    "'--database <URL>' also requires an invitation, which contains the estate's "
-		    "encryption key: localhsm join <FILE> --database <URL>");
+		    "'--database <URL>' also requires an invitation file, which contains the "
+		    "simulated account's encryption key: localhsm join <FILE> --database <URL>");
 	return sharing_check(args, args_text(args, OPT_INVITATION), err);
 }
 
@@ -374,29 +375,30 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_join = {
     .path = "join",
-    .summary = "Configure this host to use the clusters in an existing estate",
+    .summary = "Configure this host to use an existing simulated account",
     .description =
 	"Writes this host's client configuration and CA certificate files for the clusters in the "
-	"estate that LOCALHSM_HOME points to. Afterward, cloudhsm-cli and the libraries can use "
-	"those clusters without any further configuration. Use this command in a container or on "
-	"an additional host that shares an estate. Clusters that aren't initialized or have no "
-	"HSMs are skipped.\n\n"
+	"simulated account that LOCALHSM_HOME points to. Afterward, cloudhsm-cli and the libraries "
+	"can use those clusters without any further configuration. Use this command in a container "
+	"or on an additional host that shares the simulated account. Clusters that aren't "
+	"initialized or have no HSMs are skipped.\n\n"
 	"If you specify an invitation file, the command first connects the LOCALHSM_HOME directory "
-	"to the shared estate in PostgreSQL. The directory must not contain a different estate. "
-	"The host saves the estate's encryption key and connection string, so it doesn't need the "
-	"invitation again. You can join an estate that has no clusters yet. After another host "
-	"creates a cluster, run this command again, with or without the invitation. To change the "
-	"database address or password, run the command again with the invitation.\n\n"
+	"to the shared simulated account in PostgreSQL. The directory must not contain a different "
+	"account. The host saves the account's encryption key and connection string, so it doesn't "
+	"need the invitation file again. You can join an account that has no clusters yet. After "
+	"another host creates a cluster, run this command again, with or without the invitation "
+	"file. To change the database address or password, run the command again with the "
+	"invitation file.\n\n"
 	"If the host is already configured, the command adds any missing clusters. It also updates "
-	"outdated IP addresses and restores missing CA certificate files. An incorrect CA "
-	"certificate file is replaced, unless the file has a custom name. Other settings are kept. "
-	"If nothing needs to change, no files are written and the 'changed' output field is false. "
-	"If the command fails, the configuration is unchanged and the host doesn't join the "
-	"estate.\n\n"
+	"outdated IP addresses and restores missing CA certificate files. If a CA certificate file "
+	"has its default name but contains the wrong certificate, the command replaces it. Other "
+	"settings are kept. If nothing needs to change, no files are written and the 'changed' "
+	"output field is false. If the command fails, the configuration is unchanged and the host "
+	"doesn't join the simulated account.\n\n"
 	"If 'localhsm up' or 'localhsm join' wrote the existing configuration for a different "
-	"estate, this command replaces it. If the configuration was created in another way and "
-	"refers to an unknown cluster, the command fails instead of overwriting it. The command "
-	"never writes to the directory of a real AWS Client SDK installation.",
+	"simulated account, this command replaces it. If the configuration was created in another "
+	"way and refers to an unknown cluster, the command fails instead of overwriting it. The "
+	"command never writes to the directory of a real AWS Client SDK installation.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -77,8 +77,8 @@ static void report(
 	}
 	if (leftovers->unknown.len > 0 && !is_by_address(leftovers->config)) {
 		bytes_append_format(&text,
-		    "This client host is not configured for%s. To add a cluster, run "
-		    "'configure-cli %s--cluster-id <CLUSTER ID>'",
+		    "The client on this host is not configured for these clusters:%s. To add a "
+		    "cluster, run 'configure-cli %s--cluster-id <CLUSTER ID>'",
 		    bytes_text(&leftovers->unknown),
 		    leftovers->has_only_unknown ? "" : "add-cluster ");
 		hint(context, screen, &text);

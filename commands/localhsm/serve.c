@@ -121,8 +121,8 @@ static int check(const struct args *args, struct error *err)
 		return rc;
 	if (args_has(args, OPT_PRINT_ENV) && addresses.items[0].port == 0)
 		return error_raise(err, ERR_USAGE,
-		    "--print-env can't be used with port 0. Specify the port that the running "
-		    "server printed");
+		    "--print-env can't be used with port 0. Specify the port number that the "
+		    "server printed when it started");
 	if (args_has(args, OPT_NO_AUTH) && args_has(args, OPT_SECRET_FILE))
 		return error_raise(err, ERR_USAGE, "--no-auth cannot be used with --secret-file");
 	return check_hosts(args, err);
@@ -153,7 +153,7 @@ static int read_secret_file(const char *path, struct secret *secret, struct erro
 		return rc;
 	if (len == 0 || len + strspn(text + len, "\r\n") != secret->len)
 		return error_raisef(err, ERR_SERVE,
-		    "%s must contain only the secret access key, on one line", path);
+		    "the file %s must contain only the secret access key, on one line", path);
 	return secret_resize(secret, len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
@@ -387,15 +387,15 @@ const struct command command_serve = {
     .summary = "Run a local endpoint for the AWS CLI, SDKs, and Terraform",
     .description =
 	"Runs an HTTP server that handles requests from AWS clients for the cloudhsmv2, kms, and "
-	"cloudhsm (Classic) services. The clusters and KMS keys are stored in the estate, and "
-	"cryptographic operations are real. Other commands can change the estate while the server "
-	"is running. The server also supports the STS GetCallerIdentity operation. If "
-	"AWS_ENDPOINT_URL_EC2 or AWS_ENDPOINT_URL points to an EC2 emulator such as moto, the "
-	"server queries that emulator for the Availability Zones and VPC of a new cluster's "
-	"subnets.\n\n"
-	"The server creates the estate if it doesn't exist, and prints its URL when it is ready. "
-	"When you press Ctrl-C or send SIGTERM, the server finishes the current requests and "
-	"exits.\n\n"
+	"cloudhsm (Classic) services. The clusters and KMS keys are stored in the simulated "
+	"account, and cryptographic operations are real. Other commands can change the account "
+	"while the server is running. The server also supports the STS GetCallerIdentity "
+	"operation. If AWS_ENDPOINT_URL_EC2 or AWS_ENDPOINT_URL points to an EC2 emulator such as "
+	"moto, the server queries that emulator for the Availability Zones and VPC of a new "
+	"cluster's subnets.\n\n"
+	"The server creates the simulated account if it doesn't exist, and prints its URL when it "
+	"is ready. When you press Ctrl-C or send SIGTERM, the server finishes the current requests "
+	"and exits.\n\n"
 	"By default, the server listens on 127.0.0.1 and ::1, and accepts any credentials. If you "
 	"set " SECRET_VARIABLE
 	" or specify --secret-file, every request must be signed with that secret access key, "
@@ -406,8 +406,9 @@ const struct command command_serve = {
 	"'localhsm status --output html' and refreshes automatically. The page's URL is printed on "
 	"standard error. The URL contains a random access token, so you don't need AWS credentials "
 	"to view the page. The token changes each time the server starts.\n\n"
-	"GET /health returns status 200 if the estate is readable and 503 if it isn't, and doesn't "
-	"require a signature. GET /metrics returns the same output as 'localhsm metrics'.\n\n"
+	"GET /health returns status 200 if the simulated account is readable and 503 if it isn't, "
+	"and doesn't require a signature. GET /metrics returns the same output as 'localhsm "
+	"metrics'.\n\n"
 	"The server rejects cross-origin requests from web pages. If a request has no "
 	"Authorization header, the server also checks its Host header. The host must be localhost, "
 	"an IP address, or a name that you specified with --allow-host. This host check doesn't "

@@ -22,10 +22,10 @@ static const struct command_heading headings[] = {
 };
 
 static const struct command_group groups[] = {
-    {"snapshot", "Save the estate to a file, or restore it from one"},
+    {"snapshot", "Save the simulated account to a file, or restore it"},
     {"clock", "Show or change the simulated time"},
     {"fault", "Inject faults into HSMs, and list or clear them"},
-    {"set", "Show or change the estate's settings"},
+    {"set", "Show or change the simulated account's settings"},
 };
 
 static const struct example start[] = {
@@ -34,21 +34,25 @@ static const struct example start[] = {
     {"Show clusters and HSMs", "localhsm status"},
 };
 
-static const char nothing_runs[] = "fault set --kind unreachable; that command takes an HSM "
-				   "offline. You don't need to stop localhsm, because it doesn't "
-				   "run a daemon. To delete a cluster, use 'down'";
+/* Joins a suggestion and its explanation in the form that struct mistake expects. */
+#define EXPLAINED(suggestion, explanation) suggestion "; " explanation
 
-static const char removes_cluster[] = "down; that command deletes one cluster and its keys";
+static const char nothing_runs[] = EXPLAINED("fault set --kind unreachable",
+    "the 'unreachable' fault takes an HSM offline. You don't need to stop localhsm, because it "
+    "doesn't run a daemon. To delete a cluster, use 'down'");
 
-static const char logs[] =
-    "audit-log, api-log; 'audit-log' shows HSM events, and 'api-log' shows AWS API calls";
+static const char removes_cluster[] =
+    EXPLAINED("down", "the 'down' command deletes one cluster and its keys");
 
-static const char backups[] = "snapshot save, cloudhsmv2 describe-backups; 'snapshot save' saves "
-			      "the whole simulated account, and 'describe-backups' lists cluster "
-			      "backups";
+static const char logs[] = EXPLAINED(
+    "audit-log, api-log", "'audit-log' shows HSM events, and 'api-log' shows AWS API calls");
 
-static const char one_cluster[] = "--cluster-id <CLUSTER_ID>; that option accepts a cluster ID or "
-				  "name";
+static const char backups[] = EXPLAINED("snapshot save, cloudhsmv2 describe-backups",
+    "'snapshot save' saves the whole simulated account, and 'describe-backups' lists cluster "
+    "backups");
+
+static const char one_cluster[] =
+    EXPLAINED("--cluster-id <CLUSTER_ID>", "that option accepts a cluster ID or name");
 
 static const struct mistake mistakes[] = {
     {"log", logs},
@@ -57,8 +61,9 @@ static const struct mistake mistakes[] = {
     {"backup", backups},
     {"backups", backups},
     {"export", "snapshot save"},
-    {"import", "snapshot load, twin; 'snapshot load' restores a saved snapshot, and 'twin' creates "
-	       "a local replica of a real cluster"},
+    {"import", EXPLAINED("snapshot load, twin",
+		   "'snapshot load' restores a saved snapshot, and 'twin' creates a local replica "
+		   "of a real cluster")},
     {"snapshot create", "snapshot save"},
     {"snapshot restore", "snapshot load"},
     {"fault add", "fault set"},
@@ -68,7 +73,8 @@ static const struct mistake mistakes[] = {
     {"info", "status"},
     {"inspect", "status"},
     {"clusters", "status"},
-    {"health", "doctor, check; 'doctor' examines this host, and 'check' examines the clusters"},
+    {"health", EXPLAINED("doctor, check",
+		   "'doctor' examines this host, and 'check' examines the clusters")},
     {"test", "run, drill"},
     {"setup", "up"},
     {"audit-log *", one_cluster},
@@ -91,7 +97,8 @@ static const struct mistake mistakes[] = {
     {"time", "clock show"},
     {"save", "snapshot save"},
     {"restore", "snapshot load, up --source-backup-id <BACKUP_ID>"},
-    {"reset", "destroy; that command deletes the whole simulated account, including all keys"},
+    {"reset", EXPLAINED("destroy",
+		  "the 'destroy' command deletes the whole simulated account, including all keys")},
     {"delete", removes_cluster},
     {"remove", removes_cluster},
     {"rm", removes_cluster},

@@ -37,14 +37,15 @@ static int check_name_is_free(const struct up_users *users, size_t index, struct
 		lab_admin_name(i, admin);
 		if (strcmp(name, admin) == 0)
 			return error_raisef(err, ERR_LAB,
-			    "--admins already creates a user named '%s'. Choose another name",
+			    "The --admins option already creates a user named '%s'. Choose another "
+			    "name",
 			    name);
 	}
 	for (size_t i = 0; i < index; i++) {
 		if (strcmp(users->at[i].name, name) == 0)
 			return error_raisef(err, ERR_LAB,
-			    "This username was already specified in --crypto-user number %zu. "
-			    "Choose another name",
+			    "This username was already specified in an earlier --crypto-user "
+			    "option (number %zu). Choose another name",
 			    i + 1);
 	}
 	return 0;

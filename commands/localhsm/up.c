@@ -256,9 +256,6 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 
 static int check(const struct args *args, struct error *err)
 {
-	const char *with_luna = "'--hsm-type luna': an appliance has partitions instead of users";
-	const char *with_backup = "'--source-backup-id': the cluster gets its users from the "
-				  "backup. To add users, log in as one of its admins";
 	const unsigned quorum = (unsigned)args_number(args, OPT_QUORUM, QUORUM_OFF);
 
 	if (args_has(args, OPT_NAME) && !cluster_name_is_plain(args_text(args, OPT_NAME)))
@@ -267,9 +264,17 @@ static int check(const struct args *args, struct error *err)
 		    "digits, underscores, or hyphens",
 		    args_text(args, OPT_NAME), CLUSTER_NAME_MAX);
 	for (unsigned i = OPT_CRYPTO_USER; i <= OPT_QUORUM; i++) {
-		if (args_has(args, i) && (up_is_luna(args) || args_has(args, OPT_SOURCE_BACKUP_ID)))
-			return error_raisef(err, ERR_USAGE, "the argument '--%s' cannot be used with %s",
-			    options[i].name, up_is_luna(args) ? with_luna : with_backup);
+		if (args_has(args, i) && up_is_luna(args))
+			return error_raisef(err, ERR_USAGE,
+			    "the argument '--%s' cannot be used with '--hsm-type luna', because a "
+			    "Luna appliance has partitions instead of users",
+			    options[i].name);
+		if (args_has(args, i) && args_has(args, OPT_SOURCE_BACKUP_ID))
+			return error_raisef(err, ERR_USAGE,
+			    "the argument '--%s' cannot be used with '--source-backup-id', because "
+			    "the cluster gets its users from the backup. To add users, log in as "
+			    "one of the cluster's admins",
+			    options[i].name);
 	}
 	if (quorum > args_number(args, OPT_ADMINS, 1))
 		return error_raisef(err, ERR_USAGE,
@@ -323,17 +328,17 @@ const struct command command_up = {
 	"Creates a simulated cluster that you can use immediately with cloudhsm-cli. The command "
 	"creates the cluster and its HSMs, generates a certificate authority (CA), and signs the "
 	"cluster certificate. It then initializes the cluster, activates it with a first admin "
-	"named 'admin', and adds it to the client configuration. If you don't have an estate (a "
-	"simulated AWS account) yet, the command creates one. If a step fails or you interrupt the "
-	"command, no cluster is created and the configuration is unchanged.\n\n"
-	"To create crypto users at the same time, use --crypto-user. Its value has the same format "
-	"as the CLOUDHSM_PIN environment variable. You can't combine --crypto-user with "
-	"--source-backup-id or --hsm-type luna.\n\n"
+	"named 'admin', and adds it to the client configuration. If you don't have a simulated AWS "
+	"account yet, the command creates one. If a step fails or you interrupt the command, no "
+	"cluster is created and the configuration is unchanged.\n\n"
+	"To create crypto users at the same time, use --crypto-user. The option's value has the "
+	"form NAME:PASSWORD, like the CLOUDHSM_PIN environment variable. You can't combine "
+	"--crypto-user with --source-backup-id or --hsm-type luna.\n\n"
 	"The --admins option creates admins named admin, admin2, and so on. The --quorum option "
 	"sets the same quorum value for all quorum services. The 'user-keys' output field shows "
 	"the directory that contains the admins' signing keys. Each key is saved as "
 	"CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These key "
-	"files aren't encrypted, and they aren't included in snapshots or shared estates. "
+	"files aren't encrypted, and they aren't included in snapshots or shared with other hosts. "
 	"'localhsm down' and 'localhsm destroy' keep the files, because you need them for a "
 	"cluster that you restore from a backup or snapshot.\n\n"
 	"If the configuration contains more than one cluster, you must pass --cluster-id to "
@@ -341,9 +346,9 @@ const struct command command_up = {
 	"IDs.\n\n"
 	"A cluster that you create from a backup doesn't need to be initialized or activated, "
 	"because it has the same users, keys, and CA as the original cluster.\n\n"
-	"Each cluster's CA certificate is saved in the etc directory of the client host. The CA's "
-	"private key is discarded. If you need that key, create the cluster with 'localhsm "
-	"cloudhsmv2' and openssl instead.\n\n"
+	"Each cluster's CA certificate is saved in the client's etc directory. The CA's private "
+	"key is discarded. If you need that key, create the cluster with 'localhsm cloudhsmv2' and "
+	"openssl instead.\n\n"
 	"With --hsm-type luna, the command creates CloudHSM Classic appliances instead of a "
 	"cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
 	"initialized with the admin password. Its partitions are named partition1, partition2, and "

@@ -186,7 +186,7 @@ class KeysTest(DeclaredCase):
         new, old = {"aliases": ["alias/new"]}, {"aliases": ["alias/x"]}
         for member, value in (("key-spec", "HMAC_256"), ("key-usage", "SIGN_VERIFY"), ("material", "AAAA")):
             self.conflict(keys(new, {**old, member: value}), f"keys[1].{member}", "cannot be changed")
-        self.conflict(keys(new, {"aliases": ["alias/x", "alias/z"]}), "keys[1].aliases[1]", "another key")
+        self.conflict(keys(new, {"aliases": ["alias/x", "alias/z"]}), "keys[1].aliases[1]", "already points to key")
         self.conflict(keys(new, old, {"aliases": ["alias/y"]}), "keys[2].aliases", "the same key")
         self.conflict(keys(new, {"aliases": ["alias/z"]}), "keys[1]", "pending deletion")
 

@@ -229,7 +229,7 @@ class SharingTest(lab.LabTest):
         self.assertEqual(files_of(second), [])
         ca_file = os.path.join(self.first.client, "etc", "customerCA.crt")
         second.run("configure-cli", "-a", "10.9.9.9", "--hsm-ca-cert", ca_file, check=True)
-        self.assertFails(second, "join", self.invitation, saying="not in this estate")
+        self.assertFails(second, "join", self.invitation, saying="not in this simulated account")
         self.assertEqual(files_of(second), [])
 
     def test_join_keeps_a_local_estate(self):
@@ -258,7 +258,7 @@ class SharingTest(lab.LabTest):
     def test_down_removes_a_cluster_for_all(self):
         self.make_shared()
         second, old = self.joined(), self.first.clusters["source"]
-        self.assertFails(second, "down", saying="for all hosts of the shared estate")
+        self.assertFails(second, "down", saying="affects all hosts that share")
         self.assertIn(f"localhsm down --cluster-id {old} --yes", second.lab_command("down", "--yes").stderr)
         self.assertEqual(self.first.lab_command("status").data["clusters"], [])
         second.up("new")
@@ -274,7 +274,7 @@ class SharingTest(lab.LabTest):
         self.make_shared()
         second = self.host()
         second.lab_command("set", "password-cost", "fast")
-        self.assertFails(second, "leave", "--yes", saying="local estate, use 'localhsm destroy'")
+        self.assertFails(second, "leave", "--yes", saying="local simulated account, use 'localhsm destroy'")
         self.assertFails(second, "join", self.invitation, saying="run 'localhsm destroy' to delete")
         second.lab_command("destroy", "--yes")
         self.assertEqual(files_of(second), [])

@@ -414,7 +414,8 @@ class EditTest(TerminalLab):
         with self.terminal("localhsm", "status") as terminal:
             self.assertEqual(terminal.wait(), 0)
             self.assertIn(f"ready to use yet: {made}.", terminal.everything)
-            self.assertIn(f"not configured for {self.estate.clusters['source']}.", terminal.everything)
+            self.assertIn(f"not configured for these clusters: {self.estate.clusters['source']}.",
+                          " ".join(terminal.everything.split()))
 
 
 class KeyTest(TerminalLab):

@@ -14,15 +14,15 @@ enum option { OPT_GROUP, OPT_OWNER };
 static const struct option_spec options[] = {
     [OPT_GROUP] = {.name = "group",
 	.type = OPTION_STRING,
-	.help = "The name or numeric ID of the group whose members can use the estate"},
+	.help = "The name or numeric ID of the group whose members can use the simulated account"},
     [OPT_OWNER] = {.name = "owner-only",
 	.type = OPTION_FLAG,
-	.help = "Allow only the owner to use the estate (the default)"},
+	.help = "Allow only the owner to use the simulated account (the default)"},
 };
 
 static const struct example examples[] = {
     {"Grant access to a web server that runs in the www-data group", "set access --group www-data"},
-    {"Make the estate private again", "set access --owner-only"},
+    {"Make the simulated account private again", "set access --owner-only"},
 };
 
 static const struct reply_node members[] = {{.name = "access", .type = REPLY_STRING}};
@@ -70,19 +70,20 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_set_access = {
     .path = "set access",
-    .summary = "Choose which users on this machine can use the estate",
+    .summary = "Choose which local users can use the simulated account",
     .description =
-	"By default, only the user who created an estate can read its files. If an application, "
-	"such as a web server, runs as a different user, grant access to a group that both users "
-	"belong to. Members of that group can read and change everything in the estate. As with "
-	"chgrp, you can specify a numeric group ID that has no name, which is common in "
-	"containers.\n\n"
+	"By default, only the user who created a simulated account can read its files. If an "
+	"application, such as a web server, runs as a different user, grant access to a group that "
+	"both users belong to. Members of that group can read and change everything in the "
+	"simulated account. As with chgrp, you can specify a numeric group ID that has no name, "
+	"which is common in containers.\n\n"
 	"Group members must set LOCALHSM_HOME, and they need search (x) permission on every parent "
-	"directory of the estate. Make sure that you belong to the group, or you may lose write "
-	"access to the estate.\n\n"
+	"of that directory. Make sure that you belong to the group, or you may lose write access "
+	"to the simulated account.\n\n"
 	"If the command fails, nothing is changed. If the command is killed, you can still use the "
-	"estate. Run the command again to finish the change.\n\n"
-	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
+	"simulated account. Run the command again to finish the change.\n\n"
+	"Changing this setting creates the simulated account if it doesn't "
+	"exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

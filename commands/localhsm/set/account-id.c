@@ -12,7 +12,7 @@ enum option { OPT_ID };
 static const struct option_spec options[] = {
     [OPT_ID] = {.name = "id",
 	.type = OPTION_STRING,
-	.help = "The 12-digit AWS account ID. A new estate uses " ESTATE_ACCOUNT},
+	.help = "The 12-digit AWS account ID. The initial ID is " ESTATE_ACCOUNT},
 };
 
 static const struct example examples[] = {
@@ -49,10 +49,11 @@ const struct command command_set_account_id = {
 	"Sets the account ID that appears in ARNs, default key policies, the API log, and "
 	"GetCallerIdentity responses. Requests that use an ARN from a different account are "
 	"rejected.\n\n"
-	"If the estate already contains KMS keys, backups, or CloudHSM Classic resources, ARNs "
-	"with the previous account ID continue to work. Existing CloudHSM Classic resources keep "
-	"their ARNs.\n\n"
-	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
+	"If the simulated account already contains KMS keys, backups, or CloudHSM Classic "
+	"resources, ARNs with the previous account ID continue to work. Existing CloudHSM Classic "
+	"resources keep their ARNs.\n\n"
+	"Changing this setting creates the simulated account if it doesn't "
+	"exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

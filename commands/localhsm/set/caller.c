@@ -15,8 +15,8 @@ enum option { OPT_ARN };
 static const struct option_spec options[] = {
     [OPT_ARN] = {.name = "arn",
 	.type = OPTION_STRING,
-	.help = "The ARN of an IAM user, a role, a role session, or the account root user. A new "
-		"estate uses " IDENTITY_DEFAULT},
+	.help = "The ARN of an IAM user, a role, a role session, or the account root user. The "
+		"initial identity is " IDENTITY_DEFAULT},
 };
 
 static const struct example examples[] = {
@@ -61,8 +61,9 @@ const struct command command_set_caller = {
 	"policy that would lock out this identity. Policies aren't otherwise enforced.\n\n"
 	"If you specify a role instead of a role session, the session is named 'localhsm'. If you "
 	"change the account ID with 'localhsm set account-id', the identity's ARN changes to "
-	"match. The AWS partition in the ARN matches the Region of each call.\n\n"
-	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
+	"match. The AWS partition in the ARN depends on the Region of each call.\n\n"
+	"Changing this setting creates the simulated account if it doesn't "
+	"exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -13,11 +13,11 @@ static const struct reply_node members[] = {{.name = "journal", .type = REPLY_ST
 static const struct reply_node answer = OBJECT_NODE("", members);
 
 static const struct example on_examples[] = {
-    {"Start recording before you rehearse a migration", "set journal on"},
+    {"Start recording commands before you rehearse a migration", "set journal on"},
 };
 
 static const struct example off_examples[] = {
-    {"Stop recording after the rehearsal", "set journal off"},
+    {"Stop recording commands after you rehearse a migration", "set journal off"},
 };
 
 static int show(int rc, const char *state, struct reply *reply)
@@ -57,7 +57,7 @@ const struct command command_set_journal_on = {
 	"'localhsm report'. The 'localhsm twin' command turns on the journal automatically.\n\n"
 	"If the journal is already on, recording continues. If the journal is off, this command "
 	"deletes the previously recorded history and starts a new journal.\n\n"
-	"The estate is created if it doesn't exist.",
+	"The simulated account is created if it doesn't exist.",
     .examples = on_examples,
     .n_examples = ARRAY_LENGTH(on_examples),
     .reply = &answer,
@@ -69,9 +69,10 @@ const struct command command_set_journal_on = {
 const struct command command_set_journal_off = {
     .path = "set journal off",
     .summary = "Stop recording commands (the default)",
-    .description = "Stops recording commands in the journal. You can still view the journal with "
-		   "'localhsm report' until you start a new one with 'localhsm set journal on'.\n\n"
-		   "The estate is created if it doesn't exist.",
+    .description = "Stops recording the command history (the journal). You can still view the "
+		   "history with 'localhsm report' until you start a new one with 'localhsm set "
+		   "journal on'.\n\n"
+		   "The simulated account is created if it doesn't exist.",
     .examples = off_examples,
     .n_examples = ARRAY_LENGTH(off_examples),
     .reply = &answer,

@@ -28,12 +28,12 @@ enum option { OPT_NUMBER };
 	}
 
 static const struct option_spec clusters_options[] =
-    NUMBER_OPTION(1000, "The maximum number of clusters in each Region. A new estate allows 4");
+    NUMBER_OPTION(1000, "The maximum number of clusters in each Region. The initial quota is 4");
 static const struct option_spec hsms_options[] =
-    NUMBER_OPTION(1000, "The maximum number of HSMs in each Region. A new estate allows 6");
-static const struct option_spec per_cluster_options[] = NUMBER_OPTION(
-    CLUSTER_HSMS_MAX, "The maximum number of HSMs in each cluster. A new estate allows " DIGITS_OF(
-			  CLUSTER_HSMS_MAX) ", which is the highest possible value");
+    NUMBER_OPTION(1000, "The maximum number of HSMs in each Region. The initial quota is 6");
+static const struct option_spec per_cluster_options[] = NUMBER_OPTION(CLUSTER_HSMS_MAX,
+    "The maximum number of HSMs in each cluster. The quota starts at its highest possible value, "
+    "which is " DIGITS_OF(CLUSTER_HSMS_MAX));
 
 static const struct example clusters_examples[] = {
     {"Allow ten clusters", "set quota-clusters --number 10"},
@@ -80,11 +80,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 }
 
 #define QUOTA_DESCRIPTION                                                                          \
-	"Changes the simulated service quota. When the quota is reached, requests to create "      \
-	"another resource fail with CloudHsmResourceLimitExceededException. Lowering a quota "     \
-	"doesn't delete existing resources. In a real account, you would request a quota "         \
-	"increase from AWS.\n\nChanging this setting creates the estate if it doesn't "            \
-	"exist. " SHOW_DESCRIPTION
+	"Changes the simulated service quota. When the quota is reached, requests to create " \
+	"another resource fail with CloudHsmResourceLimitExceededException. Lowering a quota " \
+	"doesn't delete existing resources. In a real account, you would request a quota " \
+	"increase from AWS.\n\n" \
+	"Changing this setting creates the simulated account if it doesn't exist. " SHOW_DESCRIPTION
 
 const struct command command_set_quota_clusters = {
     .path = "set quota-clusters",

@@ -53,11 +53,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 	}
 
 const struct command command_set_journal =
-    SHOW_COMMAND("journal", "Turn the command journal on or off");
+    SHOW_COMMAND("journal", "Turn the command history on or off");
 const struct command command_set_lag =
     SHOW_COMMAND("lag", "Choose how long control plane operations take");
 const struct command command_set_logs =
-    SHOW_COMMAND("logs", "Choose whether to log session keys and read-only API calls");
+    SHOW_COMMAND("logs", "Choose whether to log session key operations and read-only API calls");
 const struct command command_set_password_cost =
     SHOW_COMMAND("password-cost", "Choose between fast and standard password hashing");
 const struct command command_set_sdk3_dialect =

@@ -51,7 +51,7 @@ const struct command command_set_lag_none = {
     .description = "Makes control plane operations, such as creating an HSM, complete immediately. "
 		   "This setting doesn't speed up operations that are already in progress. To "
 		   "finish them, use 'localhsm clock advance'.\n\n"
-		   "The estate is created if it doesn't exist.",
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("lag", "none", none_examples, lag_answer),
 };
 
@@ -60,7 +60,7 @@ const struct command command_set_lag_realistic = {
     .summary = "Make control plane operations take as long as they do on AWS",
     .description =
 	"Makes states such as CREATE_IN_PROGRESS last as long as they do on AWS. The delays are "
-	"measured on the estate's clock, so you can skip them with 'localhsm clock advance'.\n\n"
+	"measured on the simulated clock, so you can skip them with 'localhsm clock advance'.\n\n"
 	"- Creating a cluster takes 30 seconds, initializing it takes 180 seconds, activating it "
 	"takes 80 seconds, and deleting it takes 60 seconds.\n"
 	"- Creating an HSM takes 313 seconds. The cluster's users and keys are copied to the new "
@@ -72,7 +72,7 @@ const struct command command_set_lag_realistic = {
 	"enough HSMs, the client retries for 87 seconds before the operation fails. For stored "
 	"certificates, each HSM allows 10 reads and 1 write per second. The 'localhsm up' and "
 	"'localhsm apply' commands are never delayed.\n\n"
-	"The estate is created if it doesn't exist.",
+	"The simulated account is created if it doesn't exist.",
     SET_COMMAND("lag", "realistic", realistic_examples, lag_answer),
 };
 
@@ -89,25 +89,25 @@ static const struct example full_examples[] = {
 
 const struct command command_set_logs_changes = {
     .path = "set logs changes",
-    .summary = "Don't log session keys or read-only API calls",
+    .summary = "Don't log session key operations or read-only API calls",
     .description =
-	"Omits session keys from the HSM audit logs, and omits read-only calls, such as Encrypt "
-	"and DescribeClusters, from the API log. This makes those operations faster. The setting "
-	"also applies to applications and servers that are already running. Read-only calls are "
-	"omitted even if they fail, but failed attempts to make a change are still logged. The "
-	"command history (the journal) isn't affected.\n\n"
+	"Omits operations on session keys from the HSM audit logs, and omits read-only calls, such "
+	"as Encrypt and DescribeClusters, from the API log. This makes those operations faster. "
+	"The setting also applies to applications and servers that are already running. Read-only "
+	"calls are omitted even if they fail, but failed attempts to make a change are still "
+	"logged. The command history (the journal) isn't affected.\n\n"
 	"To create session keys faster, this setting also lets each logged-in client reserve space "
 	"for up to 64 keys in advance. Other clients can't use the reserved space, so an HSM may "
 	"report that it is full before it reaches its key limit.\n\n"
-	"The estate is created if it doesn't exist.",
+	"The simulated account is created if it doesn't exist.",
     SET_COMMAND("logs", "changes", changes_examples, logs_answer),
 };
 
 const struct command command_set_logs_full = {
     .path = "set logs full",
     .summary = "Log everything that AWS logs (the default)",
-    .description = "Resumes logging session keys and read-only API calls.\n\n"
-		   "The estate is created if it doesn't exist.",
+    .description = "Resumes logging session key operations and read-only API calls.\n\n"
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("logs", "full", full_examples, logs_answer),
 };
 
@@ -127,9 +127,9 @@ const struct command command_set_password_cost_fast = {
     .path = "set password-cost fast",
     .summary = "Use a fast password hash, for continuous integration",
     .description = "Hashes new passwords with low-cost scrypt parameters (N=2^10, r=8, p=1), which "
-		   "makes logins faster. Use this setting only for temporary estates. Existing "
-		   "passwords aren't affected.\n\n"
-		   "The estate is created if it doesn't exist.",
+		   "makes logins faster. Use this setting only for temporary test environments. "
+		   "Existing passwords aren't affected.\n\n"
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("password-cost", "fast", fast_examples, password_cost_answer),
 };
 
@@ -138,7 +138,7 @@ const struct command command_set_password_cost_standard = {
     .summary = "Use a password hash that resists guessing (the default)",
     .description = "Hashes new passwords with scrypt parameters that slow down password guessing "
 		   "(N=2^14, r=8, p=1). Existing passwords aren't affected.\n\n"
-		   "The estate is created if it doesn't exist.",
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("password-cost", "standard", standard_examples, password_cost_answer),
 };
 
@@ -151,8 +151,7 @@ static const struct example early_examples[] = {
 };
 
 static const struct example late_examples[] = {
-    {"Run expect scripts that were written for later versions of the tools",
-	"set sdk3-dialect late"},
+    {"Run expect scripts that were written for later Client SDK 3 tools", "set sdk3-dialect late"},
 };
 
 const struct command command_set_sdk3_dialect_early = {
@@ -161,7 +160,7 @@ const struct command command_set_sdk3_dialect_early = {
     .description = "Makes key_mgmt_util and cloudhsm_mgmt_util print the output shown in most "
 		   "examples in the AWS CloudHSM User Guide, such as 'Cluster Error Status'. "
 		   "Sessions that are already open aren't affected.\n\n"
-		   "The estate is created if it doesn't exist.",
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "early", early_examples, sdk3_dialect_answer),
 };
 
@@ -172,7 +171,7 @@ const struct command command_set_sdk3_dialect_late = {
 		   "For example, they print 'Cluster Status:', and the -hpswd option prompts for a "
 		   "new password twice. Most publicly available scripts that use expect(1) depend "
 		   "on this behavior. Sessions that are already open aren't affected.\n\n"
-		   "The estate is created if it doesn't exist.",
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "late", late_examples, sdk3_dialect_answer),
 };
 
@@ -197,7 +196,7 @@ const struct command command_set_strict_on = {
 		   "In strict mode, backups, new HSMs, and HSM type changes copy the contents of a "
 		   "single HSM, so they omit any users or keys that are missing from that HSM. For "
 		   "everything that strict mode changes, see localhsm-fidelity(7).\n\n"
-		   "The estate is created if it doesn't exist.",
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("strict", "on", on_examples, strict_answer),
 };
 
@@ -207,6 +206,6 @@ const struct command command_set_strict_off = {
     .description = "Turns off strict mode, so that localhsm accepts some requests that AWS rejects "
 		   "or might reject. Each such request is noted in the client log and in the "
 		   "output of 'localhsm report'.\n\n"
-		   "The estate is created if it doesn't exist.",
+		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("strict", "off", off_examples, strict_answer),
 };

@@ -23,15 +23,16 @@ static int check_type_and_size(
 
 	if (view->type != key->type)
 		return place_refuse_member(&key->place, "key-type", err,
-		    "the existing key's type is %s, which cannot be changed",
+		    "the existing key has type %s, and a key's type cannot be changed",
 		    key_type_name(view->type));
 	if (key->type == KEY_EC && view->curve != key->curve)
 		return place_refuse_member(&key->place, "curve", err,
-		    "the existing key's curve is %s, which cannot be changed",
+		    "the existing key uses curve %s, and a key's curve cannot be changed",
 		    key_curve_name(view->curve));
 	if (key->type != KEY_EC && size != key->size)
 		return place_refuse_member(&key->place, declared_size_member(key), err,
-		    "the existing key's size is %" PRIu64 ", which cannot be changed", size);
+		    "the existing key has size %" PRIu64 ", and a key's size cannot be changed",
+		    size);
 	return 0;
 }
 
@@ -61,8 +62,8 @@ static int check_quorum(
 	    (view->manage_quorum == key->manage_quorum && view->use_quorum == key->use_quorum))
 		return 0;
 	return place_refuse_member(&key->place, "key-quorum-values", err,
-	    "the existing key's quorum values are %u for management and %u for use, which cannot "
-	    "be changed",
+	    "the existing key's quorum values are %u for management and %u for use. A key's quorum "
+	    "values cannot be changed",
 	    view->manage_quorum, view->use_quorum);
 }
 
@@ -147,8 +148,8 @@ static int check_approval(const struct declared_key *key, const struct declared_
 	if (!is_changed || view->manage_quorum < QUORUM_MIN)
 		return 0;
 	return place_refuse(&key->place, err,
-	    "the existing key differs from this declaration, and changing it requires approval "
-	    "from %u users" APPROVAL_ADVICE,
+	    "the existing key differs from its description in the file, and changing the key "
+	    "requires approval from %u users" APPROVAL_ADVICE,
 	    view->manage_quorum);
 }
 
@@ -200,8 +201,8 @@ static int check_pairs_are_complete(const struct declared_cluster *cluster, stru
 		if (key->n_halves == 2 && key->halves[0].is_there != key->halves[1].is_there)
 			return place_refuse_member(&key->place,
 			    key->halves[key->halves[0].is_there ? 1 : 0].label_member, err,
-			    "this key is missing from the cluster, although the other key of the "
-			    "pair exists");
+			    "the cluster contains only one key of this key pair. The key with this "
+			    "label is missing");
 	}
 	return 0;
 }

@@ -25,19 +25,20 @@ static int check_existing_cluster(
 {
 	if (view->type != cluster->type)
 		return place_refuse_member(&cluster->place, "hsm-type", err,
-		    "the HSM type of %s is %s, which cannot be changed", view->cluster_id,
-		    hsm_type_name(view->type));
+		    "cluster %s has HSM type %s, and this command cannot change the HSM type",
+		    view->cluster_id, hsm_type_name(view->type));
 	if (view->mode != cluster->mode)
 		return place_refuse_member(&cluster->place, "mode", err,
-		    "%s is in %s mode, which cannot be changed", view->cluster_id,
-		    cluster_mode_name(view->mode));
+		    "cluster %s is in %s mode, and a cluster's FIPS mode cannot be changed",
+		    view->cluster_id, cluster_mode_name(view->mode));
 	if (view->state != CLUSTER_ACTIVE)
 		return place_refuse(&cluster->place, err,
-		    "%s is in the %s state, but must be ACTIVE", view->cluster_id,
+		    "cluster %s is in the %s state, but must be ACTIVE", view->cluster_id,
 		    cluster_state_name(view->state));
 	if (view->n_hsms > cluster->hsms)
 		return place_refuse_member(&cluster->place, "hsms", err,
-		    "%s already has %zu HSMs, and this command doesn't delete HSMs",
+		    "cluster %s already has %zu HSMs, which is more than the file specifies. This "
+		    "command doesn't delete HSMs",
 		    view->cluster_id, view->n_hsms);
 	return 0;
 }
@@ -89,7 +90,7 @@ static int record_cluster(struct estate *estate, struct declared_cluster *cluste
 
 	if (cluster->is_there || has_unfinished)
 		return place_refuse_member(&cluster->place, "name", err,
-		    "two existing clusters have this Name tag: %s and %s",
+		    "clusters %s and %s both have this Name tag",
 		    has_unfinished ? cluster->unfinished_id : cluster->cluster_id,
 		    view->cluster_id);
 	rc = find_unfinished(estate, view, &is_unfinished, err);
@@ -148,7 +149,7 @@ static int match_user(const struct user_view *view, struct declared_user *user, 
 		return 0;
 	if (view->role != user->role)
 		return place_refuse_member(&user->place, "role", err,
-		    "the role of %s is %s, which cannot be changed", user->username,
+		    "user %s has the role %s, and a user's role cannot be changed", user->username,
 		    user_role_name(view->role));
 	/*
 	 * Treat a user who is missing from some HSMs as new. Creating the user again repairs those
@@ -233,8 +234,8 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 	for (enum quorum_service i = 0; values > QUORUM_OFF && i < QUORUM_VALUES; i++) {
 		if (cluster->quorum[i] != 0 && cluster->quorum[i] != cluster->quorum_there[i])
 			return place_refuse_member(&quorum, quorum_service_name(i), err,
-			    "the current value is %u, and changing it requires approval from %u "
-			    "admins" APPROVAL_ADVICE,
+			    "the current quorum value is %u, and changing it requires approval "
+			    "from %u admins" APPROVAL_ADVICE,
 			    cluster->quorum_there[i], values);
 	}
 	for (size_t i = 0; cluster->source == PLAN_NONE && i < cluster->n_keys; i++) {
@@ -242,8 +243,8 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 
 		if (!cluster->keys[i].halves[0].is_there && owner->has_mfa && owner->is_untried)
 			return place_refuse_member(&cluster->keys[i].place, "owner", err,
-			    "can't log in as %s, because that user has MFA enabled and localhsm "
-			    "doesn't have the MFA key",
+			    "can't log in as user %s, because that user has MFA enabled and "
+			    "localhsm doesn't have the MFA key",
 			    owner->username);
 	}
 	return 0;
@@ -259,7 +260,8 @@ static int find_as_admin(const char *home, struct connection *connection,
 
 	if (rc == ERR_CREDENTIALS)
 		return place_refuse_member(&cluster->place, "admin-password", err,
-		    "the admin user in %s has a different password", cluster->cluster_id);
+		    "this password doesn't match the password of the admin user in cluster %s",
+		    cluster->cluster_id);
 	if (rc != 0)
 		return place_blame(&cluster->place, "admin-password", err);
 	rc = apply_find_keys(connection, cluster, err);
@@ -309,8 +311,8 @@ static int check_new_cluster(
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
 		if (cluster->quorum[i] > admins && !source)
 			return place_refuse_member(&quorum, quorum_service_name(i), err,
-			    "this value requires %u admins, but the cluster has %u. Add admins to "
-			    "the 'users' field",
+			    "this quorum value requires %u admins, but the cluster has only %u. "
+			    "Add admins to the 'users' field",
 			    cluster->quorum[i], admins);
 	}
 	if (cluster->n_keys > 0 && cluster->hsms < 2)
@@ -341,20 +343,21 @@ static int check_quota(const struct declared_cluster *cluster, const char *regio
 {
 	if (used->clusters_used > used->clusters && !cluster->is_there)
 		return place_refuse(&cluster->place, err,
-		    "this would exceed the quota for clusters in %s, which is %" PRIu64
-		    ". Run 'localhsm set quota-clusters --number %" PRIu64 "' first",
+		    "creating this cluster would exceed the quota for clusters in Region %s, which "
+		    "is %" PRIu64 ". Run 'localhsm set quota-clusters --number %" PRIu64 "' first",
 		    region, used->clusters, needed->clusters_used);
 	if (cluster->hsms <= cluster->hsms_there)
 		return 0;
 	if (cluster->hsms > used->hsms_per_cluster)
 		return place_refuse_member(&cluster->place, "hsms", err,
-		    "this would exceed the quota for HSMs per cluster, which is %" PRIu64
-		    ". Run 'localhsm set quota-hsms-per-cluster --number %" PRIu64 "' first",
+		    "this number of HSMs would exceed the quota for HSMs per cluster, which is "
+		    "%" PRIu64 ". Run 'localhsm set quota-hsms-per-cluster --number %" PRIu64
+		    "' first",
 		    used->hsms_per_cluster, cluster->hsms);
 	if (used->hsms_used > used->hsms)
 		return place_refuse_member(&cluster->place, "hsms", err,
-		    "this would exceed the quota for HSMs in %s, which is %" PRIu64
-		    ". Run 'localhsm set quota-hsms --number %" PRIu64 "' first",
+		    "adding these HSMs would exceed the quota for HSMs in Region %s, which is "
+		    "%" PRIu64 ". Run 'localhsm set quota-hsms --number %" PRIu64 "' first",
 		    region, used->hsms, needed->hsms_used);
 	return 0;
 }

@@ -59,9 +59,9 @@ static int check_state(const struct key_job *job, struct error *err)
 
 	if (metadata_is(job, "KeyState", "PendingDeletion") ||
 	    metadata_is(job, "KeyState", "PendingReplicaDeletion"))
-		return place_refuse(&key->place, err,
-		    "the key %s is pending deletion. Cancel the deletion, or %s", id,
-		    key->declared_id ? "choose a different 'key-id'" : "delete its aliases");
+		return place_refuse(&key->place, err, "the key %s is pending deletion. %s", id,
+		    key->declared_id ? "Cancel the deletion, or choose a different 'key-id'"
+				     : "Cancel the deletion, or delete the key's aliases");
 	/* In these states, KMS doesn't report whether the key is enabled or has key material. */
 	if (metadata_is(job, "KeyState", "Creating") || metadata_is(job, "KeyState", "Updating"))
 		return place_refuse(&key->place, err,
@@ -88,15 +88,16 @@ static int check_immutable_fields(const struct key_job *job, struct error *err)
 	for (size_t i = 0; i < ARRAY_LENGTH(fixed); i++) {
 		if (fixed[i].wanted && !metadata_is(job, fixed[i].name, fixed[i].wanted))
 			return place_refuse_member(&key->place, fixed[i].member, err,
-			    "the existing key %s has %s set to %s, which cannot be changed",
+			    "the existing key %s has its %s property set to %s, and that property "
+			    "cannot be changed",
 			    json_text(metadata, "KeyId"), fixed[i].name,
 			    json_text(metadata, fixed[i].name));
 	}
 	if (key->multi_region != FLAG_UNDECLARED &&
 	    json_bool(json_member(metadata, "MultiRegion")) != (key->multi_region == FLAG_TRUE))
 		return place_refuse_member(&key->place, "multi-region", err,
-		    "the existing key %s has a different multi-Region setting, which cannot be "
-		    "changed",
+		    "the existing key %s has a different multi-Region setting, and that setting "
+		    "cannot be changed",
 		    json_text(metadata, "KeyId"));
 	return check_state(job, err);
 }
@@ -211,7 +212,8 @@ static int ensure_aliases(struct key_job *job, struct error *err)
 			rc = update_key(job, &call, err);
 		else if (rc == 0 && !apply_field_equals(metadata_of(found), "KeyId", key->id))
 			rc = place_refuse(&place, err,
-			    "%s belongs to another key, %s, and this command doesn't move aliases",
+			    "the alias %s already points to key %s. This command doesn't move an "
+			    "alias to a different key",
 			    json_string(at), json_text(metadata_of(found), "KeyId"));
 		json_free(found);
 	}
@@ -414,7 +416,7 @@ static int select_region(struct estate *estate, struct key_job *job, struct erro
 
 	if (key->store && strcmp(key->region, estate_chosen_region(estate)) != 0)
 		return place_refuse_member(&key->place, "region", err,
-		    "the Region must match the key store's Region, which is %s",
+		    "the key's Region must match the key store's Region, which is %s",
 		    estate_chosen_region(estate));
 	if (estate_in_region(estate, key->region, &job->estate, err) != 0)
 		return place_blame(&key->place, "region", err);

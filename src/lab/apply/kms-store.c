@@ -168,7 +168,7 @@ static int connect_store(struct estate *estate, struct declared_store *store, st
 
 	if (rc == 0 && failure[0] != '\0')
 		return place_refuse_member(&store->place, "connected", err,
-		    "KMS cannot connect to %s: %s", store->cluster->cluster_id, failure);
+		    "KMS cannot connect to cluster %s: %s", store->cluster->cluster_id, failure);
 	store->is_connected = rc == 0;
 	return rc;
 }

@@ -30,7 +30,7 @@ static int find_backup(const struct lab *lab, const struct declared_cluster *sou
 	if (count > 0)
 		memcpy(backup_id, backups[0].backup_id, sizeof(backups[0].backup_id));
 	else
-		rc = error_raisef(err, ERR_LAB, "there is no backup of %s", source->name);
+		rc = error_raisef(err, ERR_LAB, "there is no backup of cluster %s", source->name);
 	backup_views_free(backups, count);
 	free(token);
 	return rc;

@@ -155,7 +155,7 @@ static int reject_enum_value(const struct place_reading *reading, const struct j
 	for (size_t i = 1; words[i]; i++)
 		bytes_append_format(&list, "%s%s", words[i + 1] ? ", " : " or ", words[i]);
 	rc = place_refuse_member(
-	    reading->place, field->name, reading->err, "it must be %s", bytes_text(&list));
+	    reading->place, field->name, reading->err, "the value must be %s", bytes_text(&list));
 	bytes_done(&list);
 	return rc;
 }
@@ -171,7 +171,8 @@ static int reject_value(const struct place_reading *reading, const struct json_f
 		return place_refuse_member(reading->place, field->name, reading->err,
 		    "the number of items can't exceed %" PRIu64, field->max);
 	return place_refuse_member(reading->place, field->name, reading->err,
-	    "it must be a whole number from %" PRIu64 " to %" PRIu64, field->min, field->max);
+	    "the value must be a whole number from %" PRIu64 " to %" PRIu64, field->min,
+	    field->max);
 }
 
 static int report_json_error(void *context, const struct json_fault *fault)
@@ -179,13 +180,13 @@ static int report_json_error(void *context, const struct json_fault *fault)
 	const struct place_reading *reading = context;
 
 	if (!fault->name)
-		return place_refuse(reading->place, reading->err, "it must be an object");
+		return place_refuse(reading->place, reading->err, "the value must be an object");
 	switch (fault->kind) {
 	case JSON_FAULT_UNKNOWN:
 		return reject_unknown_field(reading, fault->name);
 	case JSON_FAULT_TYPE:
 		return place_refuse_member(reading->place, fault->name, reading->err,
-		    "it must be %s", type_names[fault->field->type]);
+		    "the value must be %s", type_names[fault->field->type]);
 	case JSON_FAULT_VALUE:
 		return reject_value(reading, fault->field);
 	case JSON_FAULT_MISSING:

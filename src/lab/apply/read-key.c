@@ -30,10 +30,10 @@ static bool take_curve(const struct json *value, void *place)
 }
 
 /* These messages are used both for malformed numbers and for sizes that the HSM doesn't support. */
-#define AES_REASON "it must be " AES_BYTES_TEXT
-#define SECRET_REASON "it must be a whole number from " GENERIC_SECRET_BYTES_TEXT
-#define RSA_REASON "it must be " RSA_BITS_TEXT
-#define EXPONENT_REASON "it must be " RSA_EXPONENT_TEXT
+#define AES_REASON "the value must be " AES_BYTES_TEXT
+#define SECRET_REASON "the value must be a whole number from " GENERIC_SECRET_BYTES_TEXT
+#define RSA_REASON "the value must be " RSA_BITS_TEXT
+#define EXPONENT_REASON "the value must be " RSA_EXPONENT_TEXT
 
 #define AT(member) offsetof(struct key_members, member)
 #define KEY_TYPE_FIELD                                                                             \
@@ -131,12 +131,13 @@ static int read_type(const struct json *object, struct declared_key *key, struct
 	const char *name = value ? json_string(value) : NULL;
 
 	if (json_type_of(object) != JSON_OBJECT)
-		return place_refuse(&key->place, err, "it must be an object");
+		return place_refuse(&key->place, err, "the value must be an object");
 	if (!value)
 		return place_refuse_member(&key->place, "key-type", err, "this field is required");
 	if (!name || !is_supported_type(name, &key->type))
-		return place_refuse_member(
-		    &key->place, "key-type", err, "it must be aes, generic-secret, rsa or ec");
+		return place_refuse_member(&key->place, "key-type", err,
+		    "the key type must be aes, generic-secret, rsa "
+		    "or ec");
 	return 0;
 }
 
@@ -147,8 +148,9 @@ static int check_curve(
 		return 0;
 	return place_refuse_member(&key->place,
 	    key->material_member ? key->material_member : "curve", err,
-	    "%s doesn't support %s keys in %s mode", hsm_type_name(cluster->type),
-	    key_curve_name(key->curve), cluster_mode_name(cluster->mode));
+	    "HSM type %s doesn't support keys with curve %s in %s mode",
+	    hsm_type_name(cluster->type), key_curve_name(key->curve),
+	    cluster_mode_name(cluster->mode));
 }
 
 /* Rejects a size or an exponent, whether it was declared or comes from the key material. */
@@ -158,7 +160,7 @@ static int reject_number(const struct declared_key *key, const char *member, uin
 	if (!key->material_member)
 		return place_refuse_member(&key->place, member, err, "%s", reason);
 	return place_refuse_member(&key->place, key->material_member, err,
-	    "the %s of the key material is %" PRIu64 ", but %s",
+	    "the key material's %s is %" PRIu64 ", but %s",
 	    key->type == KEY_RSA ? member : "length in bytes", number, reason);
 }
 
@@ -196,14 +198,16 @@ static int adopt_spec(const struct json *object, const struct key_spec *spec,
 
 	if (json_member(object, "curve") && key->curve != spec->curve)
 		return place_refuse_member(&key->place, member, err,
-		    "the key material uses the curve %s", key_curve_name(spec->curve));
+		    "this curve doesn't match the key material, which uses the curve %s",
+		    key_curve_name(spec->curve));
 	if (key->type != KEY_EC && json_member(object, member) && key->size != spec->size)
 		return place_refuse_member(&key->place, member, err,
-		    "the key material has %" PRIu64 " %s", spec->size,
-		    key->type == KEY_RSA ? "bits" : "bytes");
+		    "this size doesn't match the key material, which has %" PRIu64 " %s",
+		    spec->size, key->type == KEY_RSA ? "bits" : "bytes");
 	if (json_member(object, "public-exponent") && key->exponent != spec->public_exponent)
 		return place_refuse_member(&key->place, "public-exponent", err,
-		    "the key material has the public exponent %" PRIu64, spec->public_exponent);
+		    "this value doesn't match the key material, whose public exponent is %" PRIu64,
+		    spec->public_exponent);
 	key->size = spec->size;
 	key->exponent = spec->public_exponent;
 	key->curve = spec->curve;
@@ -253,7 +257,8 @@ static int format_attribute(const struct place *place, const struct json *value,
 		text = json_bool(value) ? "true" : "false";
 	else if (!is_hex_id(text))
 		return place_refuse_member(place, json_name(value), err,
-		    "the ID must be up to %d bytes in hexadecimal, such as 0x01", KEY_ID_MAX);
+		    "the key ID must be a hexadecimal value of at most %d bytes, such as 0x01",
+		    KEY_ID_MAX);
 	(void)snprintf(word, ASSIGNMENT_MAX, "%s=%s", json_name(value), text);
 	return 0;
 }
@@ -322,7 +327,7 @@ static int read_half(const struct declared_key *key, const struct key_members *m
 	characters = utf8_count(half->label, strlen(half->label));
 	if (characters < 1 || characters > KEY_LABEL_MAX)
 		return place_refuse_member(
-		    &key->place, half->label_member, err, "it must have " KEY_LABEL_TEXT);
+		    &key->place, half->label_member, err, "the label must have " KEY_LABEL_TEXT);
 	return members->attributes[i] ? read_attributes(key, members->attributes[i], half, err) : 0;
 }
 
@@ -359,10 +364,10 @@ static int find_crypto_user(const struct declared_cluster *cluster, const struct
 		return place_blame(place, NULL, err);
 	*index = declared_find_user(cluster, username);
 	if (*index == PLAN_NONE)
-		return place_refuse(
-		    place, err, "%s is not declared as a user of this cluster", username);
+		return place_refuse(place, err,
+		    "user %s is not declared in this cluster's 'users' field", username);
 	if (cluster->users[*index].role != ROLE_CRYPTO_USER)
-		return place_refuse(place, err, "%s is not a crypto user", username);
+		return place_refuse(place, err, "user %s is not a crypto user", username);
 	return 0;
 }
 
@@ -374,16 +379,19 @@ static int read_shared_user(const struct declared_cluster *cluster, const struct
 	int rc;
 
 	if (json_type_of(value) != JSON_STRING)
-		return place_refuse(place, err, "it must be a string");
+		return place_refuse(place, err, "the value must be a string");
 	rc = find_crypto_user(cluster, place, json_string(value), &index, err);
 	if (rc != 0)
 		return rc;
 	name = cluster->users[index].username;
 	if (index == key->owner)
-		return place_refuse(place, err, "%s is the owner of the key", name);
+		return place_refuse(place, err,
+		    "the key can't be shared with user %s, because "
+		    "that user owns the key",
+		    name);
 	for (size_t i = 0; i < key->n_sharees; i++) {
 		if (strcmp(key->sharees[i].username, name) == 0)
-			return place_refuse(place, err, "%s is listed twice", name);
+			return place_refuse(place, err, "user %s is listed twice", name);
 	}
 	memcpy(key->sharees[key->n_sharees++].username, name, USERNAME_MAX + 1);
 	return 0;
@@ -437,8 +445,8 @@ static int read_quorum(const struct json *object, struct declared_key *key, stru
 	if (quorum.manage > approvers || quorum.use > approvers)
 		return place_refuse_member(&place,
 		    quorum_fields[quorum.manage > approvers ? 0 : 1].name, err,
-		    "this value exceeds the number of possible approvers, which is %zu (the owner "
-		    "and the users that the key is shared with)",
+		    "this quorum value exceeds the number of possible approvers, which is %zu. The "
+		    "approvers are the key's owner and the users that the key is shared with",
 		    approvers);
 	key->manage_quorum = (unsigned)quorum.manage;
 	key->use_quorum = (unsigned)quorum.use;
@@ -462,7 +470,7 @@ static int check_unique(
 				if (has_same_identity(key, i, other, j))
 					return place_refuse_member(&key->place,
 					    key->halves[i].label_member, err,
-					    "%s has another %s with this label",
+					    "user %s has another %s with this label",
 					    cluster->users[key->owner].username,
 					    key_class_name(key->halves[i].class));
 			}

@@ -66,8 +66,8 @@ static int check_cluster(
 	}
 	if (user != PLAN_NONE)
 		return place_refuse_member(&cluster->users[user].place, "username", err,
-		    "the key store %s automatically gets a crypto user named " KMS_USER
-		    ". Remove that user from this list",
+		    "localhsm automatically creates the crypto user for key store %s and names "
+		    "it " KMS_USER ". Remove that user from this list",
 		    store->name);
 	return 0;
 }
@@ -133,7 +133,8 @@ static int read_origin(const struct lab_plan *plan, const struct json *object,
 	if (rc != 0 || !store)
 		return rc;
 	if (key->material_member)
-		return place_refuse(&key->place, err, "specify either %s or key-store, not both",
+		return place_refuse(&key->place, err,
+		    "specify either the '%s' field or the 'key-store' field, not both",
 		    key->material_member);
 	key->store = find_store(plan->kms, store);
 	return key->store ? 0
@@ -175,7 +176,7 @@ static int check_aliases(
 		/* Without this prefix, DescribeKey would interpret the alias as a key ID or ARN. */
 		if (!name || strncmp(name, "alias/", strlen("alias/")) != 0)
 			return place_refuse(
-			    &place, err, "it must be a string that begins with alias/");
+			    &place, err, "an alias must be a string that begins with alias/");
 		/*
 		 * DescribeKey would resolve such an alias to an AWS managed key, and might create
 		 * that key.
@@ -184,7 +185,8 @@ static int check_aliases(
 			return place_refuse(
 			    &place, err, "aliases that begin with alias/aws/ are reserved for AWS");
 		if (is_repeated(kms, key->region, at))
-			return place_refuse(&place, err, "%s appears twice in the file", name);
+			return place_refuse(
+			    &place, err, "the alias %s appears twice in the file", name);
 	}
 	return 0;
 }
@@ -208,8 +210,8 @@ static int check_id(const struct declared_kms *kms, struct declared_kms_key *key
 	for (const struct declared_kms_key *other = kms->keys; other < key; other++) {
 		if (other->declared_id && strcmp(other->declared_id, id) == 0 &&
 		    (multi_region == FLAG_FALSE || strcmp(other->region, key->region) == 0))
-			return place_refuse_member(
-			    &key->place, "key-id", err, "%s appears twice in the file", id);
+			return place_refuse_member(&key->place, "key-id", err,
+			    "the key ID %s appears twice in the file", id);
 	}
 	key->multi_region = multi_region;
 	return 0;
@@ -222,11 +224,11 @@ static int check_settings(const struct declared_kms_key *key, struct error *err)
 	for (const struct json *at = json_first(key->tags); at; at = json_next(at)) {
 		if (!json_string(at))
 			return place_refuse_member(
-			    &tags, json_name(at), err, "it must be a string");
+			    &tags, json_name(at), err, "the value must be a string");
 	}
 	if (key->rotation_days != 0 && key->rotation != FLAG_TRUE)
 		return place_refuse_member(&key->place, "rotation-period-in-days", err,
-		    "this field requires \"rotation\": true");
+		    "to use this field, you must also set 'rotation' to true");
 	/*
 	 * The dry run can't detect this error, because the key store's cluster may not exist yet.
 	 */

@@ -33,9 +33,12 @@ static int decode(const struct place *place, const char *member, const char *tex
 
 	if (strstr(text, "-----BEGIN"))
 		rc = place_refuse_member(place, member, err,
-		    "the material must be base64. Save a PEM key in a file, and use material-file");
+		    "the key material must be base64-encoded. To use a PEM key, save it in a file "
+		    "and specify the path in 'material-file'");
 	else if (!bytes_from_base64(&plain, text, strlen(text)))
-		rc = place_refuse_member(place, member, err, "the material must be base64");
+		rc = place_refuse_member(place, member, err,
+		    "the key material must be "
+		    "base64-encoded");
 	else if (bytes_failed(&plain) || secret_set(material, plain.data, plain.len) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	bytes_wipe(&plain);
@@ -56,14 +59,14 @@ static int read_source(const struct lab_plan *plan, const struct place *place,
 		    place, member, err, "the environment variable %s is not set", value);
 	if (source != FROM_FILE && hex == HEX_REJECTED && looks_hexadecimal(text))
 		return place_refuse_member(place, member, err,
-		    "the material must be base64, but it appears to be hexadecimal. Convert it "
-		    "with 'xxd -r -p | base64'");
+		    "the key material must be base64-encoded, but it appears to be hexadecimal. "
+		    "Convert it with 'xxd -r -p | base64'");
 	if (source != FROM_FILE)
 		rc = decode(place, member, text, material, err);
 	else if (file_read_secret_any(value, MATERIAL_FILE_MAX, material, err) != 0)
 		rc = place_blame(place, member, err);
 	if (rc == 0 && material->len == 0)
-		return place_refuse_member(place, member, err, "the material is empty");
+		return place_refuse_member(place, member, err, "the key material is empty");
 	return rc;
 }
 
@@ -80,7 +83,9 @@ int apply_read_material(const struct lab_plan *plan, const struct place *place,
 		if (!text)
 			continue;
 		if (value)
-			return place_refuse(place, err, "specify either %s or %s, not both",
+			return place_refuse(place, err,
+			    "specify either the '%s' field or the '%s' "
+			    "field, not both",
 			    sources[source], sources[i]);
 		source = i;
 		value = text;

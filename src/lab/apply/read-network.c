@@ -68,14 +68,16 @@ static int read_subnet(const struct lab_plan *plan, struct declared_network *net
 		    place, "subnet-id", err, "the subnet %s is declared twice", subnet->subnet_id);
 	if (!network_region_of_zone(subnet->zone, region))
 		return place_refuse_member(place, "availability-zone", err,
-		    "the zone must be an AWS Region followed by a letter, such as us-east-1a");
+		    "the Availability Zone must be a Region name followed by a letter, such as "
+		    "us-east-1a");
 	if (subnet->zone[strlen(region)] > network_last_zone(region))
 		return place_refuse_member(place, "availability-zone", err,
 		    "this Availability Zone doesn't exist. Choose a zone from %sa to %s%c", region,
 		    region, network_last_zone(region));
 	if (network->n_subnets > 0 && strcmp(region, network->region) != 0)
 		return place_refuse_member(place, "availability-zone", err,
-		    "the zone must be in %s, like the VPC's other subnets", network->region);
+		    "the Availability Zone must be in Region %s, like the VPC's other subnets",
+		    network->region);
 	memcpy(network->region, region, strlen(region) + 1);
 	network->n_subnets++;
 	return 0;
@@ -93,7 +95,7 @@ static const struct json_field network_fields[] = {
     {"security-group", JSON_STRING, 0, offsetof(struct network_members, group)},
     {"subnets", JSON_ARRAY, JSON_REQUIRED, offsetof(struct network_members, subnets), .min = 1,
 	.max = PLAN_VPC_SUBNETS_MAX,
-	.reason = "it must have 1 to " DIGITS_OF(PLAN_VPC_SUBNETS_MAX) " subnets"},
+	.reason = "the number of subnets must be from 1 to " DIGITS_OF(PLAN_VPC_SUBNETS_MAX)},
 };
 
 static int check_ids(

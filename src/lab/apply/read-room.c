@@ -16,8 +16,8 @@ int apply_check_users(const struct declared_cluster *cluster, struct error *err)
 	if (count <= limit)
 		return 0;
 	return place_refuse(&cluster->users_place, err,
-	    "the cluster would have %zu users, including admin and app_user, but the limit for %s "
-	    "is %" PRIu64,
+	    "the cluster would have %zu users, including admin and app_user, but the limit for HSM "
+	    "type %s is %" PRIu64,
 	    count, hsm_type_name(cluster->type), limit);
 }
 
@@ -33,13 +33,13 @@ int apply_check_keys(const struct declared_cluster *cluster, struct error *err)
 	}
 	if (keys > limits->keys)
 		return place_refuse(&cluster->keys_place, err,
-		    "the cluster would have %zu keys, but the limit for %s is %" PRIu64
+		    "the cluster would have %zu keys, but the limit for HSM type %s is %" PRIu64
 		    ". A key pair counts as two keys",
 		    keys, type, limits->keys);
 	if (asymmetric_keys > limits->asymmetric_keys)
 		return place_refuse(&cluster->keys_place, err,
-		    "the cluster would have %zu public and private keys, but the limit for %s is "
-		    "%" PRIu64,
+		    "the cluster would have %zu public and private keys, but the limit for HSM "
+		    "type %s is %" PRIu64,
 		    asymmetric_keys, type, limits->asymmetric_keys);
 	return 0;
 }

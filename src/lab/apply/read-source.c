@@ -45,15 +45,17 @@ static int check_size(const struct key_match *match, struct error *err)
 
 	if (key->type == KEY_EC && key->curve != source_key->curve)
 		return place_refuse_member(&key->place, "curve", err,
-		    "the value must be %s, because the key is copied from cluster %s",
+		    "this field must be set to %s, because the key is copied from cluster %s",
 		    key_curve_name(source_key->curve), match->source->name);
 	if (key->type != KEY_EC && key->size != source_key->size)
 		return place_refuse_member(&key->place, member, err,
-		    "the value must be %" PRIu64 ", because the key is copied from cluster %s",
+		    "this field must be set to %" PRIu64
+		    ", because the key is copied from cluster %s",
 		    source_key->size, match->source->name);
 	if (key->type == KEY_RSA && key->exponent != source_key->exponent)
 		return place_refuse_member(&key->place, "public-exponent", err,
-		    "the value must be %" PRIu64 ", because the key is copied from cluster %s",
+		    "this field must be set to %" PRIu64
+		    ", because the key is copied from cluster %s",
 		    source_key->exponent, match->source->name);
 	return 0;
 }
@@ -76,12 +78,13 @@ static int check_type_and_labels(const struct key_match *match, struct error *er
 
 	if (key->type != source_key->type)
 		return place_refuse_member(&key->place, "key-type", err,
-		    "the value must be %s, because the key is copied from cluster %s",
+		    "this field must be set to %s, because the key is copied from cluster %s",
 		    key_type_name(source_key->type), match->source->name);
 	for (size_t i = 0; i < key->n_halves; i++) {
 		if (!is_copy(match, i))
 			return place_refuse_member(&key->place, key->halves[i].label_member, err,
-			    "the value must be %s, because the key is copied from cluster %s",
+			    "this field must be set to %s, because the key is copied from cluster "
+			    "%s",
 			    source_key->halves[i].label, match->source->name);
 	}
 	return check_size(match, err);
@@ -150,8 +153,8 @@ static int check_share_limit(const struct key_match *match, struct error *err)
 	if (count <= KEY_SHAREES_MAX)
 		return 0;
 	return place_refuse_member(&match->key->place, "shared-with", err,
-	    "this key is copied from cluster %s, and keeps its existing shares. The key would be "
-	    "shared with %zu users in total, but the limit is %d",
+	    "this key is copied from cluster %s, and the copy remains shared with the same users. "
+	    "The key would be shared with %zu users in total, but the limit is %d",
 	    match->source->name, count, KEY_SHAREES_MAX);
 }
 
@@ -202,8 +205,9 @@ static int check_attributes(const struct key_match *match, size_t half, struct e
 			!key_attribute_can_become(match->cluster->type, match->key->type, value)))
 			return place_refuse_member(&place, key_attribute_name(value->attribute),
 			    err,
-			    "this key is copied from cluster %s, and keeps its attributes. This "
-			    "attribute can't be changed to %s on the copy",
+			    "this key is copied from cluster %s, and the copy inherits the "
+			    "original key's attributes. This attribute can't be changed to %s on "
+			    "the copy",
 			    match->source->name, value->text);
 	}
 	return 0;

@@ -72,8 +72,9 @@ int apply_read_password(const struct lab_plan *plan, const struct place *place,
 	const char *text = given[0], *variable = given[1];
 
 	if (text && variable)
-		return place_refuse(
-		    place, err, "specify either %s or %s, not both", names[0], names[1]);
+		return place_refuse(place, err,
+		    "specify either the '%s' field or the '%s' field, not both", names[0],
+		    names[1]);
 	if (!text && !variable)
 		return place_refuse_member(place, names[0], err, "this field is required");
 	if (variable && plan->variable)
@@ -259,11 +260,11 @@ static int read_type_and_mode(const struct lab_plan *plan, const struct cluster_
 		    "hsm1.medium clusters can't store certificates. Use hsm2m.medium");
 	if (source && !hsm_type_takes_backup(cluster->type, source->type))
 		return place_refuse_member(&cluster->place, "hsm-type", err,
-		    "an %s cluster can't be created from an %s backup",
+		    "a cluster with HSM type %s can't be created from a backup of HSM type %s",
 		    hsm_type_name(cluster->type), hsm_type_name(source->type));
 	if (source && source->mode != cluster->mode)
 		return place_refuse_member(&cluster->place, "mode", err,
-		    "the mode must match the source cluster's mode, which is %s",
+		    "the FIPS mode must match the source cluster's mode, which is %s",
 		    cluster_mode_name(source->mode));
 	return 0;
 }
@@ -296,7 +297,8 @@ static int read_quorum(
 	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
 		if (values[i] != 0 && !hsm_type_has_quorum(cluster->type, i))
 			rc = place_refuse_member(&place, quorum_service_name(i), err,
-			    "%s doesn't support this quorum service", hsm_type_name(cluster->type));
+			    "HSM type %s doesn't support quorum authentication for this service",
+			    hsm_type_name(cluster->type));
 		cluster->quorum[i] = (unsigned)values[i];
 	}
 	return rc;

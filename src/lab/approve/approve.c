@@ -24,6 +24,7 @@
 
 #define PEM_MAX ((size_t)64 * 1024)
 #define FAIL(job, ...) error_raisef((job)->err, ERR_LAB, __VA_ARGS__)
+#define CANNOT_SIGN "User %s can't sign the token. %s"
 #define NEW_TOKEN "Generate a new token in an interactive session, and keep that session open"
 
 struct approval_job {
@@ -86,8 +87,8 @@ static int look_for_token(
 	free(rows);
 	return rc != ERR_KEY_NOT_SINGLE
 		   ? rc
-		   : FAIL(job, "The token refers to a deleted key or a session key. Session keys "
-			       "don't need approval");
+		   : FAIL(job, "The token refers to a deleted key or a session key. Operations on "
+			       "session keys don't need quorum approval");
 }
 
 /*
@@ -131,7 +132,9 @@ static int read_key(struct approval_job *job, const char *path, struct error *er
 	if (rc == 0 && (crypto_public_of_private(&job->material, &job->spki, err) != 0 ||
 			   partition_check_user_key(job->spki.data, job->spki.len, err) != 0))
 		rc = error_raisef(err, ERR_LAB,
-		    "%s is not a 2048-bit RSA key. Generate one with 'openssl genrsa 2048'", path);
+		    "The file %s doesn't contain a 2048-bit RSA key. Generate one with 'openssl "
+		    "genrsa 2048'",
+		    path);
 	return rc;
 }
 
@@ -156,21 +159,22 @@ static bool find_key(struct approval_job *job, const struct user_row *user)
 static const char *reason_cannot_sign(struct approval_job *job, const struct user_row *user)
 {
 	if (!user->quorum && (job->file.approval || !user->mfa))
-		return "has not registered a signing key. To register one, generate a registration "
-		       "token and sign it with --key";
+		return "The user has not registered a signing key. To register one, generate a "
+		       "registration token and sign it with --key";
 	if (job->key.view.reference && !partition_user_approves_key(user, &job->key))
-		return "doesn't own the key, and the key isn't shared with that user. Specify "
-		       "another user with --as";
+		return "Only the key's owner and the users that the key is shared with can approve "
+		       "this operation. Specify another user with --as";
 	if (job->file.approval && !job->key.view.reference && !partition_user_approves(user))
-		return "is not an admin. Specify an admin with --as";
+		return "The user is not an admin. Specify an admin with --as";
 	if (partition_user_is_locked(user))
-		return "is locked. An admin can unlock the user with 'cloudhsm-cli user "
+		return "The user is locked. An admin can unlock the user with 'cloudhsm-cli user "
 		       "change-password'";
 	if (find_key(job, user))
 		return NULL;
 	return job->request->key_path
-		   ? "has registered a different signing key. Specify that key with --key"
-		   : "has registered a signing key that localhsm doesn't have. Specify the private "
+		   ? "The user has registered a different signing key. Specify the registered key "
+		     "with --key"
+		   : "localhsm doesn't have the user's registered signing key. Specify the private "
 		     "key with --key";
 }
 
@@ -203,7 +207,9 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 		return FAIL(job, "There is no user %s. See 'cloudhsm-cli user list'", wanted);
 	/* Never guess which key to use, because a wrong signature counts as a failed login. */
 	if (rc == 0 && !has_key_option && (is_ambiguous || !*found))
-		return FAIL(job, "The token file doesn't identify its %s. Specify %s or --key",
+		return FAIL(job,
+		    "The token file doesn't say which %s it belongs to. Specify %s or "
+		    "--key",
 		    name ? "cluster" : "user", name ? "--cluster-id" : "--as");
 	return rc;
 }
@@ -246,7 +252,7 @@ static int sign_as(struct approval_job *job, const struct user_row *user, bool i
 			return rc;
 	}
 	if (rc != 0 || reason)
-		return rc == 0 && is_named ? FAIL(job, "%s %s", user->name, reason) : rc;
+		return rc == 0 && is_named ? FAIL(job, CANNOT_SIGN, user->name, reason) : rc;
 	entry = json_new_object();
 	if (!json_append(list, entry) || !json_set_text(entry, "username", user->name) ||
 	    !json_set_text(entry, "role", user_role_name(user->role)) ||
@@ -271,8 +277,9 @@ static int sign_quorum_token(struct approval_job *job)
 	if (!job->hsm.store)
 		return FAIL(job,
 		    "The token was not found on any HSM. If the session that generated it is still "
-		    "open, check that you are using the same LOCALHSM_HOME and cluster. A token is "
-		    "removed when it is used or deleted, and when its user logs out. " NEW_TOKEN);
+		    "open, check that you are using the same LOCALHSM_HOME and cluster. A token no "
+		    "longer exists after it is used or deleted, or after the user who generated it "
+		    "logs out. " NEW_TOKEN);
 	rc = partition_check_signatures(&job->hsm, job->key.view.reference ? &job->key : NULL,
 	    job->file.approval, &bad, job->err);
 	if (rc == ERR_QUORUM_SIGNATURE)
@@ -301,11 +308,11 @@ static int sign_quorum_token(struct approval_job *job)
 	if (request->signatures >= request->required)
 		return FAIL(job, "The token already has enough signatures. Pass the file to the "
 				 "--approval option of your command");
-	return FAIL(job, "The token has %u of %u signatures, and %s", request->signatures,
+	return FAIL(job, "The token has %u of %u required signatures. %s", request->signatures,
 	    request->required,
-	    named ? "this user has already signed it. Sign as another approver"
-		  : "localhsm has no saved key for another eligible approver. Specify an "
-		    "approver's private key with --key");
+	    named ? "This user has already signed the token. Sign as another approver"
+		  : "localhsm has no saved signing key for any of the remaining approvers. Specify "
+		    "an approver's private key with --key");
 }
 
 /*
@@ -327,7 +334,7 @@ static int sign_proofs(struct approval_job *job)
 		     : find_user(job, name, &user);
 
 	if (rc == 0 && user && !request->key_path && (reason = reason_cannot_sign(job, user)))
-		rc = FAIL(job, "%s %s", user->name, reason);
+		rc = FAIL(job, CANNOT_SIGN, user->name, reason);
 	request->service = proofs->data.len > 0 ? "registration" : "mfa";
 	request->is_key_unregistered =
 	    rc == 0 && proofs->data.len == 0 && (!user || !find_key(job, user));
@@ -379,8 +386,8 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 	request->required = 1;
 	if (stat(request->path, &old) == 0 && !S_ISREG(old.st_mode))
 		rc = FAIL(&job,
-		    "%s cannot be signed in place, because it isn't a regular file. Specify a "
-		    "regular file",
+		    "The token file %s cannot be signed in place, because it isn't a regular file. "
+		    "Specify a regular file",
 		    request->path);
 	/*
 	 * This transaction is used only as a lock, so that concurrent approvers don't overwrite

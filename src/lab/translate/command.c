@@ -61,8 +61,8 @@ static int reject_value(const struct expansion *expansion, const struct operand 
 {
 	if (!value->text)
 		return error_raisef(expansion->err, ERR_USAGE,
-		    "%s: The translation depends on the value of a shell variable. Replace the "
-		    "variable with its value, and translate the command again",
+		    "The translation of the %s command depends on the value of a shell variable. "
+		    "Replace the variable with its value, and translate the command again",
 		    expansion->command->name);
 	return error_raisef(expansion->err, ERR_USAGE,
 	    "%s: cloudhsm-cli has no equivalent for the value '%.*s'", expansion->command->name,

@@ -220,7 +220,8 @@ const struct rule translate_rules[] = {
 	"The enable_e2e command was omitted because cloudhsm-cli always "
 	"uses end-to-end encryption"},
     {CMU, "server", "", NULL,
-	"You cannot select a single HSM, so later commands will apply to the whole cluster"},
+	"cloudhsm-cli cannot select a single HSM, so later commands will apply to the whole "
+	"cluster"},
     {BOTH, "listAttributes", "", NULL,
 	"cloudhsm-cli identifies attributes by name instead of by "
 	"number. To see the names, run 'key list --verbose'"},

@@ -59,8 +59,8 @@ static bool replace(
 
 	if (rc == 0 && !step->has_command)
 		rc = error_raise(&err, ERR_USAGE,
-		    "This singlecmd call was not translated because "
-		    "it has no command after loginHSM");
+		    "This 'key_mgmt_util singlecmd' call was not translated because no command "
+		    "follows loginHSM");
 	if (rc == 0 && bytes_failed(&step->text))
 		rc = error_raise(&err, ERR_MEMORY);
 	if (rc == 0) {
@@ -210,9 +210,10 @@ static void translate_session_entry(struct script *script)
 	}
 	translate_session_command(script);
 	if (script->passwords > 0)
-		flag_for_user(script, "The password for the -hpswd prompt was omitted, because "
-				      "cloudhsm-cli prompts for passwords only on a terminal. Add "
-				      "the --password option to the translated command");
+		flag_for_user(script, "The script enters a password at the -hpswd prompt, but "
+				      "cloudhsm-cli prompts for passwords only on a terminal. The "
+				      "password was omitted from the translation. Add the "
+				      "--password option to the translated command");
 }
 
 /*

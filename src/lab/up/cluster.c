@@ -117,8 +117,7 @@ static int create_hsms(struct cluster_job *job, uint64_t first, uint64_t last, s
 		return rc;
 	if (cluster.n_subnets == 0)
 		rc = error_raise(err, ERR_ESTATE_ALTERED,
-		    "the cluster's record doesn't list any "
-		    "subnets");
+		    "the cluster's database record doesn't list any subnets");
 	for (uint64_t i = first; i < last && rc == 0; i++) {
 		const char *zone = cluster.subnets[i % cluster.n_subnets].zone;
 		struct hsm_view hsm;
@@ -273,8 +272,8 @@ static int report_unconfigured(const struct cluster_job *job, struct error *err)
 	error_after_change(err);
 	job_append_configure_command(job, &command);
 	rc = error_raisef(err, ERR_LAB,
-	    "%s. The cluster %s was created, but this client host is not configured for it. Run "
-	    "'%s'",
+	    "%s. The cluster %s was created, but the client on this host is not configured to use "
+	    "it. Run '%s'",
 	    err->text, job->cluster_id, bytes_text(&command));
 	bytes_done(&command);
 	return rc;

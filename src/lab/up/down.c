@@ -172,14 +172,15 @@ int lab_down(
 	if (rc == 0 && host_change_install(&change, report, err) != 0) {
 		error_after_change(err);
 		rc = error_raisef(err, ERR_LAB,
-		    "%s. The cluster was deleted, but this client host still has files for it. To "
-		    "remove them, run 'localhsm down --cluster-id %s --yes'",
+		    "%s. The cluster was deleted, but this host still has client configuration "
+		    "files for it. To remove them, run 'localhsm down --cluster-id %s --yes'",
 		    err->text, cluster_id);
 	}
 	host_change_done(&change);
 	if (rc == 0 && report->region[0] == '\0' && report->configs.len + report->ca_files.len == 0)
 		return error_raisef(err, ERR_LAB,
-		    "The cluster %s is already deleted, and this client host has no files for it",
+		    "The cluster %s is already deleted, and this host has no client configuration "
+		    "files for it",
 		    cluster_id);
 	return rc;
 }

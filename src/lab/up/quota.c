@@ -13,7 +13,7 @@ static int quota_exceeded(
     const char *what, uint64_t limit, const char *quota, uint64_t needed, struct error *err)
 {
 	error_raisef(err, ERR_LAB,
-	    "This would exceed the quota for %s, which is %" PRIu64
+	    "Creating the cluster would exceed the quota for %s, which is %" PRIu64
 	    ". Run 'localhsm set %s --number %" PRIu64 "' first",
 	    what, limit, quota, needed);
 	error_advise(

@@ -140,12 +140,13 @@ class KnownKeyTest(ApplyTest):
             openssl pkey -in ec.pem -pubout -out public.pem
             openssl pkey -in ec.pem -aes128 -passout pass:secret -out encrypted.pem""")
         for key, message in (
-                (secret_key("aes", {"material": "?"}), "material: the material must be base64"),
+                (secret_key("aes", {"material": "?"}), "material: the key material must be base64"),
                 (secret_key("aes", {"material": bytes(range(16)).hex()}), "appears to be hexadecimal"),
-                (key_pair("ec", {"material": self.estate.read("ec.pem").decode()}), "use material-file"),
-                (secret_key("aes", {"material": ""}), "material: the material is empty"),
-                (secret_key("aes", {"material": encode(AES_KEY + b"\n")}), "is 17, but it must be 16, 24 or 32"),
-                (secret_key("aes", {"material": encode(AES_KEY), "key-length-bytes": 32}), "material has 16 bytes"),
+                (key_pair("ec", {"material": self.estate.read("ec.pem").decode()}), "path in 'material-file'"),
+                (secret_key("aes", {"material": ""}), "material: the key material is empty"),
+                (secret_key("aes", {"material": encode(AES_KEY + b"\n")}),
+                 "is 17, but the value must be 16, 24 or 32"),
+                (secret_key("aes", {"material": encode(AES_KEY), "key-length-bytes": 32}), "which has 16 bytes"),
                 (secret_key("aes", {"material-env": "UNSET"}), "variable UNSET is not set"),
                 (secret_key("aes", {"material-file": "absent"}), "No such file"),
                 (secret_key("generic-secret", {"material": encode(bytes(801))}), "is 801, but"),
@@ -163,7 +164,7 @@ class KnownKeyTest(ApplyTest):
 
         both = cluster([secret_key("aes", {"material": encode(AES_KEY), "material-file": "ec.pem"})])
         self.assertFalse(self.validator.is_valid({"clusters": [both]}))
-        self.assert_rejected(both, "specify either material or material-file, not both")
+        self.assert_rejected(both, "specify either the 'material' field or the 'material-file' field, not both")
         self.assertFalse(os.path.exists(self.estate.database()))
 
 

@@ -309,14 +309,15 @@ class DeclaredTest(LabTest):
         for member in ("key-spec", "key-usage"):
             *words, last = self.validator.schema["$defs"]["kms-key"]["properties"][member]["enum"]
             self.assertEqual(self.refused(estate, {"kms": {"keys": [{member: "other"}]}}),
-                             f"kms.keys[0].{member}: it must be {', '.join(words)} or {last}")
+                             f"kms.keys[0].{member}: the value must be {', '.join(words)} or {last}")
 
     def test_what_no_copy_can_be(self):
         estate = self.lab.estate("none")
         pair, ec = self.example["clusters"][0]["keys"][1:]
         place, copied = "clusters[1].keys[2]", "key is copied from cluster blue"
-        differs = f"this {copied}, and keeps its attributes. This attribute can't be changed to"
-        must, why = "the value must be", f"because the {copied}"
+        differs = (f"this {copied}, and the copy inherits the original key's attributes. "
+                   "This attribute can't be changed to")
+        must, why = "this field must be set to", f"because the {copied}"
         for key, changes, source_changes, said in (
                 (pair, {"public-label": "other"}, {}, f"{place}.public-label: {must} wrapping, {why}"),
                 (pair, {"modulus-size-bits": 3072}, {}, f"{place}.modulus-size-bits: {must} 2048, {why}"),
@@ -356,7 +357,7 @@ class DeclaredTest(LabTest):
 
     def test_no_json(self):
         estate = self.lab.estate("none")
-        for text, part in (("", "the input is empty"), ("[]", "it must be an object"), ("{", "is never closed"),
+        for text, part in (("", "the input is empty"), ("[]", "must be an object"), ("{", "is never closed"),
                            ("{} {}", "line 1"), ('{"clusters": [], "clusters": []}', "is already defined"),
                            ("[" * 100 + "]" * 100, "line 1"), (b'{"clusters": []}\0', "control character (0x00)"),
                            (b'{"\xff": 1}', "line 1"), (" " * (1024 * 1024 + 1), "too large")):
@@ -381,11 +382,11 @@ class DeclaredTest(LabTest):
                  "public-label": f"{i}"} for i in range(1667)]
         for hsm_type, contents, said in (
                 ("hsm1.medium", {"users": users}, "users: the cluster would have 251 users, including admin and "
-                 "app_user, but the limit for hsm1.medium is 250"),
+                 "app_user, but the limit for HSM type hsm1.medium is 250"),
                 ("hsm1.medium", {"users": users[:1], "keys": keys}, "keys: the cluster would have 3334 keys, but the "
-                 "limit for hsm1.medium is 3300. A key pair counts as two keys"),
+                 "limit for HSM type hsm1.medium is 3300. A key pair counts as two keys"),
                 ("hsm2m.medium", {"users": users[:1], "keys": keys}, "keys: the cluster would have 3334 public and "
-                 "private keys, but the limit for hsm2m.medium is 3333")):
+                 "private keys, but the limit for HSM type hsm2m.medium is 3333")):
             with self.subTest(said=said):
                 document = {"clusters": [{"name": "full", "hsm-type": hsm_type, "admin-password": lab.PASSWORD,
                                           **contents}]}

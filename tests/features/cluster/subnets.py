@@ -204,7 +204,7 @@ class DeclaredTest(Subnets):
             self.assertIn(f"networks.json: line 1, networks[1].{said}", self.apply(fresh, wrong).data)
         store = {"key-stores": [{"name": "store", "cluster": "one", "password": "kmsPassw0rd"}]}
         refused = self.apply(fresh, clusters=[{"name": "one", "admin-password": PASSWORD}], kms=store)
-        self.assertIn("kms.key-stores[0].cluster: a key store needs HSMs in 2 zones", refused.data)
+        self.assertIn("kms.key-stores[0].cluster: a key store needs HSMs in 2 Availability Zones", refused.data)
         self.assertEqual(self.actions(fresh), ["created"])
 
     def test_a_snapshot_keeps_them(self):

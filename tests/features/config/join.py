@@ -86,11 +86,11 @@ class JoinTest(LabTest):
 
     def test_foreign_configurations(self):
         self.there("configure-cli", "-a", "172.16.0.9")
-        self.assertKept("refers to 172.16.0.9, which is not in this estate")
+        self.assertKept("refers to a cluster (172.16.0.9) that is not in this simulated account")
         self.edit(lambda cluster: cluster.update(servers=[]))
-        self.assertKept("refers to a cluster without an ID or address")
+        self.assertKept("refers to a cluster (no ID or address)")
         self.edit(lambda cluster: cluster.update(cluster_id="cluster-aaaaaaaaaaa"))
-        self.assertKept("refers to cluster-aaaaaaaaaaa")
+        self.assertKept("refers to a cluster (cluster-aaaaaaaaaaa)")
         self.config.write_text("not JSON")
         self.assertIn("is not valid", self.join(check=False).stderr)
         self.assertEqual(self.config.read_text(), "not JSON")
@@ -104,12 +104,12 @@ class JoinTest(LabTest):
         self.join()
         self.there("configure-pkcs11", "--log-level", "warn")
         shutil.rmtree(self.estate.home)
-        self.assertKept("There is no estate")
+        self.assertKept("There is no simulated account")
         self.estate.lab_command("set", "password-cost", "fast")
         self.assertKept("has no cluster")
         shutil.rmtree(self.estate.client)
         new = self.estate.up("new")["cluster-id"]
-        self.assertIn("another estate", self.join().stderr)
+        self.assertIn("a different simulated account", self.join().stderr)
         self.use()
         self.assertIn(new, (self.host / "etc/cloudhsm-pkcs11.cfg").read_text())
 

@@ -74,10 +74,11 @@ class ApproveTest(SigningTest):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.refuses("There is no user nobody", "--as", "admin", "--as", "nobody")
         self.refuses("No user has registered the key bob.key", "--key", "bob.key")
-        self.refuses("admin has registered a different signing key", "--as", "admin", "--key", self.kept("admin2"))
+        self.refuses("admin can't sign the token. The user has registered a different signing key",
+                     "--as", "admin", "--key", self.kept("admin2"))
         self.refuses("Invalid PEM file bob.pub", "--key", "bob.pub")
         self.assertEqual(self.approve("--key", self.kept("admin3")), (["admin3"], 1))
-        self.refuses("this user has already signed", "--as", "Admin3")
+        self.refuses("This user has already signed", "--as", "Admin3")
         self.assertEqual(self.approve("--as", "admin3", "--as", "admin2", "--as", "admin2"), (["admin2"], 0))
         self.assertEqual(self.signers(), ["admin3", "admin2"])
         self.session.must(CREATE)
@@ -91,22 +92,22 @@ class ApproveTest(SigningTest):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.session(*["login --username admin2 --role admin --password wrong-one"] * 12)
         os.rename(self.kept("admin3"), self.estate.path("admin3.key"))
-        self.refuses("admin2 is locked", "--as", "admin2")
-        self.refuses("a signing key that localhsm doesn't have", "--as", "admin3")
+        self.refuses("admin2 can't sign the token. The user is locked", "--as", "admin2")
+        self.refuses("doesn't have the user's registered signing key", "--as", "admin3")
         self.assertEqual(self.approve(), (["admin"], 1))
-        self.refuses("has 1 of 2 signatures, and localhsm has no saved key")
+        self.refuses("has 1 of 2 required signatures. localhsm has no saved signing key")
         self.assertEqual(self.approve("--key", "admin3.key"), (["admin3"], 0))
         self.session.must(CREATE)
 
     def test_a_token_ends_with_its_login_and_after_ten_minutes(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user", "logout")
-        self.refuses("when its user logs out")
+        self.refuses("the user who generated it logs out")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.lab_command("clock", "advance", "--by", "11m")
         self.refuses("has expired")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
         self.session.end()
-        self.refuses("when its user logs out")
+        self.refuses("the user who generated it logs out")
 
     def test_a_terminal_with_another_estate_is_told_so(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
@@ -119,7 +120,7 @@ class ApproveTest(SigningTest):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.shell("cp bob.key admin2.key; approve token admin2; openssl genrsa -out small.key 1024")
         self.refuses("invalid signature for user admin2")
-        self.refuses("not a 2048-bit RSA key", "--key", "small.key")
+        self.refuses("doesn't contain a 2048-bit RSA key", "--key", "small.key")
         self.estate.shell("jq '.signatures |= .[0]' token >edited && mv edited token")
         self.refuses("must be a JSON array")
         for text in ("", "[]", '{"version": "2.0"}', '{"version": "2.0", "tokens": []}'):
@@ -142,15 +143,15 @@ class ApproveTest(SigningTest):
                    f"{GENERATE} key-usage --filter attr.label=k")
         self.assertEqual(self.approve("--key", "alice.key"), (["alice"], 2))
         self.session.must(f"{GENERATE} key-management --filter attr.label=k")
-        self.refuses("admin doesn't own the key", "--key", "admin.key")
-        self.refuses("carol has not registered", "--as", "carol")
+        self.refuses("admin can't sign the token. Only the key's owner", "--key", "admin.key")
+        self.refuses("carol can't sign the token. The user has not registered", "--as", "carol")
         os.makedirs(os.path.dirname(self.kept("bob")))
         for name in ("admin", "alice", "bob"):
             shutil.copy(self.estate.path(f"{name}.key"), self.kept(name))
         self.assertEqual(self.approve(), (["alice", "bob"], 0))
         self.session.must("key set-attribute --filter attr.label=k --name id --value 0x01 --approval token")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
-        self.refuses("alice is not an admin", "--as", "alice")
+        self.refuses("alice can't sign the token. The user is not an admin", "--as", "alice")
 
     def test_registration(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")
@@ -165,7 +166,7 @@ class ApproveTest(SigningTest):
         self.estate.shell(f"openssl pkey -in {self.kept('admin')} -pubout -out admin.pub")
         self.prompt(f"user change-mfa token-sign --username admin --role admin --change-password {PASSWORD} "
                     "--token token")
-        self.refuses("doesn't identify its user")
+        self.refuses("doesn't say which user")
         self.refuses("Specify --as only once", "--as", "admin", "--as", "admin2")
         self.assertIn("not registered", self.estate.run("localhsm", "approve", "token", "--key", "bob.key").stderr)
         self.assertEqual(self.approve("--as", "admin"), (["admin"], 0))
@@ -177,7 +178,7 @@ class ApproveTest(SigningTest):
             self.session.must(line)
         self.estate.up("other", "--admins", "1")
         self.prompt(f"{LOGIN_ADMIN} mfa-token-sign --token token")
-        self.refuses("doesn't identify its cluster", "--as", "admin")
+        self.refuses("doesn't say which cluster", "--as", "admin")
         self.refuses("There is no cluster cluster-aaaaaaaaaaa", "--cluster-id", "cluster-aaaaaaaaaaa")
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.estate.clusters["source"],
                                 "--tag-list", "Key=Name,Value=blue")

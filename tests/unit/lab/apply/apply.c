@@ -142,8 +142,8 @@ START_TEST(a_difference_that_cannot_be_changed_is_refused)
 	    apply(CLUSTER(", \"hsms\": 3, \"users\": [" ALICE "], \"keys\": [" KEY("16") "]")),
 	    ERR_LAB);
 	ck_assert_str_eq(err.text,
-	    "clusters[0].keys[0].key-length-bytes: the existing key's size is 32, "
-	    "which cannot be changed");
+	    "clusters[0].keys[0].key-length-bytes: the existing key has size 32, "
+	    "and a key's size cannot be changed");
 	expect_totals(0, 0, 0);
 }
 END_TEST
@@ -158,7 +158,8 @@ START_TEST(a_program_can_make_the_document)
 	ck_assert(json_set(cluster, "hsms", json_new_number(29)));
 	ck_assert(json_append(json_member_mutable(document, "clusters"), cluster));
 	ck_assert_int_eq(lab_plan_take(document, NULL, &plan, &err), ERR_LAB);
-	ck_assert_str_eq(err.text, "clusters[0].hsms: it must be a whole number from 1 to 28");
+	ck_assert_str_eq(
+	    err.text, "clusters[0].hsms: the value must be a whole number from 1 to 28");
 	ck_assert_ptr_null(plan);
 }
 END_TEST
