@@ -3,7 +3,10 @@ import java.security.Signature;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 
-/** Prints the microseconds until the first provider is there, and then those of each operation that is named. */
+/**
+ * Times the JCE provider. Prints the microseconds that creating the first provider takes, and then the microseconds per
+ * call for each operation named on the command line.
+ */
 class Timing {
     private static final long ROUND_NANOSECONDS = 50_000_000;
     private static final int ROUNDS = 50;
@@ -15,7 +18,7 @@ class Timing {
         for (String name : names) {
             Program.Action action = name.equals("gcm") ? encrypting() : signing(name);
             double took = Double.MAX_VALUE;
-            // The fastest round is one after the JIT compiler's work, and one that nothing has disturbed.
+            // Use the fastest round, to exclude JIT compilation and interference from other processes.
             for (int round = 0; round < ROUNDS; round++) {
                 took = Math.min(took, time(action));
             }

@@ -1,22 +1,38 @@
 /*
- * What localhsm is measured beside: the same operation by libcrypto alone, or by a PKCS #11 module
- * such as SoftHSM. Prints the microseconds that one operation takes, on average over COUNT of them.
+ * This program times a cryptographic operation in libcrypto alone or in a PKCS #11 module such as
+ * SoftHSM, for comparison with localhsm. It prints the average time of COUNT operations, in
+ * microseconds.
  *
  * usage: beside evp OPERATION COUNT
  *        [BESIDE_PIN=PIN] beside MODULE.so OPERATION COUNT KEYS
  *        [BESIDE_PIN=PIN] beside rate MODULE.so OPERATION MILLISECONDS
+ *        beside run OUTPUT COMMAND...
  *
- * OPERATION is ecdsa (P-256, SHA-256), rsa (PKCS #1 v1.5, 2048 bits, SHA-256), wrap (an AES-256 key
- * under another, RFC 5649), cbc, gcm (AES-256, 1 KiB) or hmac (SHA-256, 1 KiB). For a module also
- * generate (an AES-256 key that stays), find (a key by its label) and attribute (one of a key),
- * while its token holds at least KEYS keys; threads (100 signatures of ecdsa by each of eight
- * threads); start (to load, log in and end); login (to log out and in); and session-generate,
- * session-unwrap and session-derive, which make an AES-256 session key and destroy it. The first
- * token is taken; its PIN is 123456 unless another is given. NSS's softokn runs without a database,
- * and needs no PIN.
+ * These operations work with both libcrypto and a module:
+ * - ecdsa: Sign with P-256 and SHA-256.
+ * - rsa: Sign with 2048-bit RSA, PKCS #1 v1.5, and SHA-256.
+ * - wrap: Wrap one AES-256 key with another (RFC 5649).
+ * - cbc, gcm: Encrypt 1 KiB with AES-256.
+ * - hmac: Compute HMAC-SHA-256 of 1 KiB.
+ * - threads: Create 100 ECDSA signatures in each of eight threads.
  *
- * rate lets several processes start together. It prints a line when it is ready, waits for the end
- * of its standard input, repeats the operation for so long, and prints the operations per second.
+ * These operations need a module, whose token is first filled to at least KEYS keys:
+ * - generate: Generate an AES-256 token key.
+ * - find: Find a key by its label.
+ * - attribute: Read one attribute of a key.
+ * - start: Finalize the module, initialize it again, and log in.
+ * - login: Log out and log in again.
+ * - session-generate, session-unwrap, session-derive: Create and destroy an AES-256 session key.
+ *
+ * The program uses the module's first token. The default PIN is 123456. NSS softokn runs without a
+ * database and needs no PIN.
+ *
+ * 'rate' measures the throughput of several processes that start together. It prints a line when it
+ * is ready and waits for end-of-file on standard input. It then repeats the operation for
+ * MILLISECONDS and prints the operations per second.
+ *
+ * 'run' runs COMMAND with its output redirected to the file OUTPUT. It prints the elapsed time and
+ * CPU time in microseconds, and the peak memory use in KiB.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -45,7 +61,7 @@
 
 static unsigned char message[32], text[1024], out[2048];
 
-/* libcrypto */
+/* The following operations call libcrypto directly. */
 
 static EVP_PKEY *evp_key;
 static EVP_CIPHER *evp_cipher;
@@ -132,7 +148,7 @@ static bool evp_wrap_begin(void)
 	return evp_cipher != NULL;
 }
 
-/* A PKCS #11 module */
+/* The following operations call a PKCS #11 module. */
 
 static CK_FUNCTION_LIST *p11;
 static CK_SESSION_HANDLE session;
@@ -141,7 +157,11 @@ static CK_MECHANISM token_mechanism;
 static CK_BBOOL yes = CK_TRUE, no = CK_FALSE;
 static char wanted[] = "wanted", other[] = "other";
 
-static bool is_cloudhsm; /* it has its own numbers for wrapping, and needs a KDF after ECDH */
+/*
+ * True for the CloudHSM module, which has vendor-defined wrap mechanisms and requires a KDF for
+ * ECDH.
+ */
+static bool is_cloudhsm;
 
 static bool make_key(char *label, CK_BBOOL *stays, CK_OBJECT_HANDLE *key)
 {
@@ -161,7 +181,7 @@ static bool make_key(char *label, CK_BBOOL *stays, CK_OBJECT_HANDLE *key)
 	       CKR_OK;
 }
 
-/* A pair of session keys. */
+/* Generates a session key pair, and stores its handles in 'token_public' and 'token_key'. */
 static bool make_pair(CK_MECHANISM_TYPE type, CK_ATTRIBUTE *public, CK_ULONG count)
 {
 	CK_MECHANISM mechanism = {type, NULL, 0};
@@ -173,7 +193,7 @@ static bool make_pair(CK_MECHANISM_TYPE type, CK_ATTRIBUTE *public, CK_ULONG cou
 		   &token_public, &token_key) == CKR_OK;
 }
 
-/* The module takes the hash of the message: not every one hashes for ECDSA. */
+/* Sets up CKM_ECDSA, which signs a precomputed hash, because some modules can't hash for ECDSA. */
 static bool token_ecdsa_begin(void)
 {
 	static unsigned char p256[] = {6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7};
@@ -228,7 +248,9 @@ static bool token_hmac_begin(void)
 		   session, &mechanism, template, ARRAY_LENGTH(template), &token_key) == CKR_OK;
 }
 
-/* The IV is the HSM's, and its place has to be empty. */
+/*
+ * Encrypts 1 KiB. The HSM generates the GCM IV, so the IV buffer must be zeroed before each call.
+ */
 static bool token_encrypt(void)
 {
 	CK_ULONG len = sizeof(text) + 16;
@@ -255,7 +277,7 @@ static bool token_attribute(void)
 
 static CK_SLOT_ID slot;
 
-/* One hundred signatures. */
+/* Thread function that opens its own session and creates 100 signatures. */
 static void *sign_apart(void *context)
 {
 	CK_SESSION_HANDLE own = 0;
@@ -336,7 +358,7 @@ static bool session_generate(void)
 static CK_OBJECT_CLASS secret_class = CKO_SECRET_KEY;
 static CK_KEY_TYPE aes_type = CKK_AES;
 static CK_ULONG aes_len = 32, wrapped_len = sizeof(out);
-/* Unwrapping takes no length. */
+/* Template for an AES session key. CKA_VALUE_LEN comes last so that unwrapping can omit it. */
 static CK_ATTRIBUTE session_key[] = {
     {CKA_CLASS, &secret_class, sizeof(secret_class)},
     {CKA_KEY_TYPE, &aes_type, sizeof(aes_type)},
@@ -359,7 +381,10 @@ static bool session_unwrap(void)
 	       p11->C_DestroyObject(session, key) == CKR_OK;
 }
 
-/* ECDH is the only derivation that both modules have. The key meets its own public half. */
+/*
+ * Sets up ECDH, the only key derivation that both localhsm and SoftHSM support. The key pair's own
+ * public key serves as the peer's key.
+ */
 static bool session_derive_begin(void)
 {
 	static CK_ECDH1_DERIVE_PARAMS ecdh = {.pPublicData = out};
@@ -421,7 +446,7 @@ static bool token_start(void)
 static bool open_softokn(void)
 {
 	static char parameters[] = "configdir='' flags=readOnly,noCertDB,noModDB,forceOpen";
-	/* NSS has one more member than the standard. */
+	/* NSS's version of CK_C_INITIALIZE_ARGS has one more field than the standard one. */
 	struct {
 		CK_C_INITIALIZE_ARGS standard;
 		void *reserved;
@@ -453,7 +478,10 @@ static bool open_token(const char *path)
 	return log_in();
 }
 
-/* Makes keys until the token holds so many, one of them with the label that is looked for. */
+/*
+ * Generates keys until the token has at least 'keys' of them. One key has the label that
+ * token_find() searches for.
+ */
 static bool fill_token(CK_ULONG keys)
 {
 	CK_OBJECT_HANDLE found[256];
@@ -472,7 +500,7 @@ static bool fill_token(CK_ULONG keys)
 	return ok;
 }
 
-/* begin may be NULL. */
+/* The operations that can be timed. 'begin' is an optional setup function. */
 static const struct {
 	const char *name;
 	bool of_module;
@@ -523,7 +551,10 @@ static bool measure_time(bool (*run)(void), long count, double *each)
 	return ok;
 }
 
-/* An operation that ends too late does not count: the others may have made way for it. */
+/*
+ * Measures operations per second. The last operation isn't counted: it finishes after the deadline,
+ * when competing processes may already have stopped.
+ */
 static bool measure_rate(bool (*run)(void), long milliseconds, double *rate)
 {
 	bool ok = milliseconds > 0 && puts("ready") >= 0 && fflush(stdout) == 0 && getchar() == EOF;

@@ -1,7 +1,8 @@
 /*
- * A slow network: passes each connection to one Unix socket on to another, and holds back what the
- * client sends. Data that follows does not wait longer, so each round trip gets the delay once.
- * Prints a line when it listens, and ends with its standard input.
+ * This proxy simulates network latency. It forwards each connection from one Unix socket to
+ * another, and delays the data that the client sends. Delays overlap instead of adding up, so each
+ * round trip is delayed once. The proxy prints a line when it is listening, and exits when its
+ * standard input is closed.
  *
  * usage: delay SOCKET SERVER_SOCKET MICROSECONDS
  */
@@ -22,7 +23,7 @@
 
 struct chunk {
 	int64_t due;
-	ssize_t len; /* 0 or less: the end of the connection */
+	ssize_t len; /* Result of read(). Zero or less means that the connection has closed. */
 	char data[CHUNK_SIZE];
 };
 
@@ -45,7 +46,7 @@ static bool is_readable(int fd, int64_t microseconds)
 	return select(fd + 1, &set, NULL, NULL, &limit) > 0;
 }
 
-/* Copies one direction of a connection until it ends. */
+/* Forwards data in one direction, 'delay' microseconds late, until the connection closes. */
 static void relay(int from, int to, int64_t delay)
 {
 	static struct chunk queue[CHUNKS];
@@ -91,7 +92,10 @@ static int open_socket(const char *path, bool listens)
 	return fd;
 }
 
-/* Each direction has a process, so that a full buffer in one does not stop the other. */
+/*
+ * Relays each direction in its own process, so that a full buffer in one direction can't block the
+ * other direction.
+ */
 static void serve(int client, const char *path, int64_t delay)
 {
 	int server = open_socket(path, false);

@@ -1,6 +1,6 @@
 /*
- * A client of localhsm serve that keeps its connection, as SDKs do. Prints the median of the
- * microseconds that a request takes.
+ * This program sends an HTTP request to 'localhsm serve' COUNT times, and prints the median latency
+ * in microseconds. It reuses one connection, as the AWS SDKs do.
  *
  * usage: requests PORT COUNT <REQUEST
  */
@@ -31,7 +31,7 @@ static int open_connection(const char *port)
 	return end;
 }
 
-/* Until the body is there; the status must be 200. */
+/* Reads a complete HTTP response, and exits with an error unless the status is 200. */
 static void read_answer(int end)
 {
 	char answer[ANSWER_MAX + 1];

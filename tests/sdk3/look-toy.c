@@ -1,4 +1,7 @@
-/* A program with the parts of a look that the tools of Client SDK 3 do not use. */
+/*
+ * This test program exercises the line-oriented shell features that the Client SDK 3 tools don't
+ * use, such as case-insensitive commands and the -name=value option syntax.
+ */
 #include "cli/args.h"
 #include "cli/lines.h"
 

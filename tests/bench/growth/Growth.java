@@ -5,7 +5,10 @@ import java.util.List;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 
-/** Prints the processor time, in nanoseconds, of each operation with so many session keys. */
+/**
+ * Creates the number of session keys given on the command line, and prints the CPU time in nanoseconds that each JCE
+ * operation takes for all of those keys.
+ */
 class Growth {
     private static final int WARM_UP = 4000;
 

@@ -1,6 +1,9 @@
 import java.security.Signature;
 
-/** Makes a token key and signs with a weak hash. It works only when the advice of each refusal was followed. */
+/**
+ * Generates a token key and signs with SHA-1. The program succeeds only after the test has followed the advice in each
+ * error message.
+ */
 class Advised extends Program {
     @Override
     void run() throws Exception {

@@ -13,7 +13,7 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import javax.security.auth.DestroyFailedException;
 
-/** Session keys leave and enter under an AES token key. */
+/** Tests wrapping and unwrapping session keys with an AES token key. */
 class AesWrapping extends Program {
     @Override
     void run() throws Exception {

@@ -12,7 +12,10 @@ import javax.crypto.ShortBufferException;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** AES and 3DES in ECB, CBC and CTR: whole, in pieces, and into the application's buffers. */
+/**
+ * Tests AES and 3DES in the ECB, CBC, and CTR modes, with single-part calls, multipart calls, and caller-supplied
+ * output buffers.
+ */
 class Blocks extends Program {
     @Override
     void run() throws Exception {

@@ -13,7 +13,10 @@ import java.util.List;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 
-/** Two clusters that are configured in code. The properties ca.N and ip.N name them. */
+/**
+ * Tests two providers for different clusters, both configured in code. The system properties ca.N and ip.N specify the
+ * CA certificate and an HSM's IP address for cluster N.
+ */
 class Clusters extends Program {
     @Override
     void run() throws Exception {
@@ -41,7 +44,7 @@ class Clusters extends Program {
             Cipher unnamed = Cipher.getInstance("AES/GCM/NoPadding");
             unnamed.init(Cipher.ENCRYPT_MODE, key);
             same(name, unnamed.getProvider().getName());
-            // Without VALIDATE_KEY_AT_INIT, init takes the key and the first request refuses it.
+            // With VALIDATE_KEY_AT_INIT off, init() accepts a key that can't encrypt, and doFinal() fails.
             unnamed.init(Cipher.ENCRYPT_MODE, generate(provider, "AES", "SIZE", 256, "ENCRYPT", false));
             forbidden("encrypt", () -> unnamed.doFinal(DATA));
         }

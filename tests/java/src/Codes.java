@@ -6,7 +6,7 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** HMAC, CMAC and hashes. */
+/** Tests HMAC, CMAC, and message digests. */
 class Codes extends Program {
     @Override
     void run() throws Exception {

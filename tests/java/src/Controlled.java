@@ -23,7 +23,10 @@ import javax.crypto.spec.SecretKeySpec;
 import javax.security.auth.login.LoginException;
 import localhsm.junit.LocalHsm;
 
-/** A test's own estate: users, faults, strict mode, and a fresh start. Runs without HSM_USER. */
+/**
+ * Tests the LocalHsm class, with which a Java test starts its own simulation, adds users, injects faults, turns on
+ * strict mode, and resets the state. Run this program without HSM_USER.
+ */
 class Controlled extends Program {
     private static final String BUSY =
             "Unexpected error with the Provider: The HSM could not queue the request for processing.";
@@ -71,7 +74,10 @@ class Controlled extends Program {
         hsm().login(null, pin("bob:" + PASSWORD));
     }
 
-    /** FailedLoginException would say that the password is wrong. */
+    /**
+     * Checks that logging in with a damaged database throws a plain LoginException. FailedLoginException would imply
+     * that the password is wrong.
+     */
     private void loginToDamagedEstate(LocalHsm estate) throws Exception {
         CloudHsmProvider provider = new CloudHsmProvider();
         provider.logout();
@@ -114,7 +120,7 @@ class Controlled extends Program {
         estate.clearFaults();
     }
 
-    /** Makes a token key while only one HSM answers. */
+    /** Generates a token key while only one HSM is reachable. 'option' is the value for KEY_AVAILABILITY_CHECK. */
     private static void useOneHsm(LocalHsm estate, boolean option) throws Exception {
         CloudHsmCluster cluster = CloudHsmCluster.builder()
                 .withServer(CloudHsmServer.builder().withHostIP("10.0.1.4").build())
@@ -160,7 +166,10 @@ class Controlled extends Program {
         estate.strict(false).reset();
     }
 
-    /** Threads of the application may outlive a test. */
+    /**
+     * Resets the simulation while another thread uses the provider, because an application's threads can outlive a
+     * test.
+     */
     private void resetWhileUsed(LocalHsm estate, Provider provider) throws Exception {
         AtomicBoolean isOver = new AtomicBoolean();
         KeyStore store = KeyStore.getInstance(HSM, provider);

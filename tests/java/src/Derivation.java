@@ -10,7 +10,7 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.SecretKeySpec;
 import org.bouncycastle.jcajce.spec.UserKeyingMaterialSpec;
 
-/** SP 800-108 with CMAC, and ECDH with X9.63. */
+/** Tests key derivation with the SP 800-108 CMAC KDF, and with ECDH and the X9.63 KDF. */
 class Derivation extends Program {
     @Override
     void run() throws Exception {

@@ -17,7 +17,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 
-/** ECDSA on each curve, and EC keys that are imported from their numbers. */
+/** Tests ECDSA on each curve, and importing EC keys from their numeric components. */
 class Ecdsa extends Program {
     @Override
     void run() throws Exception {

@@ -5,7 +5,7 @@ import java.security.Provider;
 import java.security.SignatureException;
 import java.security.spec.InvalidKeySpecException;
 
-/** Ed25519 and Ed25519ph. */
+/** Tests Ed25519 and Ed25519ph signatures. */
 class Edwards extends Program {
     @Override
     void run() throws Exception {

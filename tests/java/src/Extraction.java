@@ -12,7 +12,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.ShortBufferException;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Keys and the secrets of ECDH in clear, where the configuration allows that. */
+/** Tests exporting keys and ECDH shared secrets in plaintext, with a client configuration that allows it. */
 class Extraction extends Program {
     @Override
     void run() throws Exception {
@@ -23,7 +23,7 @@ class Extraction extends Program {
         same(null, p256("WRAP_WITH_TRUSTED", true).getPrivate().getEncoded());
         same(((ECPrivateKey) software("EC").getPrivate()).getS(),
                 ((ECPrivateKey) imported("EC", software("EC")).getPrivate()).getS());
-        // BouncyCastle reads all numbers of the key.
+        // Signing with BouncyCastle shows that every component of the RSA private key is readable.
         KeyPair pair = imported("RSA", software("RSA"));
         signBothWays(bc(), "SHA256withRSA", pair, pair);
         unlessFips(() -> {

@@ -5,7 +5,7 @@ import java.security.Security;
 import java.security.Signature;
 import java.util.List;
 
-/** As the first provider of the JVM it leaves software keys to the others. */
+/** Tests that software keys still go to the JDK's providers when CloudHSM is the JVM's first provider. */
 class FirstInList extends Program {
     @Override
     void run() throws Exception {
@@ -16,7 +16,8 @@ class FirstInList extends Program {
             same(pair == software("EC") ? "SunEC" : HSM, signature.getProvider().getName());
             check(verifies(hsm(), "SHA256withECDSA", pair.getPublic(), new byte[0], signature.sign()), "signature");
         }
-        // JSSE names no provider, so an EC key serves only if this one comes before SunEC.
+        // JSSE doesn't request a specific provider, so it can use an HSM's EC key only if CloudHSM precedes SunEC in
+        // the provider list.
         Provider provider = hsm();
         Security.removeProvider(HSM);
         Security.insertProviderAt(provider, 3);

@@ -8,7 +8,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** AES-GCM, with the HSM's own IV. */
+/** Tests AES-GCM, for which the HSM generates the IV. */
 class Gcm extends Program {
     private static final String NAME = "AES/GCM/NoPadding";
 

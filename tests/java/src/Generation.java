@@ -19,7 +19,7 @@ import javax.crypto.KeyAgreement;
 import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 
-/** Keys from attribute maps and from the JCA's own parameters, and their attributes. */
+/** Tests generating keys from attribute maps and from standard JCA parameters, and checks the keys' attributes. */
 class Generation extends Program {
     @Override
     void run() throws Exception {
@@ -46,7 +46,7 @@ class Generation extends Program {
 
         ECPublicKey point = (ECPublicKey) p256().getPublic();
         same(point, keyStore().getKey(map("EC_PARAMS", point.getParams(), "EC_POINT", point.getW(), "VERIFY", true)));
-        // Only one half is a token key. It must be on both HSMs to sign.
+        // Only the private key of this pair is a token key. It can sign only if it is on both HSMs.
         KeyPair mixed = p256("TOKEN", true);
         signBothWays(hsm(), "SHA256withECDSA", mixed, mixed);
         pairMap();

@@ -1,6 +1,8 @@
 import javax.crypto.SecretKey;
 
-/** An explicit login outlasts the HSMs that took it. Runs without HSM_USER. */
+/**
+ * Tests that an explicit login remains valid after the cluster's HSMs are replaced. Run this program without HSM_USER.
+ */
 class Idle extends Program {
     @Override
     void run() throws Exception {

@@ -20,7 +20,7 @@ import java.util.HexFormat;
 import java.util.List;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The key store: keys of the HSM by label, certificates in a PKCS #12 file. */
+/** Tests the CloudHSM KeyStore, which finds HSM keys by label and keeps certificates in a PKCS #12 file. */
 class KeyStores extends Program {
     private final KeyStore.PasswordProtection protection = new KeyStore.PasswordProtection(PASSWORD.toCharArray());
 
@@ -68,7 +68,10 @@ class KeyStores extends Program {
         }
     }
 
-    /** Earlier releases wrote valid keys whose 32 secret bytes are the reference. */
+    /**
+     * Checks that a placeholder key from an earlier release's key store can't sign or be imported. Those placeholders
+     * are valid private keys whose 32 secret bytes contain the key reference.
+     */
     private static void refuseReleasedEntry(String type, String header, String algorithm) throws Exception {
         var encoded = new PKCS8EncodedKeySpec(HexFormat.of().parseHex(header + "%064x".formatted(0x2e06bf)));
         Key reference = KeyFactory.getInstance(type, "SunEC").generatePrivate(encoded);

@@ -1,7 +1,7 @@
 import java.util.stream.Stream;
 import javax.crypto.Mac;
 
-/** Adds a token key, prints how many there are, and ends as the property "end" says. */
+/** Adds a token key, prints the number of such keys, and exits in the way that the system property "end" selects. */
 class Life extends Program {
     @Override
     void run() throws Exception {

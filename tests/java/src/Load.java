@@ -11,7 +11,7 @@ import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Sixteen threads share one provider, and nothing stays behind. */
+/** Tests that sixteen threads can share one provider without leaking memory or keys. */
 class Load extends Program {
     private static final int THREADS = 16;
 
@@ -45,7 +45,8 @@ class Load extends Program {
         } finally {
             threads.shutdown();
         }
-        if (System.getenv("LOCALHSM_TEST_SANITIZER") == null) { // A sanitizer keeps what was freed.
+        /* Skip the leak check under a sanitizer, because sanitizers hold on to freed memory. */
+        if (System.getenv("LOCALHSM_TEST_SANITIZER") == null) {
             check(kilobytes[1] - kilobytes[0] < 4096, "memory grows: " + Arrays.toString(kilobytes));
         }
         same(keys, keyStore().getKeys(map()).size());

@@ -15,7 +15,7 @@ import javax.crypto.Cipher;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 
-/** The ways to log in, and the refusals. Runs without HSM_USER. */
+/** Tests each way to log in, and the login errors. Run this program without HSM_USER. */
 class Logins extends Program {
     private static final String WRONG =
             "Incorrect credentials are passed for this operation: Incorrect authentication credentials.";

@@ -5,7 +5,7 @@ import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 
-/** Fails three of the provider's argument checks, reads an unextractable key, and exits with status 3. */
+/** Makes three calls with invalid arguments, tries to export a non-extractable key, and exits with status 3. */
 class Mistakes extends Program {
     @Override
     void run() throws Exception {

@@ -8,7 +8,7 @@ import java.security.KeyPair;
 import java.security.cert.Certificate;
 import java.security.spec.X509EncodedKeySpec;
 
-/** ML-DSA, where OpenSSL has it. */
+/** Tests ML-DSA. With OpenSSL older than 3.5, it expects an error instead. */
 class Mldsa extends Program {
     @Override
     void run() throws Exception {

@@ -49,7 +49,10 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** What the test programs share. They see only the public classes of the jar, as applications do. */
+/**
+ * Base class and helper methods for the JCE test programs. Like applications, the programs use only the jar's public
+ * classes.
+ */
 abstract class Program {
     static final String HSM = CloudHsmProvider.PROVIDER_NAME;
     static final boolean FIPS = !System.getProperty("localhsm.jce.mode", "").equals("NON_FIPS");
@@ -68,7 +71,7 @@ abstract class Program {
 
     abstract void run() throws Exception;
 
-    /** Runs the programs that are named, in one JVM. */
+    /** Runs the test programs named on the command line, in order, in a single JVM. */
     public static void main(String[] names) throws Exception {
         for (String name : names) {
             ((Program) Class.forName(name).getDeclaredConstructor().newInstance()).run();
@@ -89,7 +92,7 @@ abstract class Program {
         return bouncyCastle;
     }
 
-    /** BouncyCastle, and a provider of the JDK. */
+    /** Returns the reference providers to compare results with: BouncyCastle and the JDK provider named 'jdk'. */
     static List<Provider> judges(String jdk) {
         return List.of(bc(), Security.getProvider(jdk));
     }
@@ -106,7 +109,10 @@ abstract class Program {
         }
     }
 
-    /** The action throws exactly this class, with the text in its message. */
+    /**
+     * Asserts that the action throws an exception of exactly this class whose message contains 'text'. Returns the
+     * exception.
+     */
     static <E extends Exception> E refused(Class<E> type, String text, Action action) {
         try {
             action.run();
@@ -119,7 +125,10 @@ abstract class Program {
         throw new AssertionError("expected " + type + ": " + text);
     }
 
-    /** The message is the service's, and the cause names the attribute. */
+    /**
+     * Asserts that the action throws KeyUsageException with CloudHSM's message, and that the exception's cause names
+     * the key attribute that forbids the action.
+     */
     static void forbidden(String attribute, Action action) {
         Exception e = refused(KeyUsageException.class, "An attempt has been made to use a key for a cryptographic"
                 + " purpose that the key's attributes are not set to allow it to do.", action);
@@ -134,7 +143,10 @@ abstract class Program {
         }
     }
 
-    /** Works, or says that it needs a newer OpenSSL, as the driver expects. */
+    /**
+     * Runs the action. If the installed OpenSSL is older than 'version', asserts instead that the action fails with an
+     * error that names the required version.
+     */
     static void withOpenssl(String version, Action action) throws Exception {
         if (Runtime.Version.parse(System.getProperty("openssl")).compareTo(Runtime.Version.parse(version)) < 0) {
             refused(InternalException.class, "needs OpenSSL " + version, action);
@@ -149,7 +161,7 @@ abstract class Program {
         return bytes;
     }
 
-    /** The name of an attribute, its value, and so on. */
+    /** Builds an attribute map from alternating attribute names and values. */
     static KeyAttributesMap map(Object... pairs) throws AddAttributeException {
         KeyAttributesMapBuilder builder = new KeyAttributesMapBuilder();
         for (int i = 0; i < pairs.length; i += 2) {
@@ -186,7 +198,7 @@ abstract class Program {
                 map("LABEL", label + ":Private", "TOKEN", isToken));
     }
 
-    /** A pair of the JDK's: RSA-2048 or P-256. */
+    /** Returns a cached RSA-2048 or P-256 key pair that the JDK generated in software. */
     static KeyPair software(String algorithm) throws Exception {
         if (!PAIRS.containsKey(algorithm)) {
             boolean isRsa = algorithm.equals("RSA");
@@ -214,7 +226,7 @@ abstract class Program {
         return cipher;
     }
 
-    /** The key in the HSM has the bytes of the one in software. */
+    /** Asserts that an HSM key has the same value as a software key, by comparing their ciphertexts. */
     static void sameKey(SecretKey expected, Key inHsm) throws Exception {
         String name = expected.getAlgorithm() + "/ECB/PKCS5Padding";
         same(cipher(Security.getProvider("SunJCE"), name, Cipher.ENCRYPT_MODE, expected, null).doFinal(DATA),
@@ -246,7 +258,10 @@ abstract class Program {
         return signature.verify(signed);
     }
 
-    /** Each side verifies what the other has signed with its copy of one pair. */
+    /**
+     * Asserts that the HSM and the reference provider 'judge' verify each other's signatures. 'ours' is the HSM's copy
+     * of the key pair, and 'theirs' is the reference provider's copy.
+     */
     static void signBothWays(Provider judge, String name, KeyPair theirs, KeyPair ours) throws Exception {
         byte[] data = random(32);
         byte[] signed = sign(judge, name, theirs.getPrivate(), data);
@@ -279,10 +294,10 @@ abstract class Program {
         };
     }
 
-    /** What a command prints. */
+    /** Runs a command, asserts that it succeeds, and returns its standard output and standard error. */
     static String command(String... words) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(words).redirectErrorStream(true);
-        // A preloaded sanitizer is for this process. The programs have their own.
+        // Only the JVM needs the preloaded sanitizer runtime. localhsm's programs link their own.
         builder.environment().remove("LD_PRELOAD");
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

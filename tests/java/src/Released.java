@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.spi.ToolProvider;
 
-/** Code that was written for the released jar still compiles and links. The property "released" names its list. */
+/**
+ * Checks that the jar still has every class and member of the released API, so that existing code compiles and links.
+ * The system property "released" names the file that lists that API.
+ */
 class Released extends Program {
     @Override
     void run() throws Exception {
@@ -30,7 +33,7 @@ class Released extends Program {
         same(Set.of(), missing);
     }
 
-    /** Each class, and each member after its class. */
+    /** Parses javap output into a set of class declarations and members. Each member is prefixed with its class. */
     private static Set<String> signatures(List<String> lines) {
         Set<String> signatures = new TreeSet<>();
         String owner = "";

@@ -15,7 +15,7 @@ import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
 
-/** RSA signatures and encryption. */
+/** Tests RSA signatures and encryption. */
 class Rsa extends Program {
     private KeyPair theirs;
     private KeyPair ours;
@@ -65,7 +65,7 @@ class Rsa extends Program {
         }
     }
 
-    /** The parameters come after the key, and then before it. */
+    /** Tests setting the PSS parameters both after initSign() and before initVerify(). */
     private void pss() throws Exception {
         PSSParameterSpec spec = new PSSParameterSpec("SHA-384", "MGF1", MGF1ParameterSpec.SHA384, 20, 1);
         Signature signer = Signature.getInstance("RSASSA-PSS", "CloudHSM");

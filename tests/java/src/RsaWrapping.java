@@ -9,7 +9,7 @@ import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Keys leave and enter under RSA keys, one of them wrapped by OpenSSL. */
+/** Tests wrapping and unwrapping with RSA keys, including unwrapping a key that OpenSSL wrapped. */
 class RsaWrapping extends Program {
     @Override
     void run() throws Exception {

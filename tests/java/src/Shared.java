@@ -3,7 +3,9 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 
-/** Java and cloudhsm-cli see each other's changes at once, also after a snapshot is loaded. */
+/**
+ * Tests that the JCE provider and cloudhsm-cli see each other's changes immediately, even after a snapshot is loaded.
+ */
 class Shared extends Program {
     @Override
     void run() throws Exception {

@@ -8,7 +8,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
-/** JSSE serves with a key of the HSM. */
+/** Tests a JSSE TLS server whose private key is in the HSM. */
 class Tls extends Program {
     @Override
     void run() throws Exception {

@@ -1,4 +1,4 @@
-/** Makes a key that FIPS mode forbids. */
+/** Generates a 3DES key, which FIPS mode doesn't allow. */
 class Unapproved extends Program {
     @Override
     void run() throws Exception {

@@ -1,4 +1,7 @@
-/* Calls with trees, each about a region of its own, one after the other and at once. */
+/*
+ * Tests that API calls affect only the caller's AWS Region, even when they run concurrently, and
+ * that calls with parsed JSON input are validated.
+ */
 #include "json/json.h"
 #include "localhsm/api.h"
 #include "estate-fixture.h"
@@ -10,7 +13,7 @@ static struct api_caller caller_in(const char *region)
 	return (struct api_caller){"127.0.0.1", "test", .region = region};
 }
 
-/* How many clusters the region has; -1: the call failed. */
+/* Returns the number of clusters in the Region, or -1 if the call fails. */
 static int count_clusters(struct estate *asked, const char *region, struct error *error)
 {
 	const struct api_caller caller = caller_in(region);
@@ -24,7 +27,10 @@ static int count_clusters(struct estate *asked, const char *region, struct error
 	return count;
 }
 
-/* number is the place of the region in the list of all. */
+/*
+ * Creates a cluster. 'number' is the Region's index in the list of Regions, which is part of its
+ * subnet IDs.
+ */
 static int make_cluster(
     struct estate *asked, const char *region, unsigned number, struct error *error)
 {
@@ -69,7 +75,7 @@ START_TEST(trees_are_checked_as_texts_are)
 }
 END_TEST
 
-/* Threads, each with an estate and a region. */
+/* In the concurrency test, each thread opens its own database handle and uses its own Region. */
 #define THREADS 4
 #define CLUSTERS 3
 

@@ -1,4 +1,4 @@
-/* Operations of kms: the material that answers name, grants, imports and ciphertexts. */
+/* Tests KMS operations: key material IDs in responses, grants, key import, and ciphertexts. */
 #include "json/json.h"
 #include "localhsm/api-model.h"
 #include "localhsm/api.h"
@@ -9,7 +9,7 @@
 
 static const struct api_caller caller = {"127.0.0.1", "test", .service = &api_kms};
 
-/* The answer, for json_free. */
+/* Calls a KMS operation that must succeed. The caller frees the response with json_free(). */
 PRINTF_LIKE(2, 3) static struct json *call(const char *operation, const char *format, ...)
 {
 	struct bytes body = BYTES_INIT, output = BYTES_INIT;
@@ -103,7 +103,7 @@ START_TEST(a_removed_key_leaves_no_index_of_grants)
 }
 END_TEST
 
-/* Returns the error of a call, and frees its input. */
+/* Calls a KMS operation, frees 'input', and returns the error code, or 0 on success. */
 static int attempt(const char *operation, struct bytes *input)
 {
 	struct bytes output = BYTES_INIT;
@@ -137,7 +137,7 @@ START_TEST(a_p521_key_does_not_fit_in_a_block_of_rsa_2048)
 }
 END_TEST
 
-/* Makes the key alias/data. */
+/* Creates a KMS key with the alias "alias/data". */
 static void make_aliased_key(void)
 {
 	struct json *made = call("CreateKey", "{}");
@@ -171,7 +171,10 @@ END_TEST
 
 START_TEST(every_byte_of_a_ciphertext_counts)
 {
-	/* Where the id of the material is: with another, no key is found. */
+	/*
+	 * These offsets delimit the key material ID. If the ID is corrupted, KMS can't find the key
+	 * and denies access.
+	 */
 	const size_t id_start = 5, id_end = 37;
 	struct bytes blob = BYTES_INIT;
 	struct json *sealed;

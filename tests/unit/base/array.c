@@ -1,4 +1,4 @@
-/* Arrays that grow by one item at a time. */
+/* Tests growable arrays and binary search. */
 #include "base/array.h"
 
 #include "unit.h"

@@ -1,4 +1,4 @@
-/* Texts in the encodings that editors, Windows and PowerShell save them in. */
+/* Tests decoding text files in the encodings that editors, Windows, and PowerShell use. */
 #include "base/encoding.h"
 
 #include "unit.h"
@@ -7,7 +7,7 @@
 
 #define GREEN "gr\xc3\xbcn \xe2\x82\xac \xf0\x9f\x98\x80\r\n"
 
-/* Sized by hand: there are NULs in them. */
+/* The input lengths are explicit because the inputs contain NUL bytes. */
 static const struct {
 	const char *data;
 	size_t len;
@@ -22,7 +22,7 @@ static const struct {
     {"\xfe\xff", 2, ""},
     {"\xff\xfe{\0}\0\r\0\n\0", 10, "{}\r\n"},
     {"\xfe\xff\0{\0}\0\n", 8, "{}\n"},
-    /* Without a mark. */
+    /* UTF-16 without a byte order mark. */
     {"{\0}\0", 4, "{}"},
     {"\0{\0}", 4, "{}"},
     {"\xff\xfe\xfc\0\xac\x20\x3d\xd8\x00\xde", 10, "\xc3\xbc\xe2\x82\xac\xf0\x9f\x98\x80"},
@@ -32,12 +32,12 @@ static const struct {
     {"{\0\0\0}\0\0\0", 8, "{}"},
     {"\0\0\0{\0\0\0}", 8, "{}"},
     {"{\0\0\0\0\0\x11\0}\0", 10, "{\xed\xa0\x80\xed\xa0\x80"},
-    /* Halves of characters, and half a unit at the end. */
+    /* Invalid UTF-16: unpaired surrogates, and an odd byte at the end. */
     {"\xff\xfe\x3d\xd8", 4, "\xed\xa0\x80"},
     {"\xff\xfe\x3d\xd8x\0", 6, "\xed\xa0\x80x"},
     {"\xff\xfe\x00\xdex\0", 6, "\xed\xa0\x80x"},
     {"\xff\xfex\0\n", 5, "x\xed\xa0\x80"},
-    /* Windows-1252 has no mark: it stays as it is, for its reader to refuse. */
+    /* Windows-1252 has no byte order mark, so it is left unchanged for the parser to reject. */
     {"gr\xfcn", 4, "gr\xfcn"},
 };
 

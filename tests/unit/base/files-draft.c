@@ -1,4 +1,7 @@
-/* Files that wait to take their place, and what killed processes leave of them. */
+/*
+ * Tests atomic file replacement through temporary files (drafts), and the cleanup of temporary
+ * files that killed processes leave behind.
+ */
 #include "base/files.h"
 
 #include "base/error.h"
@@ -79,7 +82,10 @@ START_TEST(a_draft_tells_early_what_cannot_be_written)
 }
 END_TEST
 
-/* As in /tmp: everybody may write to the file, and only its owner may replace it. */
+/*
+ * In a sticky directory such as /tmp, only a file's owner can replace the file, even if it is
+ * world-writable.
+ */
 START_TEST(a_sticky_directory_keeps_what_is_anothers)
 {
 	struct file_draft *draft = NULL;
@@ -180,7 +186,7 @@ START_TEST(a_killed_writer_leaves_nothing_for_long)
 }
 END_TEST
 
-/* None takes the file of another away. */
+/* Concurrent writers must not delete each other's temporary files. */
 START_TEST(writers_do_not_disturb_each_other)
 {
 	static const char *const paths[] = {"a", "a", "b", "c"};

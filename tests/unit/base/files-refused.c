@@ -1,4 +1,4 @@
-/* Directories of another user: the error names the one that is closed, and whose it is. */
+/* Tests that the error for an inaccessible directory names the directory and its owner. */
 #include "base/files.h"
 
 #include "base/error.h"
@@ -14,7 +14,7 @@ START_TEST(closed_to_another_user)
 {
 	struct error err = ERROR_INIT;
 
-	/* Only root can become another user. */
+	/* Only root can switch to another user, so skip this test otherwise. */
 	if (geteuid() != 0)
 		return;
 	ck_assert_int_eq(chmod(".", 0755), 0);
@@ -41,7 +41,7 @@ START_TEST(other_reasons)
 
 	ck_assert_int_eq(directory_refuse(&err, "full", ENOSPC), ERR_HOME_UNUSABLE);
 	ck_assert_str_eq(err.text, "Cannot use the directory full: No space left on device");
-	/* The user's own: its permissions are the matter. */
+	/* The error names no owner if the current user owns the directory. */
 	ck_assert_int_eq(directory_refuse(&err, "./own", EACCES), ERR_HOME_UNUSABLE);
 	ck_assert_str_eq(err.text, "Cannot use the directory ./own: Permission denied");
 }

@@ -1,4 +1,4 @@
-/* Tests of the hash table. */
+/* Tests the hash table. */
 #include "base/hash-table.h"
 #include "unit.h"
 

@@ -1,4 +1,4 @@
-/* Words that depend on a number. */
+/* Tests the helpers that choose singular or plural wording for a count. */
 #include "base/plural.h"
 
 #include "unit.h"

@@ -1,4 +1,4 @@
-/* Texts and arrays that die together. */
+/* Tests memory pools, which own strings and arrays that are freed together. */
 #include "base/pool.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-/* Words of commands that are printed to be run, as bash and zsh read them. */
+/* Tests shell quoting for commands that localhsm prints for the user to run in bash or zsh. */
 #include "base/quoted.h"
 
 #include "base/bytes.h"
@@ -53,7 +53,7 @@ START_TEST(joins)
 }
 END_TEST
 
-/* What a shell makes of the word, in any locale. */
+/* Asserts that the shell, running in 'locale', parses the quoted form of 'word' back to 'word'. */
 static void expect_read_by(const char *shell, const char *locale, const char *word)
 {
 	struct bytes command = BYTES_INIT, script = BYTES_INIT;
@@ -62,7 +62,10 @@ static void expect_read_by(const char *shell, const char *locale, const char *wo
 	FILE *pipe;
 
 	quoted_append_words(&script, "printf", "%s", word);
-	/* popen takes the shell of the system, which may have no $'…'. */
+	/*
+	 * Pass the script in an environment variable, because popen() uses /bin/sh, which may not
+	 * support $'...' quoting.
+	 */
 	ck_assert_int_eq(setenv("SCRIPT", bytes_text(&script), 1), 0);
 	bytes_append_format(&command, "LC_ALL=%s %s -c \"$SCRIPT\"", locale, shell);
 	pipe = popen(bytes_text(&command), "r");

@@ -1,4 +1,4 @@
-/* Temporary directories: what a sweep removes, and all that it must leave. */
+/* Tests temporary directories, especially that scratch_sweep() removes only abandoned ones. */
 #include "base/scratch.h"
 
 #include "files-fixture.h"
@@ -14,7 +14,7 @@
 static const struct scratch_kind kind = {
     .prefix = "ours-", .unmarked_name = "ours-old-??????", .unmarked_file = "estate"};
 
-/* Makes a directory with its parents, and a file in it. */
+/* Creates a directory, including its parents, and an empty file in it. */
 static void put(const char *directory, const char *file)
 {
 	struct error err = ERROR_INIT;
@@ -116,7 +116,7 @@ START_TEST(those_of_other_users_stay)
 	const struct file_owner owner = {OTHER_USER, OTHER_USER};
 	struct scratch scratch;
 
-	/* Only root can give a directory away. */
+	/* Only root can create a directory that another user owns, so skip this test otherwise. */
 	if (geteuid() != 0)
 		return;
 	ck_assert(scratch_make(&scratch, &kind, ".", &owner));
@@ -128,7 +128,10 @@ START_TEST(those_of_other_users_stay)
 }
 END_TEST
 
-/* The mounts end with the test's process. False if the system allows no namespace for them. */
+/*
+ * Creates a bind mount in a private mount namespace, so that the mount disappears when the process
+ * exits. Returns false if the system doesn't allow this.
+ */
 static bool bind_privately(const char *source, const char *target)
 {
 	return unshare(geteuid() == 0 ? CLONE_NEWNS : CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
@@ -136,7 +139,10 @@ static bool bind_privately(const char *source, const char *target)
 	       mount(source, target, NULL, MS_BIND, NULL) == 0;
 }
 
-/* A bind mount is on the same device as its surroundings. */
+/*
+ * Cleanup must not descend into a bind mount, although the mount has the same device number as its
+ * parent directory.
+ */
 START_TEST(mounts_are_not_entered)
 {
 	put("outside", "/kept");

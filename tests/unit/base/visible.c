@@ -1,4 +1,4 @@
-/* Text of users, as terminals and logs show it. */
+/* Tests the escaping of control characters in user-supplied text, for terminals and logs. */
 #include "base/visible.h"
 
 #include "base/bytes.h"
@@ -12,14 +12,14 @@ static const struct {
     {"gr\xc3\xbcn\n\tx", "gr\xc3\xbcn\\n\\tx", "gr\xc3\xbcn\n\tx", "gr\xc3\xbcn\\n\\tx"},
     {"a\\b'\"", "a\\b'\"", "a\\b'\"", "a\\\\b'\""},
     {"\x1b[2J\r\x7f", "\\u{1b}[2J\\r\\u{7f}", "\\u{1b}[2J\\r\\u{7f}", "\\u{1b}[2J\\r\\u{7f}"},
-    /* U+009B, which begins a control sequence, too, and U+00A0. */
+    /* U+009B is escaped because it starts a terminal control sequence. U+00A0 is left unchanged. */
     {"\xc2\x9b\xc2\xa0", "\\u{9b}\xc2\xa0", "\\u{9b}\xc2\xa0", "\\u{9b}\xc2\xa0"},
-    /* U+202E, U+200B, U+202C, U+2028, U+E0041. */
+    /* These invisible characters are escaped: U+202E, U+200B, U+202C, U+2028, and U+E0041. */
     {"\xe2\x80\xae\xe2\x80\x8b\xe2\x80\xac", "\\u{202e}\\u{200b}\\u{202c}",
 	"\\u{202e}\\u{200b}\\u{202c}", "\\u{202e}\\u{200b}\\u{202c}"},
     {"\xe2\x80\xa8\xf3\xa0\x81\x81", "\\u{2028}\\u{e0041}", "\\u{2028}\\u{e0041}",
 	"\\u{2028}\\u{e0041}"},
-    /* No UTF-8: a byte by itself, and the beginning of a character. */
+    /* Invalid UTF-8: a stray continuation byte, and a truncated character. */
     {"\x9b\xc3", "\xef\xbf\xbd\xef\xbf\xbd", "\xef\xbf\xbd\xef\xbf\xbd", "\\x9b\\xc3"},
 };
 

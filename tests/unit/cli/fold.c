@@ -1,4 +1,4 @@
-/* Messages on a narrow terminal. */
+/* Tests word wrapping of messages for a narrow terminal. */
 #include "cli/fold.h"
 
 #include "base/attributes.h"

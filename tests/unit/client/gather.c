@@ -1,10 +1,12 @@
-/* An HSM that joins holds what the HSMs of its cluster do together, whichever of them missed what.
+/*
+ * Tests that a new HSM receives the merged contents of the cluster's existing HSMs, even if each of
+ * those HSMs missed different changes.
  */
 #include "localhsm/mtls.h"
 #include "client-quorum-fixture.h"
 #include "mtls-certificates.h"
 
-/* The certificates were made in 2026 and last for a hundred years. */
+/* The test certificates are valid for 100 years from 2026, so the tests set the clock to 2030. */
 #define IN_2030 (INT64_C(1893456000) * SECOND)
 
 static void setup_all(void)
@@ -14,7 +16,7 @@ static void setup_all(void)
 	succeed(config_set_option_flag(config, 0, "disable_key_availability_check", true, &err));
 }
 
-/* One HSM of the two cannot be reached; NULL: both can. */
+/* Makes 'hsm' the only unreachable HSM. If 'hsm' is NULL, both HSMs become reachable. */
 static void lose(const struct hsm_view *hsm)
 {
 	fault(first.hsm_id, false);
@@ -108,7 +110,7 @@ static void drop_key(const char *word)
 	key_filter_done(&filter);
 }
 
-/* Keys of the one kind follow by themselves; those that both have in two forms do not. */
+/* If the existing HSMs have different versions of a key, the new HSM gets the latest version. */
 START_TEST(keys_are_as_they_were_changed_last)
 {
 	struct hsm_view third;
@@ -162,8 +164,9 @@ START_TEST(users_are_as_they_were_changed_last)
 END_TEST
 
 /*
- * What one admin alone does on an HSM that missed the quorum, and perhaps gives one of its own
- * afterwards, does not spread.
+ * Checks that admin changes that bypassed the quorum don't reach a new HSM. The HSM 'missed' is
+ * offline when the quorum is set, so a single admin can then add and change admins on it. If
+ * 'raise' is true, the quorum is set on that HSM afterward.
  */
 static void expect_no_spread(
     const struct hsm_view *missed, const struct hsm_view *other, bool raise)

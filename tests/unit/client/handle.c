@@ -1,4 +1,4 @@
-/* Keys by handle, as a program holds them while other processes change the estate. */
+/* Tests using keys by handle, including while other processes change or delete those keys. */
 #include "client-fixture.h"
 
 #include <pthread.h>
@@ -7,7 +7,7 @@
 
 static const struct sign_parameters ecdsa = {.mechanism = SIGN_ECDSA, .hash = HASH_SHA256};
 
-/* The only key that a word selects. */
+/* Returns the handle of the key that matches the filter 'word'. Exactly one key must match. */
 static uint64_t handle_of(const char *word)
 {
 	struct key_filter filter = filter_of(word);
@@ -147,7 +147,7 @@ START_TEST(a_handle_stays_while_its_key_changes)
 }
 END_TEST
 
-/* Another process, with a store and a login of its own. */
+/* Calls act() in a child process that has its own database connection and logs in as 'name'. */
 static void elsewhere(const char *name, void (*act)(uint64_t handle), uint64_t handle)
 {
 	int status = -1;
@@ -262,7 +262,7 @@ START_TEST(a_key_on_one_hsm_can_be_seen_and_not_used)
 }
 END_TEST
 
-/* Threads take turns, as client.h says. */
+/* A client isn't thread-safe, so the threads in this test serialize their calls with a mutex. */
 
 #define THREADS 4
 #define SIGNATURES 25

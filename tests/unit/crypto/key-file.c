@@ -1,15 +1,14 @@
-/* Files with keys and certificates: what is taken of them, and the exact words about what is not.
- */
+/* Tests which key and certificate files are accepted, and the exact errors for rejected files. */
 #include "crypto/crypto.h"
 
 #include "certificates.h"
 #include "crypto-fixture.h"
 #include "mtls-certificates.h"
 
-/* How the first block of a sample lies in its file. */
+/* How a test file encodes the sample: as unchanged PEM, as DER, or as plain base64. */
 enum form { AS_IT_IS, IN_DER, IN_BASE64 };
 
-/* The bytes between the first BEGIN and END. */
+/* Appends the body of the first PEM block to 'out', either as DER or as base64. */
 static void append_body(struct bytes *out, const char *pem, enum form form)
 {
 	const char *start = strchr(pem, '\n') + 1;
@@ -34,7 +33,7 @@ static void make_file(struct bytes *file, enum form form, const char *first, con
 #define KEYSTORE "\xfe\xed\xfe\xed\x01"
 #define ASK ". Ask the file's provider for "
 
-/* Public keys */
+/* Files that aren't PEM public keys, and the expected error for each. */
 
 static const struct {
 	enum form form;
@@ -55,7 +54,7 @@ static const struct {
     {AS_IT_IS, csr_cluster, NULL, "-r.csr",
 	"the file contains a certificate request, not a public key. To print the public key, run: "
 	"openssl req -pubkey -noout -in ./-r.csr"},
-    /* What comes through a pipe is gone. */
+    /* A pipe can't be read twice, so the suggested command says FILE instead of the path. */
     {AS_IT_IS, client_key, NULL, "/dev/fd/63",
 	"the file contains a private key, not a public key. To print the public key, run: "
 	"openssl pkey -pubout -in FILE"},
@@ -126,12 +125,12 @@ START_TEST(no_public_key)
 }
 END_TEST
 
-/* Certificates */
+/* Certificate files, and the expected certificates or error for each. */
 
 static const struct {
 	enum form form;
 	const char *first, *second;
-	const char *certificates; /* NULL: refused */
+	const char *certificates; /* Expected result, or NULL if the file is rejected. */
 	const char *text;
 } certificates[] = {
     {AS_IT_IS, client_pem, NULL, client_pem, NULL},
@@ -182,12 +181,12 @@ START_TEST(certificates_are_taken)
 }
 END_TEST
 
-/* Private keys */
+/* Private key files, and the expected result for each. */
 
 static const struct {
 	enum form form;
 	const char *first, *second;
-	const char *text; /* NULL: taken */
+	const char *text; /* Expected error, or NULL if the file is accepted. */
 } private_keys[] = {
     {AS_IT_IS, client_key, NULL, NULL},
     {AS_IT_IS, client_pem, client_key, NULL},
@@ -226,7 +225,10 @@ START_TEST(private_keys_are_taken)
 }
 END_TEST
 
-/* A name that leaves no room for the command is not cut off, but left out. */
+/*
+ * If the path is too long for the error message, the suggested command says FILE instead of a
+ * truncated path.
+ */
 START_TEST(long_names_are_left_out)
 {
 	struct bytes spki = BYTES_INIT;
@@ -244,7 +246,10 @@ START_TEST(long_names_are_left_out)
 }
 END_TEST
 
-/* The sanitizer looks at the whole text in each call of a string function. */
+/*
+ * Use a smaller file under AddressSanitizer, which scans the whole string on each call to a string
+ * function.
+ */
 #define LONG_FILE 1000000
 #ifdef __has_feature
 #if __has_feature(address_sanitizer)
@@ -253,7 +258,7 @@ END_TEST
 #endif
 #endif
 
-/* Files that are made to be slow to read. */
+/* These files are designed to trigger worst-case parsing time. */
 START_TEST(long_files_are_refused_quickly)
 {
 	static const char *const parts[] = {

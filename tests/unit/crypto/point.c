@@ -1,4 +1,7 @@
-/* Points on curves, which are given bare or in a DER OCTET STRING: the two begin alike. */
+/*
+ * Tests that an EC point is accepted either raw or wrapped in a DER OCTET STRING. The two encodings
+ * can be confused because both start with the byte 0x04.
+ */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -10,7 +13,10 @@
 
 #define TRIES_MAX 20000
 
-/* A key on P-256 whose bare point has, after its 04, the length that an OCTET STRING would have. */
+/*
+ * Generates a P-256 key whose raw point looks like an OCTET STRING, because the byte after the
+ * leading 0x04 equals the remaining length.
+ */
 static struct crypto_public_info find_ambiguous(struct secret *material)
 {
 	for (int i = 0; i < TRIES_MAX; i++) {
@@ -22,7 +28,10 @@ static struct crypto_public_info find_ambiguous(struct secret *material)
 		    crypto_generate(EC_SPEC(CURVE_SECP256R1), material, &spki, &err), 0);
 		ck_assert_int_eq(crypto_public_info(spki.data, spki.len, &info, &err), 0);
 		bytes_done(&spki);
-		/* Two bytes before it are the header. */
+		/*
+		 * Index 3 is the raw point's second byte, because a two-byte DER header comes
+		 * first.
+		 */
 		if (info.ec_point.data[3] == 65 - 2)
 			return info;
 		crypto_public_info_done(&info);

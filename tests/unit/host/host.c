@@ -1,4 +1,7 @@
-/* What a front end opens: an estate, and a client with its configuration and its log. */
+/*
+ * Tests how a program or library opens the estate (the simulated AWS account), and a client with
+ * its configuration and log.
+ */
 #include "localhsm/host.h"
 
 #include "base/error.h"
@@ -41,7 +44,10 @@ static void make_estate(void)
 	host_close(&host);
 }
 
-/* address NULL: as it is before configure-cli has run. */
+/*
+ * Writes a client configuration. If 'address' is NULL, the configuration has no HSM address, as
+ * before configure-cli is run.
+ */
 static void configure(const char *address)
 {
 	struct error err = ERROR_INIT;
@@ -101,7 +107,9 @@ START_TEST(a_client_goes_on_where_opening_it_failed)
 	ck_assert_ptr_eq(host.config, config);
 	ck_assert(host.ports.log == client_log_write);
 	host_close(&host);
-	/* The ports must not write to a log that is closed. */
+	/*
+	 * Closing the host must reset the log callback, so that nothing writes to the closed log.
+	 */
 	ck_assert(host.ports.log != client_log_write);
 	ports_log(&host.ports, LOG_LEVEL_ERROR, "test", "nowhere");
 }

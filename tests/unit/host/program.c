@@ -1,7 +1,10 @@
-/* The prefix of a command-line program, which must lead to the executable that runs. */
+/*
+ * Tests finding a program's installation prefix. A prefix is valid only if it contains the running
+ * executable.
+ */
 #include <limits.h>
 
-/* Replaces the option of the build: a different one for each test. */
+/* Replace the build-time CLIENT_PREFIX setting with a variable, so that each test can set it. */
 static char client_prefix[PATH_MAX];
 #define CLIENT_PREFIX client_prefix
 #include "host/program.c" /* NOLINT(bugprone-suspicious-include) */
@@ -52,7 +55,7 @@ START_TEST(a_program_of_somebody_else_is_not)
 	FILE *file = fopen(program, "w");
 
 	ck_assert_ptr_nonnull(file);
-	/* cppcheck-suppress deallocuse ; it takes the macro for a use after the call */
+	/* cppcheck-suppress deallocuse ; false positive caused by the assertion macro */
 	ck_assert_int_eq(fclose(file), 0);
 	ck_assert_ptr_null(host_program_prefix());
 }
@@ -64,7 +67,7 @@ START_TEST(an_empty_prefix_is_not)
 }
 END_TEST
 
-/* The test itself does not lie in a directory named bin. */
+/* No prefix is found, because the test executable isn't in a directory named "bin". */
 START_TEST(without_the_option_the_place_of_the_program_counts)
 {
 	client_prefix[0] = '\0';

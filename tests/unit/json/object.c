@@ -1,4 +1,7 @@
-/* Objects read by tables of their members: what goes where, and which faults are reported. */
+/*
+ * Tests reading a JSON object into a struct with a table of fields, and the errors that are
+ * reported.
+ */
 #include "json/json-object.h"
 
 #include "base/bytes.h"
@@ -37,7 +40,10 @@ static const struct json_field fields[] = {
     {"level", JSON_STRING, 0, JSON_NOWHERE, .words = levels},
 };
 
-/* What was reported, such as "type port, missing hostname", and how many faults end the reading. */
+/*
+ * 'faults' collects the reported errors, such as "type port, missing hostname". 'left' is the
+ * number of errors until the callback stops the reader.
+ */
 static struct bytes faults = BYTES_INIT;
 static unsigned left;
 
@@ -60,7 +66,10 @@ static int note(void *context, const struct json_fault *fault)
 
 static struct json *document;
 
-/* Reads text; ends with the fault of that number, or with none if it is 0. */
+/*
+ * Parses 'text' and reads it into 'into'. Reading stops at error number 'last', or continues to the
+ * end if 'last' is 0.
+ */
 static int read_text(const char *text, unsigned flags, unsigned last, void *into)
 {
 	const struct json_reader reader = {note, &faults, flags};
@@ -96,7 +105,7 @@ START_TEST(values_go_to_their_places)
 	ck_assert_uint_eq(json_count(server.tags), 2);
 	ck_assert_double_eq(json_number(server.extra), 5);
 	ck_assert_int_eq(server.mode, MODE_FIPS);
-	/* What is not there stays as it was. */
+	/* Fields that are missing from the JSON keep their previous values. */
 	ck_assert_uint_eq(server.port, 2223);
 	ck_assert(server.enable);
 	ck_assert_int_eq(
@@ -126,7 +135,10 @@ static const struct {
     {"{\"hostname\": \"a\", \"tags\": [1, 2, 3]}", 0, "value tags"},
     {"{\"hostname\": \"a\", \"mode\": \"fips\"}", 0, "value mode"},
     {"{\"hostname\": \"a\", \"level\": \"loud\"}", 0, "value level"},
-    /* In the order of the table, or in that of the document, with what is missing at the end. */
+    /*
+     * Errors are reported in table order. With JSON_STRICT, they are in document order, and missing
+     * fields come last.
+     */
     {"{\"enable\": 1, \"port\": {}, \"other\": 1}", 0, "missing hostname, type port, type enable"},
     {"{\"enable\": 1, \"port\": {}, \"other\": 1}", JSON_STRICT,
 	"type enable, type port, unknown other, missing hostname"},
@@ -138,10 +150,10 @@ START_TEST(faults_are_reported)
 
 	ck_assert_int_eq(read_text(wrong[_i].text, wrong[_i].flags, 0, &server), 0);
 	ck_assert_str_eq(bytes_text(&faults), wrong[_i].faults);
-	/* Nothing wrong is stored. */
+	/* Invalid values must not be stored. */
 	ck_assert_uint_eq(server.port, 2223);
 	ck_assert_ptr_null(server.tags);
-	/* The first ends the reading, if the caller says so. */
+	/* Reading stops at the first error if the callback returns a nonzero value. */
 	ck_assert_int_eq(read_text(wrong[_i].text, wrong[_i].flags, 1, &server), 7);
 	ck_assert_ptr_null(strchr(bytes_text(&faults), ','));
 }

@@ -1,4 +1,7 @@
-/* Reading of JSON: as people save it, and what is refused, with its place, cause and remedy. */
+/*
+ * Tests the JSON parser: the file encodings that it accepts, and its error messages, which give the
+ * position, the cause, and a fix.
+ */
 #include "json/json.h"
 
 #include "base/bytes.h"
@@ -7,7 +10,7 @@
 
 #include <string.h>
 
-#define REASON_MAX 160 /* the least that a caller has room for */
+#define REASON_MAX 160 /* Size of the smallest error buffer that any caller uses. */
 
 static struct json *parse(const void *data, size_t len, bool is_wrapped)
 {
@@ -27,7 +30,9 @@ static void refuse(const void *data, size_t len, const char *expected)
 	ck_assert_str_eq(reason, expected);
 }
 
-/* One document, as editors, Windows, PowerShell and jq save it. */
+/*
+ * The same document in the encodings and layouts that editors, Windows, PowerShell, and jq produce.
+ */
 #define PRINTED "{\"a\":[1.50,\"\xc3\xbc\"],\"b\":null}"
 #define SAVED(text)                                                                                \
 	{                                                                                          \
@@ -131,7 +136,7 @@ static const struct {
 		 "Save the file as UTF-8"},
     {"\"\xe2\x82\"", "line 1, column 2: the byte 0xe2 is not valid UTF-8 (in Latin-1, it is "
 		     "\xc3\xa2). Save the file as UTF-8"},
-    /* Nothing else need be wrong with the file. */
+    /* The following inputs show common mistakes in otherwise valid files. */
     {"{\"a\": 1, // one\n}", "line 1, column 10: JSON doesn't allow comments. Remove the comment"},
     {"{\"a\": /* one */ 1}", "line 1, column 7: JSON doesn't allow comments. Remove the comment"},
     {"# hosts\n{}", "line 1, column 1: JSON doesn't allow comments. Remove the comment"},
@@ -215,14 +220,14 @@ START_TEST(refuses_a_nul_in_the_text)
 	refuse("[1]\0", 4, "line 1, column 4: there is a control character (0x00) here. Remove it");
 	refuse("\"a\0b\"", 5,
 	    "line 1, column 3: a control character in a string must be written as a \\u escape");
-	/* What has no room is cut. */
+	/* The error message is truncated to fit the buffer. */
 	ck_assert_ptr_null(json_parse("[1]\0", 4, reason, sizeof(reason)));
 	ck_assert_str_eq(reason, "line 1, column 4: t");
 	ck_assert_ptr_null(json_parse("[1", 2, reason, sizeof(reason)));
 }
 END_TEST
 
-/* Places in a text that was in another encoding are those that an editor shows. */
+/* For UTF-16 input, errors report the line and column that an editor would show. */
 START_TEST(refuses_what_is_wrong_in_utf_16)
 {
 	static const char late[] = "\xff\xfe[\0\r\0\n\0\xfc\0]\0";
@@ -258,7 +263,10 @@ START_TEST(takes_wrapped_base64_where_it_is_expected)
 }
 END_TEST
 
-/* Earlier releases recorded the encryption context {"A": 1, "a": 2} so. */
+/*
+ * Stored JSON may have duplicate keys, because earlier releases saved the encryption context {"A":
+ * 1, "a": 2} with both keys in lowercase.
+ */
 START_TEST(a_stored_text_may_have_twins)
 {
 	struct json *record = json_parse_with_twins("{\"context\": {\"a\": 1, \"a\": 2}}");
@@ -279,7 +287,7 @@ START_TEST(depth_at_the_limit)
 }
 END_TEST
 
-/* Finding the repeated one among very many names must not take for ever. */
+/* Detecting a duplicate key must be fast, even in an object with 100,000 fields. */
 START_TEST(many_members)
 {
 	struct bytes text = BYTES_INIT;

@@ -1,4 +1,7 @@
-/* The rows of key-table.h: they agree with OpenSSL, and each can be found and generated. */
+/*
+ * Tests that the curves, key types, and attributes in key-table.h agree with OpenSSL and can be
+ * looked up, and that keys can be generated from them.
+ */
 #include "localhsm/key-table.h"
 
 #include "base/error.h"

@@ -1,9 +1,12 @@
-/* What the clock does to keys: rotation, deletion, expiry, and the end of a replica's creation. */
+/*
+ * Tests the time-based changes to KMS keys: rotation, deletion, expiration of imported key
+ * material, and completion of a replica's creation.
+ */
 #include "kms-fixture.h"
 
 #define PERIOD 90
 
-/* Reads the key again. False if it is gone. */
+/* Reloads the key from the database. Returns false if the key has been deleted. */
 static bool reload(struct kms_key *key)
 {
 	bool found = false;
@@ -82,7 +85,7 @@ START_TEST(a_disabled_key_does_not_rotate)
 }
 END_TEST
 
-/* As AWS's reference of GetKeyRotationStatus says of this case and the next. */
+/* This test and the next one follow the AWS API reference for GetKeyRotationStatus. */
 START_TEST(a_key_that_missed_rotations_rotates_once_when_it_is_enabled)
 {
 	struct kms_key key = add_rotating_key(false);

@@ -1,10 +1,13 @@
-/* The names of a key: its id, its ARN and its aliases. */
+/* Tests looking up a KMS key by ID, ARN, or alias. */
 #include "localhsm/resource.h"
 #include "kms-fixture.h"
 
 #define ARN(region, account) "arn:aws:kms:" region ":" account ":"
 
-/* Returns the error, after checking that a key that is found is the expected one. */
+/*
+ * Looks up a key by name and returns the error code. On success, asserts that the key is
+ * 'expected'.
+ */
 static int find(
     const char *region, const char *name, enum kms_names names, const struct kms_key *expected)
 {

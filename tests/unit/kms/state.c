@@ -1,4 +1,4 @@
-/* What each state of a key allows. */
+/* Tests which operations are allowed in each KMS key state. */
 #include "kms/kms.h"
 
 #include "base/error.h"

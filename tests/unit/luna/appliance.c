@@ -1,4 +1,7 @@
-/* Luna appliances: slots, domains, storage, cloning, and what is removed with what. */
+/*
+ * Tests simulated Luna appliances: slots, cloning domains, storage limits, cloning, and cascading
+ * deletes.
+ */
 #include "base/error.h"
 #include "localhsm/luna-group.h"
 #include "localhsm/luna-object.h"

@@ -1,8 +1,10 @@
-/* What an HSM writes down of a quorum: values, tokens, who approved, and approvals that it refused.
+/*
+ * Tests the audit log entries for quorum operations: setting quorum values, generating tokens, and
+ * accepting or rejecting approvals.
  */
 #include "audit-fixture.h"
 
-/* The next row, which is about that service. */
+/* Like next(), but also asserts that the audit row is for the given quorum service. */
 static const struct audit_row *next_of(
     enum audit_opcode opcode, const char *username, enum quorum_service service)
 {
@@ -21,7 +23,10 @@ static int create(const char *name, const struct quorum_approval *approval)
 	return partition_user_create(&hsm, &admin, name, ROLE_CRYPTO_USER, &v, approval, &err);
 }
 
-/* What the client does after a request: its transaction is over. */
+/*
+ * Ends the transaction and writes the audit rows for rejected approvals, as the client does after
+ * each request.
+ */
 static void write_refusals(void)
 {
 	succeed(store_commit(store, &err));
@@ -98,7 +103,10 @@ START_TEST(a_token_of_a_key_names_the_key)
 }
 END_TEST
 
-/* Where nothing has to be approved, nobody looks at signatures: names in the file prove nothing. */
+/*
+ * If no quorum is required, a request succeeds even with invalid signatures. The audit log must not
+ * name the claimed signers as approvers.
+ */
 START_TEST(nobody_is_named_for_a_signature_that_is_not_theirs)
 {
 	struct quorum_approval approval = token_for(&admin, QUORUM_USER, 0);
@@ -143,7 +151,7 @@ START_TEST(who_approves_their_own_end_is_named)
 }
 END_TEST
 
-/* Refusals */
+/* The following tests cover the logging of rejected approvals. */
 
 START_TEST(a_refused_approval_is_written_down_after_its_request)
 {
@@ -163,13 +171,13 @@ START_TEST(a_refused_approval_is_written_down_after_its_request)
 	write_refusals();
 	next_refusal("admin", QUORUM_USER);
 	next_refusal("admin", QUORUM_USER);
-	/* Whose approval it was said to be. */
+	/* For an invalid signature, the audit row names the user who supposedly signed. */
 	next_refusal("carol", QUORUM_USER);
 	ck_assert_int_eq(rows[at - 1].role, ROLE_ADMIN);
 	nothing_more();
 	write_refusals();
 	nothing_more();
-	/* Nothing else has come of it. */
+	/* The rejected requests must not have consumed the token. */
 	ck_assert_uint_eq(count_tokens(&admin), tokens);
 	refuse(create("erin", NULL), ERR_QUORUM_REQUIRED);
 	write_refusals();
@@ -195,7 +203,7 @@ START_TEST(refusals_do_not_fill_the_log)
 	for (int i = 0; i < AUDIT_ALIKE_MAX; i++)
 		next_refusal("admin", QUORUM_USER);
 	nothing_more();
-	/* Once anything else is written, they are heard again. */
+	/* After a different event is logged, rejected approvals are logged again. */
 	succeed(partition_token_delete(&hsm, &carol, false, &err));
 	next(AUDIT_DELETE_TOKEN, "carol");
 	refuse(create("erin", &approval), ERR_QUORUM_TOO_FEW);

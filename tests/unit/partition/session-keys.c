@@ -1,4 +1,4 @@
-/* Tests of a login's session keys: a search looks only at the keys that it may want. */
+/* Tests the index of a login's session keys. A search must visit only the keys that could match. */
 #include "partition/key/session-keys.h"
 #include "unit.h"
 
@@ -9,7 +9,7 @@
 
 static struct session_keys keys;
 
-/* Every fourth key is a public one. */
+/* Returns test key 'number'. Every fourth key is a public key, and the rest are secret keys. */
 static struct key_object key_of(unsigned number)
 {
 	struct key_object key = {.view = {.reference = number,

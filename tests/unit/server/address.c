@@ -1,4 +1,4 @@
-/* The addresses of --listen. Nothing here opens a socket. */
+/* Tests parsing the addresses of the --listen option. These tests open no sockets. */
 #include "localhsm/server.h"
 
 #include "base/error.h"

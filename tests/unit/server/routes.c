@@ -1,4 +1,4 @@
-/* Which handler answers a request, and who may send it. */
+/* Tests the HTTP server's request routing and access control. */
 #include "localhsm/server.h"
 
 #include "json/json.h"
@@ -45,7 +45,7 @@ static unsigned get(const char *path, const char *header, const char *value)
 	return submit();
 }
 
-/* Also begins the next request. */
+/* Submits the request, asserts its HTTP status and error type, and starts a new signed request. */
 static void expect_refusal(unsigned status, const char *type)
 {
 	char reason[160];
@@ -155,7 +155,10 @@ START_TEST(a_reader_must_name_a_known_host)
 		ck_assert_msg(get("/metrics", "Host", known[i]) == 200, "%s", known[i]);
 	for (size_t i = 0; i < ARRAY_LENGTH(unknown); i++)
 		ck_assert_msg(get("/metrics", "Host", unknown[i]) == 403, "%s", unknown[i]);
-	/* Without a secret, nobody verifies this header. */
+	/*
+	 * If the server has no secret key, it can't verify the Authorization header, so the header
+	 * must not bypass the Host check.
+	 */
 	set_header("Authorization", ALGORITHM CREDENTIAL SIGNED_HEADERS SIGNATURE);
 	ck_assert_uint_eq(submit(), 403);
 	ck_assert_uint_eq(get("/health", "Host", "page.example"), 200);

@@ -1,4 +1,6 @@
-/* What a store keeps between transactions outlives the logins and logs of others, and nothing else.
+/*
+ * Tests that the store's caches survive other processes' logins and log entries, but are
+ * invalidated by any other change.
  */
 #include "base/error.h"
 #include "base/files.h"
@@ -69,7 +71,7 @@ static void expect_setting(const char *name, const char *wanted)
 	free(value);
 }
 
-/* Since the last call. */
+/* Returns true if the store's cached data is still valid since the previous call. */
 static bool is_unchanged(void)
 {
 	bool unchanged;
@@ -109,7 +111,10 @@ static void teardown(void)
 	ck_assert_int_eq(system(command), 0);
 }
 
-/* So many that the log is checkpointed, and once more when the store is closed. */
+/*
+ * This test writes enough to trigger a WAL checkpoint, and closing the store triggers another.
+ * Neither checkpoint may invalidate the caches.
+ */
 START_TEST(logins_and_logs_are_no_change)
 {
 	struct revision before, after;
@@ -154,7 +159,10 @@ START_TEST(a_forced_logout_is_a_change)
 }
 END_TEST
 
-/* As when a process is killed between its commit and its note. */
+/*
+ * Simulates a process that is killed after it commits a login, but before it records that commit in
+ * estate.lock.
+ */
 START_TEST(a_login_without_its_note_is_a_change)
 {
 	char *path = path_join(home, "estate.lock");
@@ -166,7 +174,9 @@ START_TEST(a_login_without_its_note_is_a_change)
 }
 END_TEST
 
-/* One that is read with others, and one that is read alone. */
+/*
+ * "lag" is read in one query with other common settings, whereas "password-cost" has its own query.
+ */
 static const char *const settings[] = {"lag", "password-cost"};
 
 START_TEST(kept_rows_follow_changes_and_rollbacks)

@@ -1,4 +1,7 @@
-/* The clock that counts lives: wherever the other clocks are set, it goes on, and does not leap. */
+/*
+ * Tests the monotonic clock that is used for expiration times. It must keep advancing at the normal
+ * rate when the system clock or the simulated clock is set back.
+ */
 #include "base/error.h"
 #include "store/store.h"
 #include "fixed-ports.h"
@@ -45,7 +48,7 @@ static void teardown(void)
 	ck_assert_int_eq(rmdir(home), 0);
 }
 
-/* What each change of an estate begins with. */
+/* Saves the current time in the database, as each write operation does first. */
 static void watch(void)
 {
 	succeed(store_begin(store, STORE_NO_FLUSH, &err));
@@ -96,7 +99,7 @@ START_TEST(the_estates_clock_is_set_back)
 	ck_assert_int_eq(store_monotonic_now(store), begin + YEAR + 2 * HOUR);
 	ck_assert_int_eq(store_shown(store, begin + YEAR), begin + YEAR);
 	ck_assert_int_eq(store_shown(store, 0), 0);
-	/* Forward, time passes, as it does always. */
+	/* Setting the simulated clock forward advances the monotonic clock by the same amount. */
 	set_offset(0);
 	ck_assert_int_eq(store_monotonic_now(store), begin + 2 * YEAR + 2 * HOUR);
 }
@@ -114,7 +117,7 @@ START_TEST(the_machines_clock_is_set_back)
 	watch();
 	pass(HOUR);
 	ck_assert_int_eq(store_monotonic_now(store), begin + 541 * SECOND + HOUR);
-	/* Set right again, it shows what it would have shown. */
+	/* Correcting the system clock must not make the monotonic clock jump forward. */
 	machine.now += 23 * HOUR;
 	watch();
 	ck_assert_int_eq(store_monotonic_now(store), begin + 541 * SECOND + HOUR);
@@ -122,7 +125,10 @@ START_TEST(the_machines_clock_is_set_back)
 }
 END_TEST
 
-/* As on a board without a battery, until the network tells it the time. */
+/*
+ * Simulates a machine without a battery-backed clock, whose time is wrong until it synchronizes
+ * with the network.
+ */
 START_TEST(a_machine_that_starts_with_a_wrong_clock)
 {
 	const int64_t begin = machine.now;
@@ -139,7 +145,9 @@ START_TEST(a_machine_that_starts_with_a_wrong_clock)
 	machine.now = begin + 24 * HOUR;
 	watch();
 	ck_assert_int_eq(store_monotonic_now(store), begin + 24 * HOUR);
-	/* The same once more, with no command until the clock is right. */
+	/*
+	 * Reboot with a wrong clock again, but this time correct the clock during another reboot.
+	 */
 	machine = (struct fixed){.now = 30 * SECOND, .uptime = 30 * SECOND, .start = 3};
 	watch();
 	machine = (struct fixed){.now = begin + 48 * HOUR, .uptime = HOUR, .start = 4};
@@ -147,7 +155,10 @@ START_TEST(a_machine_that_starts_with_a_wrong_clock)
 }
 END_TEST
 
-/* An estate that was copied there, or lies on a disk that both have. */
+/*
+ * The database may have been copied from another machine, or be on a shared disk. That machine's
+ * uptime must not affect the monotonic clock.
+ */
 START_TEST(the_uptime_of_another_machine_counts_for_nothing)
 {
 	const int64_t begin = machine.now;
@@ -220,7 +231,10 @@ static int64_t stamp(int64_t ahead)
 	return monotonic;
 }
 
-/* No uptime passes, so clients with different clocks meet at one time of store_monotonic_now. */
+/*
+ * Recorded dates must not change when a clock is reset. The uptime is frozen, so clients with
+ * different system clocks can get the same value from store_monotonic_now().
+ */
 START_TEST(dates_never_move)
 {
 	static const int64_t errors[] = {0, 2 * HOUR, 0, -HOUR, 2 * HOUR};

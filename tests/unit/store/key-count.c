@@ -1,5 +1,7 @@
-/* The counts of an HSM's keys, which the store keeps: they follow every change, also one of another
- * process. */
+/*
+ * Tests that the store's cached key counts for an HSM reflect every change, including changes by
+ * another process.
+ */
 #include "base/error.h"
 #include "store/rows/partition.h"
 #include "store/store.h"
@@ -97,7 +99,7 @@ START_TEST(counts_follow_own_changes)
 	put(store, 3, KEY_CLASS_PUBLIC, KEY_RSA);
 	put(store, 4, KEY_CLASS_PRIVATE, KEY_RSA);
 	expect(4, 2, 1);
-	/* A changed key is no new one. */
+	/* Updating an existing key must not change the counts. */
 	put(store, 4, KEY_CLASS_PRIVATE, KEY_RSA);
 	expect(4, 2, 1);
 	commit(store);
@@ -179,7 +181,10 @@ START_TEST(counts_follow_others)
 		commit(other);
 		expect(handle, handle - 1, 0);
 	}
-	/* Both at once: each has counted before the other's change. */
+	/*
+	 * Alternate writes between the two stores, each of which has cached counts from before the
+	 * other's write.
+	 */
 	begin(store);
 	put(store, 6, KEY_CLASS_SECRET, KEY_AES);
 	commit(store);

@@ -1,4 +1,7 @@
-/* The store beside other holders of its locks: other stores, and SQLite with its own VFS. */
+/*
+ * Tests database locking against other stores, and against plain SQLite connections that use the
+ * default VFS.
+ */
 #include "base/locks.h"
 #include "store/store.h"
 #include "files-fixture.h"
@@ -118,7 +121,10 @@ START_TEST(a_checkpoint_needs_the_lock_of_the_writers)
 }
 END_TEST
 
-/* Tools that copy a database, such as VACUUM INTO, can leave it with a rollback journal. */
+/*
+ * Test both journal modes, because copying a database (with VACUUM INTO, for example) can switch it
+ * from WAL to a rollback journal.
+ */
 START_TEST(writers_exclude_each_other_in_both_journal_modes)
 {
 	sqlite3 *plain = open_plain();

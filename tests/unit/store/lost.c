@@ -1,4 +1,7 @@
-/* Files of an estate that are removed, replaced or truncated while a store has them open. */
+/*
+ * Tests what happens when database files are removed, replaced, or truncated while a store has them
+ * open.
+ */
 #include "base/files.h"
 #include "base/revision.h"
 #include "store/private.h"
@@ -42,7 +45,7 @@ static bool has(struct store *store, const char *name)
 	return is_set;
 }
 
-/* The database has "old", and the log is empty. */
+/* Creates a database that contains the setting "old" and has an empty write-ahead log. */
 static void setup(void)
 {
 	make_dir();
@@ -80,7 +83,10 @@ static void harm(const char *name, int kind)
 	bytes_done(&content);
 }
 
-/* As a library does it. */
+/*
+ * Writes a setting. If the database files were replaced, reopens the store and retries, as the
+ * client libraries do.
+ */
 static void set_by_holder(const char *name)
 {
 	int rc = set(holder, name, STORE_FLUSH);
@@ -127,7 +133,10 @@ static void remove_database(int number)
 	(void)unlink("estate.db");
 }
 
-/* As 'kill; rm -r' does it. A signal stands for rm, so that no load can make it late. */
+/*
+ * Simulates deleting the directory while a process is exiting, as 'kill; rm -r' does. A timer
+ * signal removes the database, because a separate process could be delayed by system load.
+ */
 START_TEST(nothing_is_put_back_into_an_estate_that_is_being_removed)
 {
 	const char *name = _i == 0 ? "estate.db-shm" : "estate.db-wal";
@@ -150,7 +159,7 @@ START_TEST(a_checkpoint_behind_a_reader_moves_nothing)
 	set_by_holder("first");
 	ck_assert_int_eq(reopen(&other), 0);
 	ck_assert_int_eq(store_begin_read(other, &err), 0);
-	/* In other pages than the first change. */
+	/* Make a second change, in database pages that the first change didn't touch. */
 	ck_assert_int_eq(store_begin(holder, STORE_FLUSH, &err), 0);
 	ck_assert_int_eq(db_run(holder->db, &err, "PRAGMA application_id = 1", ""), 0);
 	ck_assert_int_eq(store_commit(holder, &err), 0);

@@ -1,4 +1,7 @@
-/* Estates on media that cannot be written, and on file systems that share no memory. */
+/*
+ * Tests opening the database on read-only media, and on file systems that don't support shared
+ * memory mappings.
+ */
 #include "base/error.h"
 #include "base/files.h"
 #include "store/store.h"
@@ -70,7 +73,10 @@ static void drop(const char *name)
 	free(path);
 }
 
-/* Root is stopped by a mount alone, which only this process sees; false where there can be none. */
+/*
+ * Makes the directory read-only. Root ignores file permissions, so for root this uses a private
+ * read-only bind mount. Returns false if mounting isn't allowed.
+ */
 static bool make_read_only(void)
 {
 	if (geteuid() != 0) {
@@ -85,14 +91,20 @@ static bool make_read_only(void)
 
 enum files { DATABASE_ALONE, WITH_LOG, WITH_ALL };
 
-/* What a copy can consist of. What is in the log alone is read, too. */
+/*
+ * A read-only copy may have the database alone, the database and its write-ahead log, or all files.
+ * Changes that exist only in the write-ahead log must be visible too.
+ */
 START_TEST(an_estate_is_read_where_it_cannot_be_written)
 {
 	static const char *const lost[] = {"estate.db-shm", "estate.db-wal", "estate.lock"};
 	char *value = NULL;
 
 	if (_i == WITH_LOG) {
-		/* A process that is killed leaves the log as it is. */
+		/*
+		 * Leave a change in the write-ahead log without a checkpoint, as a killed process
+		 * would.
+		 */
 		succeed(store_begin(store, STORE_NO_FLUSH, &err));
 		succeed(store_setting_set(store, "second", "set", &err));
 		succeed(store_commit(store, &err));
@@ -120,7 +132,10 @@ END_TEST
 
 static bool mmap_fails;
 
-/* In the place of the C library's. With 64-bit offsets its name is mmap64. */
+/*
+ * Overrides the C library's mmap() so that a test can make it fail. With 64-bit file offsets, the
+ * real function is named mmap64.
+ */
 void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)
 {
 	void *(*next)(void *, size_t, int, int, int, off_t);
@@ -130,7 +145,7 @@ void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)
 	if (!mmap_fails)
 		return next(addr, len, prot, flags, fd, offset);
 	errno = ENODEV;
-	return MAP_FAILED; /* NOLINT(performance-no-int-to-ptr): so it is defined */
+	return MAP_FAILED; /* NOLINT(performance-no-int-to-ptr): MAP_FAILED is an integer cast */
 }
 
 START_TEST(a_file_system_that_shares_no_memory_is_told)

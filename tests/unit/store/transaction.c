@@ -1,5 +1,7 @@
-/* Transactions of the store: several that become one, and a disk that does not keep what it is
- * given. */
+/*
+ * Tests bundles, which combine several transactions into one atomic commit, and tests commits that
+ * fail to flush to disk.
+ */
 #include "base/attributes.h"
 #include "base/error.h"
 #include "store/store.h"
@@ -18,9 +20,9 @@ static struct fixed fixed;
 static struct ports ports;
 static struct store *store;
 static struct error err;
-static bool disk_fails; /* what is written stays in memory, and a flush says so */
+static bool disk_fails; /* If true, fsync() fails with EIO. */
 
-/* In the place of the C library's, for SQLite, too. */
+/* Overrides the C library's fsync(), including for SQLite, so that a test can make it fail. */
 EXPORTED int fsync(int fd)
 {
 	if (disk_fails) {
@@ -61,7 +63,7 @@ static void teardown(void)
 	ck_assert_int_eq(system(command), 0);
 }
 
-/* What the next process finds. */
+/* Closes and reopens the store, to see what a new process would find. */
 static void reopen(void)
 {
 	disk_fails = false;
@@ -103,12 +105,12 @@ START_TEST(a_bundle_is_kept_as_one)
 	succeed(store_begin_read(store, &err));
 	ck_assert(is_set("first"));
 	store_end_read(store);
-	/* Nobody else sees it yet. */
+	/* Other connections can't see the change until the bundle is committed. */
 	succeed(store_open(home, false, NULL, &ports, &other, &err));
 	succeed(store_setting_get(other, "first", &value, &err));
 	ck_assert_ptr_null(value);
 	ck_assert_int_eq(store_begin_within(other, STORE_FLUSH, 0, &err), ERR_ESTATE_BUSY);
-	/* One that fails takes nothing with it. */
+	/* Rolling back one transaction must not undo the rest of the bundle. */
 	succeed(store_begin(store, STORE_NO_FLUSH, &err));
 	succeed(store_setting_set(store, "refused", "set", &err));
 	store_rollback(store);
@@ -147,7 +149,10 @@ START_TEST(a_bundle_ends_with_its_store)
 }
 END_TEST
 
-/* SQLite has written it all when the flush fails, and whoever reads the log anew would find it. */
+/*
+ * When fsync() fails, SQLite has already written the commit to the write-ahead log. The failed
+ * change must not reappear when the database is reopened.
+ */
 START_TEST(what_is_not_flushed_is_not_there)
 {
 	set("before");

@@ -1,4 +1,7 @@
-/* Whole estates, made by calls of the library alone. */
+/*
+ * Tests the library behind 'localhsm apply', which creates the clusters, users, and keys that a
+ * JSON document declares.
+ */
 #include "base/error.h"
 #include "fixed-ports.h"
 #include "json/json.h"
@@ -49,7 +52,7 @@ static void teardown(void)
 	ck_assert_int_eq(system(command), 0);
 }
 
-/* The environment of the plans. */
+/* Stands in for getenv() when a document refers to an environment variable. */
 static char *variable(const char *name)
 {
 	static char password[] = "Passw0rd!";
@@ -113,7 +116,7 @@ START_TEST(what_is_missing_is_added)
 }
 END_TEST
 
-/* The user interrupts the work after two items. */
+/* Simulates the user pressing Ctrl-C after two items have been created. */
 static bool is_interrupted(void *context)
 {
 	(void)context;

@@ -1,4 +1,4 @@
-/* Compares the numbers in estate.schema.json with the rules that localhsm apply goes by. */
+/* Tests that the limits in estate.schema.json match the limits that 'localhsm apply' enforces. */
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
@@ -15,7 +15,7 @@
 
 #define SCHEMA_MAX ((size_t)1024 * 1024)
 
-/* Members that hold a limit, by their path from "properties" or "$defs". */
+/* The expected value of each number in the schema. Paths omit "properties" and "$defs". */
 static const struct {
 	const char *path;
 	uint64_t limit;
@@ -52,7 +52,8 @@ static const struct {
     {"rsa-pair.modulus-size-bits.maximum", RSA_BITS_MAX},
     {"rsa-pair.modulus-size-bits.multipleOf", RSA_BITS_STEP},
     {"rsa-pair.public-exponent.minimum", RSA_EXPONENT_MIN},
-    {"rsa-pair.public-exponent.maximum", (UINT64_C(1) << 53) - 1}, /* of json_uint */
+    /* This is the largest value that json_uint() accepts. */
+    {"rsa-pair.public-exponent.maximum", (UINT64_C(1) << 53) - 1},
     {"rsa-pair.public-exponent.not.multipleOf", 2},
     {"rsa-pair.public-exponent.default", RSA_EXPONENT_MIN},
 };
@@ -90,7 +91,7 @@ static void check_limit(const char *path, uint64_t number)
 	ck_abort_msg("%s: this test has no rule for it", path);
 }
 
-/* Looks at every number in the schema. */
+/* Recursively checks every number in the schema against the 'limits' table. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static void walk(const struct json *json, const char *path)
 {

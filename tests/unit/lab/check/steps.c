@@ -1,4 +1,6 @@
-/* The steps of a repair command. */
+/*
+ * Tests joining the steps of a repair command into one shell line, and splitting that line again.
+ */
 #include "lab/steps.h"
 
 #include "base/bytes.h"

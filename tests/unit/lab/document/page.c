@@ -1,4 +1,7 @@
-/* Documents in their three forms: text of users stays text, and blocks keep their shape. */
+/*
+ * Tests rendering documents as text, Markdown, and HTML, including block layout and the escaping of
+ * user-supplied text.
+ */
 #include "lab/document/page.h"
 
 #include "unit.h"
@@ -16,7 +19,7 @@ static void begin(enum page_form form)
 	head_len = out.len;
 }
 
-/* What follows the title. */
+/* Finishes the page, and returns the output after the title. */
 static const char *end(void)
 {
 	page_end(&page);
@@ -114,7 +117,10 @@ END_TEST
 
 START_TEST(no_form_has_control_characters_of_users)
 {
-	/* A newline, an escape, a right-to-left override, and a byte that is no UTF-8. */
+	/*
+	 * The input is a newline, an escape character, a right-to-left override, and an invalid
+	 * UTF-8 byte.
+	 */
 	static const char odd[] = {'\n', '\x1b', '\xe2', '\x80', '\xae', '\xff', '\0'};
 
 	for (enum page_form form = PAGE_TEXT; form <= PAGE_HTML; form++)

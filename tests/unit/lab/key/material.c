@@ -1,4 +1,7 @@
-/* Whether two keys are the same, and the searches that rest on that rule. */
+/*
+ * Tests the rule that decides whether two keys have the same key material, and the key index and
+ * pairing that depend on that rule.
+ */
 #include "lab/key.h"
 
 #include "base/pool.h"
@@ -18,7 +21,10 @@ static struct listed_key secret_key(uint64_t reference, enum key_type type)
 				       .check_value = {7}}};
 }
 
-/* In both directions. Only an unknown match has a reason. */
+/*
+ * Asserts that the keys compare as 'match' in both directions, and that only MATCH_UNKNOWN comes
+ * with a reason.
+ */
 static void expect(
     const struct listed_key *one, const struct listed_key *other, enum key_match match)
 {
@@ -114,7 +120,7 @@ static unsigned draw(unsigned *state, unsigned limit)
 	return (*state >> 16) % limit;
 }
 
-/* From so few values that keys often have something in common. */
+/* Generates a random key record. Each field has few possible values, so that keys often match. */
 static void draw_key(unsigned *state, struct pool *pool, struct key_record *record)
 {
 	static const enum key_type types[] = {KEY_AES, KEY_AES, KEY_DES3, KEY_GENERIC_SECRET};

@@ -1,11 +1,11 @@
-/* What a twin takes from lists, and when it says that they are incomplete. */
+/* Tests reading a saved cluster inventory, and detecting that the inventory is incomplete. */
 #include "base/pool.h"
 #include "lists-fixture.h"
 
 static struct list_files lists;
 static struct lists twin;
 
-/* alice has the keys 0 to 2, and bob has the key 3. */
+/* Sets up an inventory in which alice owns keys 0 to 2, and bob owns key 3. */
 static void setup(void)
 {
 	enter_scratch();
@@ -32,7 +32,10 @@ static const struct listed_cluster *read_lists(void)
 	return twin.clusters;
 }
 
-/* what: the subject of the only gap; NULL: there is none. Returns that gap. */
+/*
+ * Reads the inventory, asserts that data is missing only for the resource 'what', and returns the
+ * note about the missing data. If 'what' is NULL, the inventory must be complete.
+ */
 static const struct lists_note *expect_gap(const char *what)
 {
 	const struct lists_note *gap = NULL;
@@ -49,7 +52,10 @@ static const struct lists_note *expect_gap(const char *what)
 	return gap;
 }
 
-/* A page of one user's key list, which has the keys from first up to end. */
+/*
+ * Saves one page of a user's 'key list' output, with the keys from index 'first' up to but not
+ * including 'end'.
+ */
 static void save_page(const char *name, size_t first, size_t end, size_t total)
 {
 	struct json *page = json_of("{'matched_keys': [], 'total_key_count': %zu}", total);
@@ -150,7 +156,10 @@ START_TEST(what_is_presumed_is_no_fact)
 }
 END_TEST
 
-/* Saves a cluster that has the first key of the other, and says whether the two are clones. */
+/*
+ * Saves a second cluster that shares a key with the first cluster. Returns true if the two clusters
+ * are detected as clones.
+ */
 static bool is_clone(const char *certificate)
 {
 	struct list_files other = list_cluster('b', "FIPS", certificate ? certificate : "");
@@ -174,7 +183,10 @@ START_TEST(the_certificate_decides_which_clusters_are_clones)
 	ck_assert(twin.clusters[1].shown & SHOWN_CLONES);
 	ck_assert_int_eq(twin_number_materials(&twin, &err), 0);
 	ck_assert_uint_eq(twin.clusters[0].keys[0].material, twin.clusters[1].keys[0].material);
-	/* Without it, an equal key only suggests that. */
+	/*
+	 * Without a certificate, a shared key suggests that the clusters are clones, but doesn't
+	 * prove it.
+	 */
 	ck_assert(is_clone(NULL));
 	ck_assert(!(twin.clusters[1].shown & SHOWN_CLONES));
 }

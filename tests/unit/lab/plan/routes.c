@@ -1,4 +1,6 @@
-/* The route of each kind of key and user to each kind of destination, and what stands in its way.
+/*
+ * Tests which migration method 'localhsm plan' chooses for each type of key, user, and destination,
+ * and what can block a migration.
  */
 #include "lab/plan.h"
 
@@ -6,14 +8,17 @@
 #include "topology/topology.h"
 #include "lists-fixture.h"
 
-/* The clone lacks a key and a user of the source. The other cluster has only admin and alice. */
+/*
+ * The test clusters. CLONE is a clone of SOURCE that is missing some keys and a user. OTHER is an
+ * unrelated cluster whose only users are admin and alice.
+ */
 #define SOURCE CLUSTER_ID("a")
 #define CLONE CLUSTER_ID("b")
 #define OTHER CLUSTER_ID("c")
 
 #define SECRET(type, bytes) "'key-type': '" type "', 'key-length-bytes': " #bytes
 #define SEALED "'extractable': false"
-/* Halves with one point are a pair. */
+/* A public key and a private key with the same EC point are treated as a pair. */
 #define EC(curve, point) "'key-type': 'ec', 'curve': '" curve "', 'ec-point': '0x04" #point "'"
 #define P256(point) EC("secp256r1", point)
 #define RSA(bits, modulus)                                                                         \
@@ -63,7 +68,7 @@ static const struct plan_request to_new_clone = {
 static struct plan plan;
 static struct key_filter filter;
 
-/* Once for all tests, each of which has a copy of the estate. */
+/* Creates the three clusters once. Each test then works on its own copy of them. */
 static void prepare(void)
 {
 	struct list_files all[] = {list_cluster('a', "NON_FIPS", "one"),
@@ -141,7 +146,7 @@ static void expect_user(const char *name, const char *route)
 	expect_route(name, plan.users[i].decision, route);
 }
 
-/* On the first so many of the cluster's two HSMs. */
+/* Locks the user out of the first 'n_hsms' of the cluster's two HSMs. */
 static void lock_user(const char *cluster_id, const char *name, size_t n_hsms)
 {
 	struct store *store = estate_store(estate);
@@ -255,7 +260,9 @@ START_TEST(an_owner_who_is_locked_on_the_destination_cannot_receive_keys)
 	expect_key("aes", "undecided");
 	expect_key("signer-public", "undecided");
 	expect_key("of-bob", "wrap");
-	/* An admin replicates it, and the owner need not log in. */
+	/*
+	 * A locked owner doesn't block replication to a clone, because an admin replicates the key.
+	 */
 	lock_user(CLONE, "alice", 2);
 	make(to_clone);
 	expect_key("sealed", "replicate");

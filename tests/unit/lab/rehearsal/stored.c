@@ -1,4 +1,8 @@
-/* The journal stores guesses and leniencies by name, and the sentences of old rows are read. */
+/*
+ * Tests how the journal (the command history) records that a command relied on a guess about AWS,
+ * or did something that AWS may reject. New rows store an identifier. Rows from earlier releases
+ * store a description, and must still be readable.
+ */
 #include "base/array.h"
 #include "base/guess.h"
 #include "base/leniency.h"
@@ -6,7 +10,10 @@
 #include "lab/rehearsal.h"
 #include "store/rows/journal.h"
 
-/* What the last release that stored sentences wrote. These texts never change. */
+/*
+ * The descriptions that earlier releases stored in the command history. Never change these strings,
+ * because existing databases contain them.
+ */
 static const struct {
 	enum leniency_id id;
 	const char *sentence;

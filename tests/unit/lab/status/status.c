@@ -1,4 +1,7 @@
-/* The health of a cluster, what its HSMs disagree on, and the commands that repair it. */
+/*
+ * Tests 'localhsm status': cluster health, inconsistencies between HSMs, and the suggested repair
+ * commands.
+ */
 #include "lab/status.h"
 
 #include "client-fixture.h"
@@ -30,7 +33,7 @@ static void expect_health(enum status_health health)
 	ck_assert_str_eq(status_health_name(status.clusters->health), status_health_name(health));
 }
 
-/* The only user or key on which the HSMs disagree. */
+/* Asserts that exactly one user or key is inconsistent between the HSMs, and returns it. */
 static const struct status_item *inconsistent_item(void)
 {
 	expect_health(HEALTH_INCONSISTENT);
@@ -38,7 +41,10 @@ static const struct status_item *inconsistent_item(void)
 	return status.inconsistent.items;
 }
 
-/* Changes from here on are later than those before, and miss that HSM. NULL: they miss none. */
+/*
+ * Advances the clock by one second, and makes 'hsm' silently drop writes. If 'hsm' is NULL, all
+ * HSMs accept writes again.
+ */
 static void lose_writes(const struct hsm_view *hsm)
 {
 	size_t cleared;
@@ -70,7 +76,7 @@ static void set_attribute(uint64_t handle, const char *word)
 	attribute_list_done(&list);
 }
 
-/* What follows the words in a command, which must have them. */
+/* Asserts that 'command' contains 'words', and returns the text after them. */
 static const char *after(const char *command, const char *words)
 {
 	const char *found = command ? strstr(command, words) : NULL;
@@ -121,7 +127,10 @@ START_TEST(a_missing_key_is_awaited_unless_it_was_deleted)
 	lose_writes(&second);
 	succeed(key_delete(connection, KEY_HANDLE(handle), &err));
 	lose_writes(NULL);
-	/* The command needs a client of the cluster, and this host has none. */
+	/*
+	 * No client is configured for the cluster, so the status gives advice instead of a repair
+	 * command.
+	 */
 	after(inconsistent_item()->advice, "still exists on others");
 	after(inconsistent_item()->advice, "Then log in as");
 }

@@ -1,11 +1,17 @@
-/* The verdict on a migration by wrapping, from a real plan and the lists that a run would leave. */
+/*
+ * Tests 'localhsm verify' on a migration by key wrapping. The tests use a real plan and fabricated
+ * post-migration inventories.
+ */
 #include "lab/verify.h"
 
 #include "json/writer.h"
 #include "lab/plan.h"
 #include "lists-fixture.h"
 
-/* The source's keys. Their copies have other references, and the last has none. */
+/*
+ * The keys of the source cluster. Each migrated copy has a different key reference, offset by
+ * COPIES. SEALED isn't extractable, so it has no copy.
+ */
 enum key { ORDERS, MAC, SEALED };
 #define COPIES 0x100
 
@@ -34,7 +40,10 @@ static void free_both(void)
 	list_files_done(&destination);
 }
 
-/* An inventory doesn't show the material of the MAC key, so migrate.sh must have compared it. */
+/*
+ * This results file records that migrate.sh compared the MAC key with its copy. An inventory alone
+ * can't show that two MAC keys are equal.
+ */
 static const char results[] = "old-reference,new-reference,result,proof\n"
 			      "0x0000000000040001,0x0000000000040101,moved,witness\n";
 
@@ -63,7 +72,7 @@ static void prepare(void)
 	succeed(file_write("result-real.csv", results, strlen(results), 0600, NULL, &err));
 }
 
-/* As a good run leaves them. */
+/* Builds the inventories that a successful migration would produce. */
 static void setup(void)
 {
 	list_both();
@@ -104,7 +113,7 @@ static bool verify_saved(void)
 	return is_complete;
 }
 
-/* An hour before and after the plan. */
+/* Timestamps one hour before and one hour after the plan was created. */
 #define BEFORE "2026-11-20T15:00:00Z"
 #define AFTER "2026-11-20T17:00:00Z"
 
@@ -115,7 +124,9 @@ static bool verify(void)
 	return verify_saved();
 }
 
-/* The first row of an array of the verdict whose member has that text. */
+/*
+ * Returns the first element of the result's JSON array 'array' whose field 'member' equals 'text'.
+ */
 static const struct json *find_row(const char *array, const char *member, const char *text)
 {
 	const struct json *row = json_first(json_member(verdict, array));
@@ -126,7 +137,10 @@ static const struct json *find_row(const char *array, const char *member, const 
 	return row;
 }
 
-/* difference: the name of the only one; NULL: there is none. */
+/*
+ * Asserts the verification result for a key. 'difference' names the only attribute that differs, or
+ * is NULL if none does.
+ */
 static void expect_key(const char *label, const char *result, const char *difference)
 {
 	const struct json *row = find_row("keys", "label", label);
