@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""check and status for a full cluster, each beside a verbose key list of it. Prints medians, ratios and peak memory.
+"""Benchmarks 'localhsm check' and 'localhsm status' on a full cluster, against 'key list --verbose'.
+
+Prints median times, ratios, and peak memory use.
 
 usage: check.py [ROUNDS]
 """
@@ -18,7 +20,7 @@ COMMANDS = (*(f"check --output {form}" for form in ("json", "text", "html")), "c
 def main(rounds="7"):
     with lab.Lab() as made:
         side = bench.Bench(made)
-        # Every key is extractable, and so has a finding.
+        # Every key is extractable, so 'localhsm check' reports a finding for each one.
         side.session([f"{bench.GENERATE} key-{number}" for number in range(bench.FULL)])
         side.estate.write("people", f"admin admin:{lab.PASSWORD}\ncrypto-user alice:{lab.PASSWORD}\n")
         side.estate.lab_command("run", "--", "sh", COLLECT, "--credentials", "people", "lists")

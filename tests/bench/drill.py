@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""The default drill of a script with ten changes, and the drill's own work for each trial. Prints medians.
+"""Benchmarks 'localhsm drill', which reruns a script with injected faults. Prints median times.
 
 usage: drill.py [ROUNDS]
 
-The script makes users, keys and a KMS key with its alias. Its drill gets two processors. For the drill's own work, a
-command makes ten KMS keys beside 1,000 keys of a cluster. Its own time is measured beside the drill, and subtracted.
+The first benchmark runs a default drill on two processors. Its script makes ten changes, which create users, keys, and
+a KMS key with an alias. The second benchmark measures the drill's overhead per trial. It tests a command that creates
+ten KMS keys while a cluster has 1,000 keys. The command's own time is measured separately and subtracted.
 """
 
 import os
@@ -73,7 +74,8 @@ def main(rounds="5"):
         for _ in range(int(rounds)):
             whole, result = timed(side.estate, "localhsm", "drill", "--all", "--jobs", "1", "--", *COMMAND)
             trials = result.data["trials"]
-            # A run ends at its fault, so it makes as many calls as the trial's number says.
+            # Count the KMS calls. A trial's first run stops at the call whose number is in the trial's name, and its
+            # second run makes all the calls.
             calls = sum(int(trial["trial"].split(":")[1]) + CHANGES for trial in trials) + 2 * CHANGES
             call = timed(side.estate, *COMMAND)[0] / CHANGES
             figures.append((whole / len(trials), (whole - calls * call) / len(trials)))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Prints how long requests to localhsm serve take, and what happens with many: see docs/design/performance.md."""
+"""Measures the request latency of 'localhsm serve', and its behavior under load. See docs/design/performance.md."""
 
 import base64
 import concurrent.futures
@@ -33,7 +33,7 @@ def in_cbor(operation, members):
 
 
 def request(port, operation, count, protocol=in_json, **members):
-    """A client that has started."""
+    """Starts a client process that sends the request 'count' times, and returns the process."""
     path, headers, body = protocol(operation, members)
     with tempfile.TemporaryFile() as file:
         file.write(f"POST {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {HEADERS['Authorization']}\r\n"
@@ -50,18 +50,18 @@ def microseconds(client):
 
 
 def memory(process, kind="VmRSS"):
-    """Resident, in KiB; VmHWM is the peak."""
+    """Returns a process's resident memory in KiB. Pass kind="VmHWM" for the peak."""
     with open(f"/proc/{process.pid}/status", encoding="utf-8") as file:
         return int(next(line for line in file if line.startswith(kind)).split()[1])
 
 
 def processor_time(process):
-    """Of all its threads, in microseconds."""
-    return time.clock_gettime(~process.pid << 3 | 2) * 1e6  # as clock_getcpuclockid(3)
+    """Returns the CPU time of all of a process's threads, in microseconds."""
+    return time.clock_gettime(~process.pid << 3 | 2) * 1e6  # This computes the same clock ID as clock_getcpuclockid(3).
 
 
 def median_with_pauses(port, members):
-    """Of a client that waits between its requests, so that the server has to wake up for each."""
+    """Returns the median latency in microseconds when the client pauses, so that each request wakes the server."""
     end, times = connect(port), []
     for _ in range(COUNT // 10):
         time.sleep(0.002)
@@ -92,7 +92,7 @@ def beside_slow_requests(port, encrypt):
 
 
 def both_logs(estate, server, encrypt):
-    """The settings take turns, so that a busy machine slows both."""
+    """Compares the CPU time of Encrypt under both log settings, alternating them to even out system load."""
     used = {"changes": [], "full": []}
     for _ in range(5):
         for logs, times in used.items():
@@ -106,7 +106,7 @@ def both_logs(estate, server, encrypt):
 
 
 def both_protocols(server, operation, members):
-    """They take turns, too."""
+    """Compares an operation's CPU time with JSON and with CBOR, alternating them to even out system load."""
     used = {in_json: [], in_cbor: []}
     for _ in range(25):
         for protocol, times in used.items():

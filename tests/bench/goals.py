@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Prints the times of session keys and of short operations, and counts of SQL statements, each with its goal.
+"""Compares the times of session key operations and short commands, and SQL statement counts, with their goals.
 
 usage: goals.py [ROUNDS]
 
-Times are medians of rounds in which both sides take turns. Measure a build without sanitizers, on an idle machine.
+Times are medians over rounds in which localhsm and the reference implementation alternate. Use a build without
+sanitizers, on an idle machine.
 """
 
 import glob
@@ -15,7 +16,7 @@ import sql_trace
 from bench import GENERATE, OPERATIONS, PAIRS, Bench, title
 
 SOFTOKN = ("/usr/lib/*/libsoftokn3.so", "/usr/lib/*/nss/libsoftokn3.so", "/usr/lib64/libsoftokn3.so")
-SESSION_KEYS = 2000  # in a round: enough for several checkpoints
+SESSION_KEYS = 2000  # Keys per round. This is enough to trigger several WAL checkpoints.
 COMMANDS = 3000
 
 

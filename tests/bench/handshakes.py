@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""Makes full TLS handshakes with several nginx in turn, and prints how many each can serve in a second of processor
-time. Unlike the time of the clock, that leaves out the client and other work of the machine.
+"""Measures how many full TLS handshakes each of several nginx servers completes per second of CPU time.
 
-usage: handshakes.py DIRECTORY...    each with nginx.pid and s.sock; the others are compared with the first
+Unlike elapsed time, the server's CPU time excludes the client and other load on the machine.
+
+usage: handshakes.py DIRECTORY...
+
+Each directory must contain a server's nginx.pid and s.sock. The first server is the baseline for comparison.
 """
 
 import pathlib
@@ -12,7 +15,7 @@ import statistics
 import sys
 
 ROUNDS, HANDSHAKES = 15, 40
-# With TLS 1.3 nginx prefers its EC key.
+# There is no RSA case for TLS 1.3, because nginx then prefers its EC key.
 CASES = {
     "TLS 1.2, RSA with 2048 bits": (ssl.TLSVersion.TLSv1_2, "ECDHE-RSA-AES128-GCM-SHA256"),
     "TLS 1.2, P-256": (ssl.TLSVersion.TLSv1_2, "ECDHE-ECDSA-AES128-GCM-SHA256"),
@@ -42,7 +45,7 @@ def main(servers):
         context = ssl.create_default_context(cafile=servers[0] / "trusted.crt")
         context.maximum_version = version
         context.set_ciphers(ciphers)
-        # A slow key exchange would hide the cost of the signature.
+        # Use a fast curve, because a slow key exchange would hide the cost of the signature.
         context.set_ecdh_curve("prime256v1")
         rounds = [[rate(server, context) for server in servers] for _ in range(ROUNDS)]
         rates = [statistics.median(column) for column in zip(*rounds)]

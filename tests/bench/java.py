@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints how long operations take with the JCE provider and the PKCS #11 library: see docs/design/performance.md."""
+"""Compares operation times in the JCE provider and the PKCS #11 library. See docs/design/performance.md."""
 
 import os
 import statistics
@@ -7,7 +7,8 @@ import statistics
 from lab import PASSWORD, Lab
 
 JDK, CLASSES, BESIDE, PKCS11 = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "CLASSES", "BESIDE", "PKCS11"))
-# The name of an operation, how many take about as long as a round of Timing.java, and its title.
+# Each entry is an operation's name, its repeat count, and its title. The counts make a PKCS #11 run take about as long
+# as one round of Timing.java.
 OPERATIONS = (("ecdsa", 1000, "Sign, P-256"), ("rsa", 60, "Sign, RSA with 2048 bits"),
               ("gcm", 3000, "Encrypt 1 KiB, AES-GCM"))
 USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD, "BESIDE_PIN": f"alice:{PASSWORD}"}

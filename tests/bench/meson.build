@@ -1,4 +1,4 @@
-# meson test -C build --benchmark
+# This file defines the benchmarks. Run them with: meson test -C build --benchmark
 
 beside = executable('beside', 'beside.c',
   dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Plans for a full cluster, each beside a verbose key list of it. Prints medians, ratios and peak memory.
+"""Benchmarks 'localhsm plan' on a full cluster, against 'key list --verbose'.
+
+Prints median times, ratios, and peak memory use.
 
 usage: plan.py [ROUNDS]
 """
@@ -12,7 +14,7 @@ import lab
 
 COLLECT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../scripts/collect")
 
-# Room for the transport keys, so that every key gets as far as a route.
+# Leave space for the temporary wrapping keys, so that the plan can choose a migration method for every key.
 KEYS = bench.FULL - 3
 LIST = ["cloudhsm-cli", "key", "list", "--verbose", "--max-items", str(KEYS)]
 

@@ -1,13 +1,17 @@
 #!/usr/bin/env python3
-"""A whole run of migrate.sh to an unrelated cluster, side by side with the same wraps and unwraps in two bare sessions.
+"""Benchmarks a full run of migrate.sh to an unrelated cluster, against the same wraps and unwraps in cloudhsm-cli.
 
 usage: runbook.py [ROUNDS [KEYS...]]
 
-The keys belong to 10 users. One estate has only AES keys. The mixed one has equal numbers of AES keys with blanks in
-their labels, HMAC keys and EC pairs. The run includes its preflight, proofs and final lists. The bare sessions make the
-same transport pair for each user, and check nothing. Memory is the greatest sum of the proportional set sizes of all
-processes of the run. Measure a build without sanitizers, on an idle machine. On a busy one, only the ratio of the
-processor times has a meaning. LOCALHSM_TEST_ESTATES=mixed or AES chooses one estate.
+The keys belong to 10 users. The "AES" workload has only AES keys. The "mixed" workload has equal numbers of AES keys
+with spaces in their labels, HMAC keys, and EC key pairs. To run only one workload, set LOCALHSM_TEST_ESTATES to its
+name.
+
+The time for migrate.sh includes its preflight checks, key verification, and final inventory. The baseline uses plain
+interactive sessions, which create the same transport key pair for each user but check nothing. Memory use is the peak
+total proportional set size (PSS) of migrate.sh and its child processes.
+
+Use a build without sanitizers, on an idle machine. On a busy machine, only the ratio of CPU times is meaningful.
 """
 
 import concurrent.futures
@@ -24,7 +28,7 @@ from lab import PASSWORD
 
 USERS = [f"user{number}" for number in range(10)]
 OAEP = "--hash-function sha256 --mgf mgf1-sha256"
-# For each estate, the commands that are repeated to fill it, and the types of the keys that each makes.
+# For each workload, the commands that are repeated to create its keys, and the key types that each command creates.
 ESTATES = {
     "AES": {"key generate-symmetric aes --label {0} --key-length-bytes 32": ["aes"]},
     "mixed": {
@@ -45,7 +49,7 @@ def session(estate, cluster, user, lines):
 
 
 def prepare(made, name, keys):
-    """Returns the estate, its two clusters, and the reference and type of each user's keys."""
+    """Sets up a workload. Returns the estate, both cluster IDs, and each user's key references and types."""
     estate = lab.Estate(made, f"{name}{keys}")
     types = [each for made_types in ESTATES[name].values() for each in made_types]
     repeats = keys // len(USERS) // len(types)
@@ -66,7 +70,7 @@ def prepare(made, name, keys):
 
 
 def timed(function, *arguments):
-    """Elapsed seconds, and the processor seconds of the programs."""
+    """Calls the function, and returns the elapsed time and the CPU time of its child processes, in seconds."""
     begin, used = time.perf_counter(), sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
     function(*arguments)
     return time.perf_counter() - begin, sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - used
@@ -92,7 +96,7 @@ def bare(estate, source, destination, references):
 
 
 def kilobytes(pid):
-    """Of the process and its descendants."""
+    """Returns the proportional set size of a process and its descendants, in KiB."""
     try:
         with open(f"/proc/{pid}/smaps_rollup", encoding="ascii") as file:
             own = sum(int(line.split()[1]) for line in file if line.startswith("Pss:"))
@@ -109,7 +113,7 @@ def runbook(estate):
 
 
 def megabytes(estate):
-    """In a run of its own, because looking slows the processes."""
+    """Returns the peak memory use of migrate.sh in MB. This needs a separate run, because sampling slows the script."""
     peak = 0
     estate.restore()
     with concurrent.futures.ThreadPoolExecutor() as pool:

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Prints the tables of "Shared estates" in docs/design/performance.md: PostgreSQL side by side with SQLite.
+"""Compares PostgreSQL with SQLite storage, and prints the "Shared estates" tables of docs/design/performance.md.
 
 usage: shared.py [targets] [load] [estates] [large]
 
-All sides begin with the same snapshot, and take turns in each round. Figures are medians. Measure a build without
-sanitizers, on an idle machine.
+All configurations start from the same snapshot, and alternate in each round. The results are medians. Use a build
+without sanitizers, on an idle machine.
 """
 
 import collections
@@ -33,7 +33,7 @@ LOAD_ROUNDS, LOAD_SECONDS = 3, 0.5
 ESTATES = (1, 10, 100)
 LARGE = 16_000
 SIGN = "cloudhsm-cli crypto sign ecdsa --key-filter attr.label=ec --hash-function sha256 --data bQ=="
-# The same, as a user whose password has the standard cost.
+# Credentials for a user whose password is hashed at the standard cost instead of the fast one.
 CAROL = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"carol:{lab.PASSWORD}"}
 ENCRYPT = {"KeyId": "alias/bench", "Plaintext": "A" * 1364}
 SIDES = ("SQLite", "PostgreSQL", "With delay")
@@ -54,7 +54,7 @@ def medians(measure, sides, rounds=ROUNDS):
 
 
 def round_trip(directory):
-    """Seconds until the server at a socket answers a Sync message."""
+    """Returns the median round-trip time in seconds to the PostgreSQL socket in 'directory'."""
     def ask(message):
         begin, answer = time.perf_counter(), b""
         end.sendall(message)
@@ -70,14 +70,15 @@ def round_trip(directory):
 
 
 class World:
-    """A server, a slow way to it, and a snapshot with 100 keys from which estates are made."""
+    """The benchmark environment: a PostgreSQL server, a proxy that adds latency, and a snapshot with 100 keys."""
 
     def __init__(self, stack):
         self.count = 0
         self.lab = stack.enter_context(lab.Lab())
         self.bench = Bench(self.lab)
         self.snapshot = self.prepare(self.bench)
-        self.server = stack.enter_context(postgres.Server({"shared_buffers": "128MB"}))  # the default
+        # 128 MB is PostgreSQL's default for shared_buffers.
+        self.server = stack.enter_context(postgres.Server({"shared_buffers": "128MB"}))
         self.far_dir = self.lab.dir
         self.far_url = self.server.url.replace(self.server.dir, self.far_dir)
         sockets = [os.path.join(directory, pg_trace.SOCKET) for directory in (self.far_dir, self.server.dir)]
@@ -101,7 +102,7 @@ class World:
         return f"n{self.count}"
 
     def on(self, estate):
-        """A Bench that runs its programs on this host."""
+        """Returns a copy of the Bench object that runs its programs against 'estate'."""
         host = copy.copy(self.bench)
         host.estate = estate
         return host
@@ -113,7 +114,7 @@ class World:
         return self.on(estate)
 
     def share(self, host):
-        """Returns the seconds that it took."""
+        """Moves a host's data to PostgreSQL with 'localhsm share', and returns the elapsed seconds."""
         return host.cost("localhsm", "share", "--database", self.server.url, "--invitation", "team.json", "--name",
                          self.name()).seconds
 
@@ -126,11 +127,11 @@ class World:
         return self.on(pg_trace.join(first.estate.path("team.json"), self.lab, self.name(), url))
 
     def sides(self):
-        """A host of each side. Each has an estate of its own."""
+        """Returns three independent hosts, which use SQLite, PostgreSQL, and PostgreSQL with added latency."""
         return Sides(self.local(), self.shared(), self.join(self.shared(), self.far_url))
 
 
-# Seconds for one operation of a host.
+# The following helpers measure the time of one operation on a host, in seconds.
 
 def command(line, user=lab.ALICE):
     return lambda host: statistics.median(host.cost(*line.split(), user=user).seconds for _ in range(3))
@@ -148,7 +149,7 @@ def encrypt(host):
 SIGNING, MAKING = library("ecdsa", 500), library("generate", 20)
 
 
-# Operations per second of several hosts together.
+# The following helpers measure the combined operations per second of several hosts.
 
 def library_rate(operation, hosts):
     env = {"BESIDE_PIN": lab.ALICE["CLOUDHSM_PIN"]}
@@ -165,7 +166,7 @@ def library_rate(operation, hosts):
 
 
 def encrypt_rate(hosts):
-    """Each host has a server and a client."""
+    """Returns the total KMS Encrypt calls per second, with one server and one client on each host."""
     def run(count):
         begin = time.perf_counter()
         for client in [request(server.port, "Encrypt", count, **ENCRYPT) for server in servers]:
@@ -181,7 +182,7 @@ def encrypt_rate(hosts):
 KEY_RATE = functools.partial(library_rate, "generate")
 
 
-# The tables.
+# The following functions print the result tables.
 
 def print_times(world):
     sides = world.sides()
@@ -220,7 +221,10 @@ def print_targets(world):
 
 def print_load(world):
     def crowds():
-        """One host and ten hosts, for each side. Those of SQLite are processes with one directory."""
+        """Yields a group of one host and a group of ten hosts for each storage configuration.
+
+        With SQLite, the hosts are processes that share one directory.
+        """
         yield from ([world.local()] * count for count in (1, HOSTS))
         for url in (world.server.url, world.far_url):
             for count in (1, HOSTS):
@@ -248,7 +252,10 @@ def print_load(world):
 
 
 def print_estates(world):
-    """Each row has a fresh SQLite estate beside it, as the machine's speed varies."""
+    """Prints timings as more estates (simulated AWS accounts) share one database.
+
+    Each row is compared with a new SQLite measurement, because the machine's speed varies over time.
+    """
     title("Estates", "Database", "`share`", "A single `crypto sign`", "`C_Sign`", "KMS `Encrypt`", "`C_GenerateKey`",
           "Keys per second, with delay")
     firsts = []

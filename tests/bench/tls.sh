@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# TLS handshakes of nginx through the engine and the provider, beside key files with the same keys.
+# Compares the TLS handshake rate of nginx with the OpenSSL engine, with the OpenSSL provider, and with the same keys in
+# plain files.
 bench=$(dirname -- "$(realpath -- "$0")")
 # shellcheck source=tests/applications/servers.sh
 . "$bench/../applications/servers.sh" provider

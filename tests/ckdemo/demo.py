@@ -1,4 +1,8 @@
-"""What the tests of ckdemo share. Answers are written on one line, divided by blanks."""
+"""Helpers for the tests of ckdemo, the menu-driven PKCS #11 tool for Luna HSMs.
+
+Tests write their responses to ckdemo's prompts as one string, separated by spaces. For example, "45 16 32" selects menu
+entry 45 (generate a key), key type 16 (AES), and a length of 32 bytes.
+"""
 
 import re
 
@@ -32,7 +36,10 @@ class DemoTest(lab.LabTest):
         return self.estate.run("ckdemo", stdin="".join(word + "\n" for word in answers.split()), **more)
 
     def demo(self, answers, last="OK"):
-        """The output of a session in which every entry succeeds, and the last ends with this code."""
+        """Runs a ckdemo session and returns its output.
+
+        The last menu entry must return the PKCS #11 code 'last', and all other entries must succeed.
+        """
         text = self.feed(f"{self.login} {answers} 0", check=True).stdout
         self.assertEqual(codes(text), ["OK"] * (text.count("Enter your choice") - 2) + [last], answers)
         self.assertNotIn("Please enter", text)

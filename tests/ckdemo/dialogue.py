@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""ckdemo on a pipe and on a terminal. --update writes entries.out again: read the difference."""
+"""Tests ckdemo's prompts and output, both through a pipe and on a terminal.
+
+Pass --update to regenerate the expected output in entries.out, and then review the diff.
+"""
 
 import os
 import pathlib
@@ -12,7 +15,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 APPENDIX = HERE.parents[1] / "scripts" / "runbooks" / "classic-appendix.txt"
 UPDATE = "--update" in sys.argv
 
-# One session with each entry: its success, its refusal, and "?" as an answer that it does not take.
+# Input for one session that uses every menu entry. It covers successful calls, failing calls, and the invalid response
+# "?".
 ENTRIES = f"""
     2   3 1 password   4   13   26 6   44 3 message   62 1   7 password   18   90   10   14
     1 ? 9 1   1 1 3 1   3 ? 1 mistaken   3 0 password   3 2 password   3 1 password   3 1 password   13
@@ -43,7 +47,7 @@ class DialogueTest(DemoTest):
         text = self.feed(ENTRIES, check=True).stdout
         tried = {entry.split()[0] for entry in re.split(r"\s{3,}", ENTRIES.strip())}
         self.assertLessEqual(set(re.findall(r"\( ?(\d+)\) ", text)), tried)
-        # The appendix has these two lists.
+        # Omit the attribute and mechanism lists, because test_appendix_on_a_terminal() checks them.
         lines = settled(re.sub(r" 0 - CKA_CLASS.*?SHA256|\[1\]DES-ECB.*?SET_OAEP", "(list)", text, flags=re.S))
         if UPDATE:
             (HERE / "entries.out").write_text("\n".join(lines) + "\n")

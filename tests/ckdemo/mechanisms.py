@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each mechanism of ckdemo, with OpenSSL as the judge."""
+"""Tests each cryptographic mechanism of ckdemo by comparing its results with OpenSSL's."""
 
 import os
 

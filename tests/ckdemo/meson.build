@@ -1,4 +1,4 @@
-# Keys in Luna partitions, through the menu of ckdemo.
+# These tests use keys in Luna partitions through ckdemo's menu.
 
 foreach name : ['dialogue', 'mechanisms', 'rules']
   test('ckdemo-' + name, python, args: files(name + '.py'),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The rules of a Luna partition and of an HA group, as ckdemo meets them."""
+"""Uses ckdemo to test the rules that Luna partitions and high-availability (HA) groups enforce."""
 
 import re
 
@@ -93,7 +93,7 @@ class PartitionTest(DemoTest):
 
 
 class GroupTest(DemoTest):
-    """Slots 1 and 2 are the members, and slot 3 is the group."""
+    """Tests an HA group. Slots 1 and 2 are the member partitions, and slot 3 is the group's virtual slot."""
 
     def group(self, *options):
         self.add_appliance(*options)

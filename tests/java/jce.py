@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the Java programs of src/, and the JDK's tools, with the JCE provider."""
+"""Tests the JCE provider by running the Java programs in src/ and the JDK's keytool and jarsigner."""
 
 import filecmp
 import glob
@@ -20,7 +20,7 @@ from sharing import local_only
 
 JDK, JAR, CLASSES = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "JAR", "CLASSES"))
 USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD}
-# Tls comes before KeyStores, which leaves two keys with one label.
+# Tls must run before KeyStores, because KeyStores leaves behind two keys with the same label.
 SERVICES = ("Tls", "Generation", "Gcm", "Blocks", "Codes", "Ecdsa", "Rsa", "AesWrapping", "RsaWrapping", "Derivation",
             "Edwards", "Mldsa", "KeyStores")
 JVM = ("-ea", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "--enable-native-access=ALL-UNNAMED")
@@ -33,7 +33,7 @@ class JavaTest(unittest.TestCase):
         cls.addClassCleanup(cls.lab.close)
 
     def start(self, recipe=None):
-        """Without a recipe nothing is configured, and the home is empty."""
+        """Sets up the prebuilt environment named 'recipe'. Without one, nothing is configured and HOME is empty."""
         self.estate = self.lab.estate(recipe or "none")
         self.temporary, self.home = self.estate.path("tmp"), self.estate.path("home")
         os.mkdir(self.temporary)
@@ -43,7 +43,7 @@ class JavaTest(unittest.TestCase):
         self.options = []
 
     def words(self, *words):
-        """Options for the JVM, and names of programs, in any order."""
+        """Returns a java command line. The arguments are JVM options and test program names, in any order."""
         options = [word for word in words if word.startswith("-")]
         return [f"{JDK}/bin/java", *JVM, f"-Djava.io.tmpdir={self.temporary}", "-cp", CLASSES, *self.options, *options,
                 "Program", *(word for word in words if word not in options)]
@@ -57,7 +57,8 @@ class Services(JavaTest):
     def setUp(self):
         self.start()
         if self.estate.schema:
-            # A throw-away estate is always local. The provider makes its cluster in this empty, shared one.
+            # The provider's temporary databases always use SQLite. To test PostgreSQL, point the provider at this empty
+            # shared database, where it creates its cluster.
             self.options = [f"-Dlocalhsm.jce.estate={self.estate.home}"]
 
     def test_in_both_modes(self):
@@ -97,7 +98,7 @@ class Settings(JavaTest):
                 self.start("hsm2m")
                 self.estate.lab_command("set", *setting)
                 self.assertEqual("1\n", self.java("Tls", "Gcm", "Life").stdout)
-                # The JVM has closed the estate.
+                # An empty write-ahead log shows that the JVM closed the database cleanly.
                 self.assertEqual(0, os.path.getsize(self.estate.database() + "-wal"))
 
 
@@ -144,7 +145,7 @@ class Estates(JavaTest):
         self.start("hsm2m")
         self.assertEqual(1, self.keys_after("Shared", env={**USER, **ALICE}))
         self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=memory", "-Dlocalhsm.jce.strict=true"))
-        # The user's own estate counts only with a configuration for Java.
+        # The provider uses the user's default data directory only after configure-jce has been run.
         os.symlink(self.estate.home, os.path.join(self.home, "localhsm"))
         self.place = {"LOCALHSM_HOME": None, "XDG_STATE_HOME": self.home}
         self.assertEqual(1, self.keys_after())
@@ -157,7 +158,7 @@ class Estates(JavaTest):
         self.assertEqual([3, 3], [self.keys_after("-Dlocalhsm.jce.estate=saved") for _ in range(2)])
         self.assertEqual([1, 2], [self.keys_after("-Dlocalhsm.jce.estate=kept", "-Dlocalhsm.jce.hsms=1")
                                   for _ in range(2)])
-        # Properties come before the environment.
+        # System properties take precedence over environment variables.
         self.assertEqual(3, self.keys_after("-Dlocalhsm.jce.estate=kept", "-DHSM_USER=alice",
                                             f"-DHSM_PASSWORD={PASSWORD}", env={**USER, "HSM_USER": "nobody"}))
 
@@ -321,7 +322,7 @@ class Tools(JavaTest):
 
 
 class Systems(JavaTest):
-    """What the jar needs, and what it says on a system that lacks it."""
+    """Tests the jar's system requirements, and the errors that it reports when they aren't met."""
 
     def setUp(self):
         self.start()
@@ -330,7 +331,8 @@ class Systems(JavaTest):
             jar.extractall(self.unpacked)
         self.library = self.unpacked / "native/libcloudhsm_jce.so"
         self.needs = dict(re.findall("(.*)=(.*)", (self.unpacked / "native/needs.properties").read_text()))
-        # The build's prefix may have an installed library.
+        # Hide the installation directory from the loader, because it might contain an installed copy of the native
+        # library.
         installed = os.environ["LOCALHSM_TEST_LIBDIR"].encode()
         self.patch(self.unpacked / "localhsm/internal/NativeLibrary.class", installed, b"/" * len(installed))
 
@@ -357,7 +359,7 @@ class Systems(JavaTest):
         self.assertNotRegex(listing, "RPATH|RUNPATH")
         newest = max(map(int, re.findall(r"GLIBC_2\.(\d+)", listing)))
         self.assertEqual(f"2.{newest}", self.needs["glibc"])
-        # The libraries of Debian 12 allow it, so only our code could need more.
+        # On Debian 12, the bundled libraries need at most glibc 2.34, so a newer requirement would come from our code.
         if os.confstr("CS_GNU_LIBC_VERSION") == "glibc 2.36":
             self.assertLessEqual(newest, 34)
 

@@ -1,4 +1,4 @@
-# The JCE provider, with BouncyCastle and the JDK's providers as judges.
+# These tests check the JCE provider's results against BouncyCastle and the JDK's providers.
 
 bouncy_castle = ['/usr/share/java/bcprov.jar', '/usr/share/java/bcpkix.jar', '/usr/share/java/bcutil.jar']
 tests_java = has_java and import('fs').exists(bouncy_castle[1])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Luna appliances through lunash: its table, limits, overlapping sessions, and what is stored."""
+"""Tests lunash, the Luna appliance shell: its commands, limits, concurrent sessions, and stored data."""
 
 import concurrent.futures
 import shlex
@@ -10,7 +10,7 @@ from terminal import Terminal
 
 LOGIN = "hsm login -password so-password"
 CREATE = "partition create -password web-password -domain web-domain -force -partition"
-# What an example needs that the recipe does not have.
+# Setup commands that must run before the help example of each of these commands can succeed.
 BEFORE = {
     "audit changePwd": ["audit init -password audit-password -force"],
     "client assignPartition": ["client register -client web -hostname web"],

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""The late dialect on a terminal, the way back, and the list of all keys. The transcripts late.in have more."""
+"""Tests the "late" output variant (dialect) of the Client SDK 3 tools, and switching back to the "early" one.
+
+Also tests that findAllKeys lists the keys of all users. The late.in transcripts cover more of the late variant.
+"""
 
 import pathlib
 import re

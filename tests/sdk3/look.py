@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The look of key_mgmt_util and cloudhsm_mgmt_util: grammar, help, questions, terminals and passwords.
+"""Tests the user interface of key_mgmt_util and cloudhsm_mgmt_util: syntax, help, prompts, and password handling.
 
 usage: look.py LOOK_TOY
 """

@@ -1,4 +1,4 @@
-# The shell of the tools of Client SDK 3, their configuration, and translate.
+# These tests cover the Client SDK 3 tools, their configuration, and 'localhsm translate'.
 
 look_toy = executable('look-toy', 'look-toy.c', link_with: [cli, json, base])
 

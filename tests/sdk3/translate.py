@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs lines of the old tools and their translations, and compares what they do."""
+"""Tests 'localhsm translate' by comparing Client SDK 3 commands with their cloudhsm-cli translations."""
 
 import base64
 import json
@@ -27,14 +27,14 @@ class TranslateTest(lab.LabTest):
         return result.stdout
 
     def old(self, line):
-        """The handles that the command has made."""
+        """Runs a key_mgmt_util command, and returns the handles of the keys that it created."""
         return re.findall(r"(?i)key handle: (\d+)", self.estate.shell(SINGLE + line).stdout)
 
     def new(self, line, status=0):
         return self.estate.shell(self.translate(SINGLE + line, status)).data
 
     def take_keys(self, label, ignored=()):
-        """Deletes the keys that have the label, and returns what they were."""
+        """Deletes the keys with this label, and returns their 'key list' entries without the 'ignored' attributes."""
         keys = self.estate.ask("key", "list", "-v", "--filter", f"attr.label={label}", as_user=ALICE)["matched_keys"]
         self.assertTrue(keys)
         for key in keys:
@@ -141,7 +141,7 @@ exit
         return self.estate.run("cloudhsm_mgmt_util", config, stdin="\n".join(lines) + "\n", check=True).stdout
 
     def line_of(self, old, **blanks):
-        """The translation of a line of a session, with its blanks filled in."""
+        """Translates one interactive command, and replaces its <NAME> placeholders with the keyword arguments."""
         new = self.estate.run("localhsm", "translate", "--users", "5=carol", *old.split()).stdout.strip()
         return re.sub(r"'<(\w+)>'", lambda blank: blanks[blank[1]], new)
 

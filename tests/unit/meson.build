@@ -1,4 +1,5 @@
-# Unit tests: a folder for each layer, and a Check suite in each file. client/wait.c is the test client-wait.
+# The unit tests have a directory for each layer, and one Check suite in each file. Test names combine both:
+# client/wait.c is the test client-wait.
 
 unit_tests = {
   'api': ['api', 'call', 'kms'],
@@ -45,9 +46,9 @@ foreach folder, stems : unit_tests
         c_args: [unit_fixtures, feature == 'apply' ? '-DSCHEMA="@0@"'.format(root / 'share/estate.schema.json') : []],
         link_with: [folder == 'cli' ? toy : [], engine],
         dependencies: [check, cjson, openssl, sqlite, threads, fast_linker]),
-      # A loaded machine under a sanitizer is slow; a hang is a hang at any length.
+      # Use a long timeout, because sanitizer builds are slow on a busy machine. It still catches hangs.
       env: {'CK_DEFAULT_TIMEOUT': '60'} + (folder == 'crypto' ? own_crypto : {}),
-      # It runs everything out of memory at every turn, which takes long.
+      # The crypto-memory test is slow because it makes each memory allocation fail in turn.
       suite: name == 'crypto-memory' ? ['unit', 'long', 'thorough'] : ['unit'],
       timeout: 120)
   endforeach

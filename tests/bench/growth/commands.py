@@ -1,4 +1,4 @@
-"""The series of growth.py for the commands."""
+"""Defines the scaling benchmarks that growth.py runs for the command-line programs."""
 
 import functools
 import json
@@ -15,7 +15,7 @@ SHAREES_MAX = 7
 
 
 def session(estate, lines, login=LOGIN_ALICE):
-    """Every line must succeed."""
+    """Runs the lines in an interactive cloudhsm-cli session, and raises CommandFailed if any line fails."""
     done = estate.session(login, *lines, words=["--cluster-id", estate.clusters["source"]], timeout=None)
     if done.stdout.count('"error_code": 0') != 1 + len(lines):
         failed = [answer for answer in done.answers if answer["error_code"] != 0]
@@ -23,12 +23,12 @@ def session(estate, lines, login=LOGIN_ALICE):
 
 
 def each(estate, size, line, login=LOGIN_ALICE):
-    """Work: a session with the line so many times, and a number in place of {0}."""
+    """Returns a function that runs 'line' in one session 'size' times, with a counter substituted for {0}."""
     return functools.partial(session, estate, [line.format(number) for number in range(size)], login)
 
 
 def command(estate, line, user=None, statuses=(0,), **more):
-    """Work: one process."""
+    """Returns a function that runs 'line' as a separate process and checks its exit status."""
     def work():
         done = estate.run(*line.split(), env=user, timeout=None, **more)
         if done.status not in statuses:
@@ -67,7 +67,7 @@ def token_keys(lab, size, meter):
 
 
 def tools(lab, size, meter):
-    """The destination is a clone that lacks the keys."""
+    """Times localhsm's own commands. Migration commands use a destination clone that doesn't have the keys yet."""
     estate = lab.estate("hsm2m")
     source = estate.clusters["source"]
     backup = estate.newest_backup()
@@ -96,7 +96,7 @@ def tools(lab, size, meter):
 
 
 def missed_keys(lab, size, meter):
-    """One HSM is away while the keys are made."""
+    """Times checking and repairing a cluster in which one HSM was unreachable while the keys were created."""
     estate = lab.estate("hsm2m")
     hsm = estate.lab_command("status").data["clusters"][0]["hsms"][-1]["hsm-id"]
     estate.run("configure-cli", "--disable-key-availability-check", check=True)
@@ -141,7 +141,7 @@ def sdk3_keys(lab, size, meter):
 
 
 def classic_keys(lab, size, meter):
-    """ckdemo logs in, and makes AES keys: first session objects, then token objects."""
+    """Times generating AES keys with ckdemo, first as session objects and then as token objects."""
     estate = lab.estate("luna")
     for name, token in (("session", 0), ("token", 1)):
         answers = f"1 1 1 3 1 password {f'45 16 32 {token} 1 1 1 1 1 1 1 1 ' * size} 26 6 0"

@@ -1,4 +1,4 @@
-"""The series of growth.py for the endpoint, and for the commands that call the same operations."""
+"""Defines the scaling benchmarks that growth.py runs for the HTTP endpoint and the equivalent commands."""
 
 import contextlib
 import json
@@ -12,7 +12,10 @@ PAGE = 50
 
 @contextlib.contextmanager
 def served(estate, meter):
-    """Gives a function that calls KMS, and one that calls CloudHSM. The server's time counts meanwhile."""
+    """Starts a server, and yields two functions that call its KMS and CloudHSM APIs.
+
+    Inside the 'with' block, the meter measures the server's CPU time.
+    """
     with serving.serve(estate) as server, contextlib.closing(serving.connect(server.port)) as end:
         def kms(operation, **members):
             return serving.call(end, operation, **members)

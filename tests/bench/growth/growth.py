@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Prints the processor time of each operation with n things, and with 10 n: see docs/design/performance.md.
+"""Compares the CPU time of each operation with n items and with 10 n items. See docs/design/performance.md.
 
-Fails if ten times the work takes more than 12 times as long, unless the row states its limit.
+Fails if ten times the work takes more than 12 times as long, unless the operation has a documented size limit.
 """
 
 import argparse
@@ -15,7 +15,7 @@ from lab import Lab
 from meter import Meter
 
 RATIO_MAX = 12
-TRIES = 3  # of a series in which a row is too slow
+TRIES = 3  # Maximum number of runs for a benchmark in which an operation scales badly.
 SERIES = {**libraries.SERIES, **commands.SERIES, **endpoint.SERIES}
 
 
@@ -26,7 +26,7 @@ def measure(lab, series, size, wanted):
 
 
 def median_times(tries, operation):
-    """For n and for 10 n."""
+    """Returns the operation's median times with n items and with 10 n items."""
     return [statistics.median(meter.seconds[operation] for meter in meters) for meters in zip(*tries)]
 
 
@@ -47,7 +47,7 @@ def print_row(*cells):
 
 
 def run(lab, name, wanted):
-    """Prints the rows of a series. Returns its row of the summary, and the operations that are too slow."""
+    """Runs one benchmark and prints its results. Returns its summary row and the operations that scale badly."""
     series, tries = SERIES[name], []
     while not tries or (len(tries) < TRIES and too_slow(tries)):
         tries.append([measure(lab, series, size, wanted) for size in (series.n, 10 * series.n)])
@@ -63,7 +63,7 @@ def run(lab, name, wanted):
 
 
 def run_all(lab, names, wanted):
-    """Returns the operations that are too slow."""
+    """Runs the named benchmarks, prints a summary, and returns the operations that scale badly."""
     times = ("Time for n", "Time for 10 n", "Ratio")
     print_head("Series", "n", "Operation", *times, "Limit")
     results = [run(lab, name, wanted) for name in names]

@@ -1,4 +1,4 @@
-"""The series of growth.py for the PKCS #11 library, the OpenSSL engine and provider, and the JCE provider."""
+"""Defines the scaling benchmarks that growth.py runs for the PKCS #11, OpenSSL, and JCE libraries."""
 
 import contextlib
 import ctypes
@@ -22,7 +22,7 @@ LIBRARY = os.environ["LOCALHSM_TEST_PKCS11"]
 HSM_KEYS = 16666
 LOGOUT_LIMIT = "It wipes each key once, at most 16,666 for each HSM"
 SEARCH_LIMIT = "It reads each key once, at most 16,666"
-AES_KEY_WRAP_PAD = 0x210a  # SoftHSM's name for ZERO_PAD
+AES_KEY_WRAP_PAD = 0x210a  # SoftHSM's equivalent of CloudHSM's ZERO_PAD key wrap mechanism.
 SOFTHSM_PIN = "123456"
 OPENSSL = {
     "engine": "engines = all\n[all]\ncloudhsm = hsm\n[hsm]\ndynamic_path = {}\ndefault_algorithms = ALL\n",
@@ -33,7 +33,7 @@ OPENSSL = {
 
 @contextlib.contextmanager
 def logged_in(path, pin, meter):
-    """Gives a session. Its module runs in this process."""
+    """Loads a PKCS #11 module into this process, and yields a logged-in session."""
     module = ck.Module(path)
     module.call("C_Initialize", None)
     try:
@@ -53,7 +53,10 @@ def ours(lab, meter, logs="full"):
 
 
 def calls(session, items, make):
-    """Work that calls functions of a session. make(item) gives their names and arguments, before the clock runs."""
+    """Returns a function that makes a series of PKCS #11 calls in a session.
+
+    make(item) returns the function names and arguments for each item. It is called in advance, so that it isn't timed.
+    """
     library = session.module.library
     prepared = [(getattr(library, name), [ck.ULONG(arg) if isinstance(arg, int) else arg
                                           for arg in (session.handle, *args)])
@@ -72,7 +75,7 @@ def templates(size, type_, prefix):
 
 
 def generating(session, size, token=False):
-    """The work, and the handles that it fills in."""
+    """Returns a function that generates 'size' AES keys, and the list that will receive their handles."""
     keys, mechanism = [ck.ULONG() for _ in range(size)], ck.Mechanism(AES_GEN)
 
     def make(number):
@@ -101,7 +104,7 @@ def use_keys(session, keys, meter):
 
 
 def wrap_keys(session, keys, meter, mechanism=ZERO_PAD, spare=0):
-    """With spare, it then destroys so many keys, and unwraps again."""
+    """Times wrapping and unwrapping. If 'spare' is nonzero, destroys that many keys and times unwrapping again."""
     kek, wrap = session.generate(AES_GEN, {ck.VALUE_LEN: 32, **USES}), ctypes.byref(ck.Mechanism(mechanism))
     wrapped, length, made = ck.buffer(bytes(40)), ck.ULONG(40), ck.ULONG()
     wanted = ck.template(AES_KEY)
@@ -117,7 +120,7 @@ def wrap_keys(session, keys, meter, mechanism=ZERO_PAD, spare=0):
 
 
 def destroying(session, keys):
-    """In any order, and through another session."""
+    """Returns a function that destroys the keys in random order, from a different session."""
     return calls(session.module.open(), random.Random(1).sample(keys, len(keys)),
                  lambda key: [("C_DestroyObject", key)])
 
@@ -151,7 +154,8 @@ def key_pairs(lab, size, meter):
 def sessions(lab, size, meter):
     with ours(lab, meter, "changes") as first:
         module, handles = first.module, [ck.ULONG() for _ in range(size)]
-        slot = ck.Session(module, module.slots()[0])  # C_OpenSession takes a slot where others take a session
+        # Wrap the slot ID in a Session object, because C_OpenSession takes a slot ID in place of a session handle.
+        slot = ck.Session(module, module.slots()[0])
         meter.step("C_OpenSession", calls(slot, handles, lambda handle: [
             ("C_OpenSession", ck.SERIAL_SESSION | ck.RW_SESSION, None, None, ctypes.byref(handle))]))
         opened = [ck.Session(module, handle.value) for handle in handles]
@@ -162,7 +166,7 @@ def sessions(lab, size, meter):
 
 
 def refusals(lab, size, meter):
-    """Each writes two lines to the library's log."""
+    """Times PKCS #11 calls that fail. Each failure writes two lines to the library's log."""
     with ours(lab, meter) as session:
         close = session.module.library.C_CloseSession
         assert all(meter.step("Calls that fail", lambda: [close(ck.ULONG(0)) for _ in range(size)]))
@@ -206,8 +210,8 @@ def softhsm(lab, meter):
 
 
 def with_a_full_hsm(first, meter, wrap):
-    """Returns how often each operation ran, if not once for each key."""
-    size, searches = HSM_KEYS - 2, 10  # and a wrapping key, and the one that is unwrapped
+    """Times operations on a full HSM. Returns the call counts of the operations that don't run once per key."""
+    size, searches = HSM_KEYS - 2, 10  # Leave space for a wrapping key and an unwrapped key.
     session = first.module.open()
     generate, keys = generating(session, size)
     meter.step("C_GenerateKey", generate)
@@ -219,7 +223,7 @@ def with_a_full_hsm(first, meter, wrap):
 
 
 def compare_with_softhsm(lab, wanted):
-    """Prints the time for each key, with as many session keys as an HSM holds."""
+    """Prints the time per key for localhsm and SoftHSM, with enough session keys to fill an HSM."""
     columns = []
     for start, wrap in ((functools.partial(ours, logs="full"), ZERO_PAD),
                         (functools.partial(ours, logs="changes"), ZERO_PAD), (softhsm, AES_KEY_WRAP_PAD)):

@@ -1,11 +1,12 @@
-"""Measures processor time for the series of growth.py."""
+"""Measures CPU time for the scaling benchmarks of growth.py."""
 
 import collections
 import fnmatch
 import resource
 import time
 
-# run(lab, size, meter) does the operations with so many things, in an estate of its own.
+# A Series is one scaling benchmark. Its run(lab, size, meter) function sets up a fresh simulation and times the
+# operations with 'size' items. 'n' is the smaller of the two sizes.
 Series = collections.namedtuple("Series", "n run")
 READS = 3
 
@@ -16,12 +17,15 @@ def children_seconds():
 
 
 def clock_of(process):
-    """The processor time of all threads of a running process, as with clock_getcpuclockid(3)."""
+    """Returns a function that reads a running process's total CPU time, using the clock of clock_getcpuclockid(3)."""
     return lambda: time.clock_gettime(~process.pid << 3 | 2)
 
 
 class Meter:
-    """The member clock says whose time counts: by default, that of the programs that have ended."""
+    """Records the CPU time of named operations.
+
+    The 'clock' attribute selects whose time is measured. By default, it measures child processes that have exited.
+    """
 
     def __init__(self, wanted):
         self.wanted, self.clock = wanted, children_seconds
@@ -35,20 +39,23 @@ class Meter:
             self.seconds[operation] = min(seconds, self.seconds.get(operation, seconds))
 
     def step(self, operation, work):
-        """Work that later operations need, so it runs even if its row is not wanted. Returns its result."""
+        """Times work() and returns its result. It runs even if the operation isn't selected, as later steps need it."""
         before = self.clock()
         result = work()
         self.record(operation, self.clock() - before)
         return result
 
     def row(self, operation, work, limit=None):
-        """Work that can be left out. limit says what bounds it, if it grows faster."""
+        """Times work() if the operation is selected.
+
+        For an operation that may grow faster than linearly, 'limit' describes what bounds its size.
+        """
         if self.wants(operation):
             self.step(operation, work)
         if limit:
             self.limits[operation] = limit
 
     def read(self, operation, work):
-        """Short work that can be repeated. The fastest run counts."""
+        """Times a short, repeatable operation several times, and records the fastest run."""
         for _ in range(READS):
             self.row(operation, work)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Loads the key files that are named, and signs with each. Prints the processor time in seconds."""
+"""Loads each key file named on the command line and signs with it. Prints the total CPU time in seconds."""
 
 import ctypes
 import sys
@@ -30,7 +30,7 @@ def main(paths):
     libc = ctypes.CDLL(None)
     libc.fopen.restype = ctypes.c_void_p
     call("OPENSSL_init_crypto", ctypes.c_uint64(LOAD_CONFIG), None)
-    sign(paths[0])  # which logs in
+    sign(paths[0])  # Sign once before timing starts, because the first use logs in.
     before = time.process_time()
     for path in paths:
         sign(path)
