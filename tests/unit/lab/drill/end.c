@@ -1,4 +1,7 @@
-/* The ends of two runs from one start: what counts as a difference, and how it is worded. */
+/*
+ * Tests how 'localhsm drill' compares the final states of two runs that start from the same state.
+ * Each test checks which differences are reported, and their wording.
+ */
 #include "lab/drill/state.h"
 
 #include "base/text.h"
@@ -38,7 +41,10 @@ static uint64_t add_key(const char *label)
 	return handle;
 }
 
-/* material may be NULL, for random material. The key needs no freeing. */
+/*
+ * Creates a KMS key, with random key material if 'material' is NULL. The caller doesn't need to
+ * free the result.
+ */
 static struct kms_key add_kms_key(const char *description, const unsigned char *material)
 {
 	struct kms_key key = {.region = "us-east-1", .origin = KMS_ORIGIN_EXTERNAL};
@@ -71,7 +77,9 @@ static void add_alias(const char *name, const struct kms_key *key)
 	commit();
 }
 
-/* The start: alice, her keys data and pair, and a key in KMS. */
+/*
+ * Creates the initial state: the user alice, her key "data" and key pair "pair", and one KMS key.
+ */
 static void prepare_start(void)
 {
 	prepare();
@@ -103,7 +111,10 @@ static void teardown_run(void)
 	teardown();
 }
 
-/* What was done so far was the clean run. The next begins at the start, and draws other ids. */
+/*
+ * Saves the current state as the baseline, and restores the initial state for a second run. The
+ * random number generator continues, so the second run gets different IDs.
+ */
 static void run_again(void)
 {
 	struct fixed later = machine;
@@ -115,7 +126,10 @@ static void run_again(void)
 	log_in("alice", ROLE_CRYPTO_USER);
 }
 
-/* A line for each difference, with CLUSTER and KMS-ID for the ids of the start. */
+/*
+ * Asserts that the differences from the baseline match 'wanted', one per line. CLUSTER and KMS-ID
+ * stand for the IDs of the initial cluster and KMS key.
+ */
 static void expect(const char *wanted)
 {
 	struct drill_differences differences;
@@ -149,7 +163,7 @@ static void expect(const char *wanted)
 	pool_done(&pool);
 }
 
-/* NULL: every HSM gets the writes again. */
+/* Makes 'hsm' silently drop writes. If 'hsm' is NULL, all HSMs accept writes again. */
 static void lose_writes(const struct hsm_view *hsm)
 {
 	size_t cleared;
@@ -204,7 +218,10 @@ static void add_certificate(const char *label, const char *value)
 	bytes_done(&certificate.attributes);
 }
 
-/* Makes one of each thing that has a generated id, and writes the ids into texts. */
+/*
+ * Creates one resource of each type that has a generated ID, and uses those IDs in labels and
+ * descriptions.
+ */
 static void make_new_things(const char *key_id, char cluster[RESOURCE_ID_MAX + 1])
 {
 	char text[128], reference[KEY_REFERENCE_SIZE];

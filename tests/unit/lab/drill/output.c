@@ -1,4 +1,4 @@
-/* The results of a made-up drill, in each format. */
+/* Tests the report of 'localhsm drill' in each output format, using fabricated results. */
 #include "lab/drill.h"
 
 #include "base/bytes.h"
