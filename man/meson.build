@@ -1,4 +1,4 @@
-# Man pages. Most are made from the tables of the programs and the list of errors.
+# Builds the man pages. Most are generated from the programs' command tables and from the list of errors.
 
 # The output is a directory, because only the programs know which pages they have.
 man_pages = [custom_target('man-programs',

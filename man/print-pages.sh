@@ -1,5 +1,5 @@
 #!/bin/sh
-# Replaces the man pages in FOLDER with those of the programs.
+# Generates the man pages of each PROGRAM in FOLDER, after deleting the old pages.
 # usage: print-pages.sh FOLDER PROGRAM...
 set -eu
 

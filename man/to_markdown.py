@@ -130,7 +130,7 @@ class Converter:
         blocks = self.blocks(body)
         if not title:
             return list_item("- ", blocks)
-        # Only a paragraph can continue the line of the term.
+        # Only a paragraph can be joined to the term with a line break. A code block or list must start a new block.
         if blocks and not blocks[0].startswith(("```", "- ", "1. ")):
             return list_item("- ", [f"**{title}**<br>\n{blocks[0]}", *blocks[1:]])
         return list_item("- ", [f"**{title}**", *blocks])
@@ -141,7 +141,7 @@ def list_item(marker: str, blocks: list[str]) -> str:
 
 
 def convert(page: str, source: str, pages: Collection[str]) -> str:
-    """Returns the Markdown for a page's mdoc source. The header and footer are omitted: they name the system."""
+    """Converts a page's mdoc source to Markdown. The header and footer are omitted because they name the host's OS."""
     html = subprocess.run(["mandoc", "-T", "html", "-O", "fragment"], input=source, stdout=subprocess.PIPE,
                           check=True, encoding="utf-8").stdout
     name_section, *sections = fromstring(f"<body>{html}</body>").findall("div/section")

@@ -1,39 +1,43 @@
-# What the jar and the tarball need to know about the libraries that they carry. Sourced by sh.
+# Shell functions that find the dependencies and licenses of the libraries bundled in the jar and the tarball. Source
+# this file from sh.
 # shellcheck shell=sh
 
-# without_c_library: of the names on standard input, those that the C library does not provide.
+# Filters the library names on standard input, and drops the ones that are part of the C library.
 without_c_library() {
 	sed -E '/^(lib(c|m|dl|rt|pthread|resolv)\.so|libc\.musl|ld-linux|ld64\.so)/d'
 }
 
-# needed_libraries FILE...: the shared libraries that the files name, except the C library.
+# needed_libraries FILE...: prints the shared libraries that the files link to directly, except the C library.
 needed_libraries() {
 	LC_ALL=C readelf --dynamic -- "$@" | sed -n 's/.*(NEEDED).*\[\(.*\)\]$/\1/p' | without_c_library | sort -u
 }
 
-# needed_glibc FILE...: the oldest glibc that has all their symbol versions. Nothing for another C library.
+# needed_glibc FILE...: prints the oldest glibc version that can load all the files. Prints nothing if they use a
+# different C library.
 needed_glibc() {
 	LC_ALL=C readelf --wide --version-info -- "$@" |
 		sed -n -e 's/GLIBC_ABI_DT_RELR/GLIBC_2.36/' -e 's/GLIBC_ABI_[A-Z0-9_]*/GLIBC_2.42/' \
 			-e 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort -V | tail -n 1
 }
 
-# add_debian_licence DIRECTORY FILE: dpkg can know a file of /usr/lib as one of /lib.
+# add_debian_licence DIRECTORY FILE: copies the license of the Debian package that owns FILE into DIRECTORY. Both paths
+# are searched because dpkg may record a file in /usr/lib under /lib.
 add_debian_licence() {
 	owner=$(dpkg-query --search "$2" "${2#/usr}" 2>/dev/null | sed -n '/^diversion /d; s/: .*//p' | head -n 1)
 	copyright=/usr/share/doc/${owner%:*}/copyright
 	[ -n "$owner" ] && cp -L "$copyright" "$1/${owner%:*}.txt" || return
-	# Debian's files refer to these texts instead of quoting them.
+	# Debian's copyright files refer to common licenses instead of quoting them, so copy those licenses too.
 	grep -o '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' "$copyright" | sort -u | while read -r text; do
 		[ ! -f "$text" ] || cp -L "$text" "$1/"
 	done
-	# The fields are dpkg's.
+	# dpkg-query, not the shell, expands the fields in this format.
 	# shellcheck disable=SC2016
 	origin=$(dpkg-query --show --showformat '${source:Package} ${source:Version}' "$owner")
 	echo "${2##*/}: licence in ${owner%:*}.txt, built from the source package $origin" >>"$1/NOTICE"
 }
 
-# add_rpm_licence DIRECTORY FILE: the licence can be in another package of the same source.
+# add_rpm_licence DIRECTORY FILE: copies the license of the RPM package that owns FILE into DIRECTORY. The license can
+# be in any package that was built from the same source RPM.
 add_rpm_licence() {
 	origin=$(rpm --query --queryformat '%{SOURCERPM}' --file "$2" 2>/dev/null) || return
 	owner=${origin%-*-*}
@@ -45,7 +49,8 @@ add_rpm_licence() {
 	echo "${2##*/}: licence in $owner.txt, built from the source package $origin" >>"$1/NOTICE"
 }
 
-# add_licence DIRECTORY FILE: copies the licence of a library of the system, and names its source in NOTICE.
+# add_licence DIRECTORY FILE: copies the license of the system library FILE into DIRECTORY, and records the library's
+# source package in NOTICE.
 add_licence() {
 	if [ ! -f "$1/NOTICE" ]; then
 		system=$(sed -n 's/^PRETTY_NAME="\(.*\)"$/\1/p' /etc/os-release 2>/dev/null) || system=

@@ -1,11 +1,10 @@
-# The links that make /opt/cloudhsm look as the Client SDK of AWS leaves it. Sourced by debian/client-host and by
-# link-opt, which set these:
+# Creates and removes the symbolic links that give /opt/cloudhsm the layout of AWS's Client SDK. debian/client-host and
+# link-opt source this file, and set these variables:
 #
-#   root      the directory that stands for /; usually empty
+#   root      the directory to use instead of /; usually empty
 #   host      /opt/cloudhsm
-#   ours      the directory with our bin, lib and java
-#   headers   the directory with our headers
-#
+#   ours      the directory that contains our bin, lib, and java directories
+#   headers   the directory that contains our headers
 # shellcheck shell=sh disable=SC2154
 
 is_there() {
@@ -19,7 +18,8 @@ is_our_link() {
 	return 1
 }
 
-# Any program that is not ours: the Client SDK has others, too, and may have come without dpkg.
+# Succeeds if the bin directory contains any file that isn't one of our links. The Client SDK has programs that we don't
+# provide, and it may have been installed without dpkg.
 has_other_client() {
 	for file in "$root$host/bin"/*; do
 		if is_there "$file" && ! is_our_link "$file"; then
@@ -29,7 +29,7 @@ has_other_client() {
 	return 1
 }
 
-# link_into DIRECTORY FILE: if the package has the file, and its name is free there.
+# link_into DIRECTORY FILE: links FILE into DIRECTORY, unless FILE is missing or its name is already in use there.
 link_into() {
 	if is_there "$2" && ! is_there "$1/${2##*/}"; then
 		mkdir -p "$1"
@@ -44,18 +44,19 @@ link_client() {
 	for file in "$root$ours"/lib/libcloudhsm_*.so "$root$ours/lib/cloudhsm.so"; do
 		link_into "$root$host/lib" "$file"
 	done
-	# One by one: dpkg would follow a link to the directory when it unpacks the Client SDK.
+	# Link the headers individually. If we linked the directory, dpkg would follow the link when it unpacks the
+	# Client SDK.
 	for name in cloudhsm_pkcs11_vendor_defs.h cryptoki.h p11-kit pkcs11.h pkcs11f.h pkcs11t.h; do
 		link_into "$root$host/include/pkcs11" "$root$headers/$name"
 	done
-	# The jar of an earlier version has another name.
+	# Remove dangling links left by an upgrade, because the jar's file name includes the version.
 	for link in "$root$host/java"/*; do
 		! is_our_link "$link" || is_there "$root$(readlink -- "$link")" || rm -- "$link"
 	done
 	for file in "$root$ours"/java/cloudhsm-jce-*.jar; do
 		link_into "$root$host/java" "$file"
 	done
-	# Where OpenSSL looks for engines and providers, on Debian and on Red Hat's systems.
+	# Link into the directories where OpenSSL looks for engines and providers on Debian and Red Hat systems.
 	for dir in "$root"/usr/lib/*/engines-3 "$root"/usr/lib/*/ossl-modules "$root"/usr/lib64/engines-3 \
 		"$root"/usr/lib64/ossl-modules; do
 		[ ! -d "$dir" ] || link_into "$dir" "$root$ours/lib/${dir##*/}/cloudhsm.so"

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Completes an installed prefix of a build with -Dportable=true, and packs it as NAME.tar.gz in the current directory.
+# Adds the bundled libraries and their licenses to PREFIX, and packs it as NAME.tar.gz in the current directory. PREFIX
+# must contain an installed build that was configured with -Dportable=true.
 #
 # usage: make-tarball.sh PREFIX NAME
 #        make-tarball.sh --check-system    fails if the libraries of this system are too new for the tarball
@@ -16,7 +17,7 @@ fail() {
 	exit 1
 }
 
-# check_glibc FILE...
+# check_glibc FILE...: fails if a file requires a glibc version newer than $oldest_glibc.
 check_glibc() {
 	too_new=
 	for file; do
@@ -30,7 +31,7 @@ check_glibc() {
 ${too_new}Build it on Debian 12, or in its container image."
 }
 
-# library_file MODULE NAME: the file in the directory that pkg-config names.
+# library_file MODULE NAME: prints the path of the file NAME in the library directory of a pkg-config module.
 library_file() {
 	echo "$(pkg-config --variable libdir "$1")/$2"
 }
@@ -41,13 +42,13 @@ check_system() {
 		"$(library_file libmicrohttpd libmicrohttpd.so)" "$(library_file libcbor libcbor.so)"
 }
 
-# loaded_libraries PROGRAM...: the paths of all that the programs load, except the C library.
+# loaded_libraries PROGRAM...: prints the paths of the shared libraries that the programs load, except the C library.
 loaded_libraries() {
 	LC_ALL=C ldd "$@" | sed -n 's/^\t\([^ ]* => .*\)/\1/p' | without_c_library | sed 's/.* => //; s/ (0x.*//' | sort -u
 }
 
 add_private_libraries() {
-	# The programs load it only when a server starts, so ldd does not list it.
+	# ldd doesn't list libmicrohttpd, because the programs load it only when the HTTP server starts.
 	microhttpd=$(library_file libmicrohttpd libmicrohttpd.so.12)
 	{ echo "$microhttpd" && loaded_libraries "$prefix"/bin/* "$microhttpd"; } | while read -r library; do
 		cp -L -- "$library" "$prefix/lib/private/"
@@ -55,16 +56,16 @@ add_private_libraries() {
 	done
 }
 
-# The jar has the same static libraries as the programs, and knows which.
+# Copies the licenses from the jar, which links the same static libraries as the programs.
 add_licences_of_jar() {
 	jar_licences=META-INF/licenses/localhsm
 	(cd "$scratch" && jar --extract --file "$prefix"/java/*.jar native "$jar_licences")
 	cp -- "$scratch/$jar_licences"/* "$licences/"
-	# cJSON is named again with the private libraries.
+	# Remove cJSON's entry from NOTICE, because add_private_libraries adds it again.
 	sed -i '/^libcjson/d' "$licences/NOTICE"
 }
 
-# check_needs PATTERN FILE...: the files name no shared library except those that match.
+# check_needs PATTERN FILE...: fails if a file links to a shared library whose name doesn't match PATTERN.
 check_needs() {
 	allowed=$1
 	shift
@@ -74,7 +75,8 @@ check_needs() {
 	done
 }
 
-# In another process, a shared OpenSSL or SQLite of ours would be mixed with that of the process.
+# Checks the dependencies of every binary. Our libraries must not load a shared OpenSSL or SQLite of their own, because
+# it would conflict with the copy that the application uses.
 check_contents() {
 	check_glibc "$prefix"/bin/* "$prefix"/lib/lib*.so "$prefix"/lib/private/* "$scratch"/native/lib*
 	check_needs '^lib(cbor|cjson|edit|sqlite3)\.' "$prefix"/bin/*

@@ -1,9 +1,10 @@
-# What the jar and the tarball carry inside, so that they need only the C library: see docs/design/packages.md.
+# Selects the libraries that the jar and the tarball bundle, so that they depend only on the C library. See
+# docs/design/packages.md.
 
 fs = import('fs')
 is_portable = get_option('portable')
 
-# The files beside the shared libraries that pkg-config names, so that they match the headers.
+# Look for each static archive in the library directory that pkg-config reports, so that it matches the headers.
 archives = {}
 foreach name, library : {
   'crypto': openssl,
@@ -18,14 +19,15 @@ foreach name, library : {
 endforeach
 cjson_file = cjson.get_variable(pkgconfig: 'libdir', default_value: '') / 'libcjson.so'
 
-# Hidden, so that the process can have another OpenSSL or SQLite.
+# Hide the symbols of the static archives, so that the application can use a different OpenSSL or SQLite.
 hide_archives = ['-Wl,--exclude-libs,ALL']
 system_libraries = [libm, threads, cc.find_library('dl', required: false)]
 probe = '''#include <openssl/crypto.h>
   #include <sqlite3.h>
   int main(void) { return OPENSSL_init_crypto(0, NULL) + sqlite3_initialize(); }'''
 
-# Empty where the system has no archives that fit into a shared library. Some builds of OpenSSL can compress.
+# Find a set of static archives that can be linked into a shared library. The list stays empty if there is none. Some
+# builds of OpenSSL support compression, and also need zlib and zstd.
 crypto_archives = []
 foreach names : [['crypto'], ['crypto', 'z', 'zstd']]
   candidates = []
@@ -45,23 +47,27 @@ if is_portable and not has_archives
   error('-Dportable=true needs libcrypto.a and libsqlite3.a: sh scripts/deps build installs them')
 endif
 
-# A target's own dependencies come before those of its layers, and the linker then drops the shared libraries.
+# Meson puts a target's own dependencies before those of its layers, so the linker uses these archives and drops the
+# shared libraries.
 library_archives = has_archives ? crypto_archives + archives['sqlite3'] : []
 static_crypto = declare_dependency(link_args: hide_archives + crypto_archives,
   sources: has_archives ? files('../src/crypto/no-config.c') : [],
   dependencies: [openssl.partial_dependency(compile_args: true), system_libraries])
-# Every library has its own SQLite: the application may configure, limit or shut down the shared one.
+# Every library links its own copy of SQLite, because the application may configure, limit, or shut down the shared
+# copy.
 static_sqlite = declare_dependency(link_args: hide_archives + (has_archives ? [archives['sqlite3']] : []),
   dependencies: system_libraries)
 
-# What -Dportable=true adds to the targets. The engine and the provider use the OpenSSL that loads them.
+# Settings that -Dportable=true adds to the targets. The OpenSSL engine and provider don't link OpenSSL statically,
+# because they use the copy that loads them.
 portable = {'crypto': [], 'program': {}, 'library': {}}
 if is_portable
   portable = {
     'crypto': static_crypto,
-    # An RPATH also finds the libraries of the private libraries. A RUNPATH does not.
+    # Use RPATH, because RUNPATH doesn't apply to the dependencies of the bundled libraries.
     'program': {'install_rpath': '$ORIGIN/../lib/private', 'link_args': '-Wl,--disable-new-dtags'},
-    # $ORIGIN of a library is the directory of the link that it was opened by. The last path serves links elsewhere.
+    # If a library is opened through a symbolic link, $ORIGIN is the link's directory. The absolute path covers links
+    # outside /opt/cloudhsm.
     'library': {'install_rpath': '$ORIGIN/private:$ORIGIN/../private:/opt/cloudhsm/localhsm/lib/private'},
   }
 endif

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints a C file that defines the text of a file as the string NAME. The build runs it.
+# Prints C source code that defines the string NAME with the contents of FILE. The build runs this script.
 #
 # usage: embed.sh FILE NAME
 set -eu

@@ -1,8 +1,8 @@
-# Tests. Unit tests link one layer; everything else runs the programs as they are built.
+# Defines the tests. Each unit test links one layer, and all other tests run the built programs.
 
 must_have = get_option('tests') == 'true'
 check = dependency('check', version: '>=0.15', required: must_have)
-# The system's Python comes first: it has the modules that scripts/deps installs.
+# Prefer the system's Python, because it has the modules that scripts/deps installs.
 python = find_program('/usr/bin/python3', 'python3', required: must_have)
 bash = find_program('bash', required: must_have)
 missing = []
@@ -17,15 +17,15 @@ if missing.length() > 0
 endif
 summary('tests', 'on')
 
-# For the many small programs of the tests. What is installed keeps the system's linker.
+# Link the many small test programs with gold, which is faster. Installed binaries use the default linker.
 fast_linker = declare_dependency(link_args: cc.get_supported_link_arguments('-fuse-ld=gold'))
 
-# For the environment of a test in which the product must find its own primes and hash each password:
-# see runner/share-crypto.c.
+# Add this to a test's environment to turn off the cache of primes and password hashes (see runner/share-crypto.c), so
+# that the programs compute their own.
 own_crypto = {'LOCALHSM_TEST_CRYPTO': ''}
 
 subdir('runner')
-# For the unit tests of the shell, and for tests/table.
+# This library validates command tables. Both the CLI unit tests and tests/table use it.
 table_faults = static_library('table-faults', 'table/faults.c')
 
 subdir('unit')
@@ -36,7 +36,7 @@ foreach program : programs
 endforeach
 
 tests = meson.current_source_dir()
-# The environment of every test that runs the programs. A folder adds the paths of what else its tests need.
+# The base environment for every test that runs the programs. Each folder adds any other paths that its tests need.
 base_env = {
   'LOCALHSM_TEST_PROGRAMS': ':'.join(program_paths),
   'LOCALHSM_TEST_BUILD': meson.project_build_root(),
@@ -54,15 +54,16 @@ if is_sanitized
     'LOCALHSM_TEST_SANITIZER': run_command(cc.cmd_array(), '-print-file-name=' + runtime, check: true).stdout().strip(),
   }
 endif
-# Tests that cannot run under a sanitizer: each row has a reason, and then names.
+# Tests that can't run under a sanitizer. Each entry is [reason, list of test names].
 unsanitized = []
 beside_faketime = 'faketime cannot be loaded beside a sanitizer'
 foreign_host = 'its scripts load the libraries into programs that have no sanitizer'
 
-# First, for others use its program over EVP, too.
+# This folder must come first, because it builds the 'evp' program that other folders use.
 subdir('interop')
 test_env = base_env + {'LOCALHSM_TEST_EVP': evp.full_path()}
-# What a test with test_env has in `depends`, so that `meson test` builds it first. check-depends asks for it.
+# A test that uses test_env must list these targets in `depends`, so that `meson test` builds them first. The
+# check-depends test enforces this.
 tested = [programs, evp]
 
 if get_option('share-crypto')
@@ -83,7 +84,7 @@ foreach name : ['session', '3des', 'demo', 'install', 'opt']
     env: test_env, suite: ['runbooks', name == 'install' ? 'thorough' : []], timeout: 120)
 endforeach
 
-# What is published to be read and run.
+# Run the example scripts that are shipped in scripts/runbooks.
 foreach name : ['adding-an-hsm', 'backup-restore', 'blue-green', 'cross-region', 'custodian', 'in-place', 'quorum',
   'classic-clone', 'classic-deprovision', 'sdk3-custodian', 'sdk3-quorum', 'sdk3-sync-key', 'sdk3-transfer']
   test(name, bash, args: [tests / 'runbooks' / 'published.sh', name],

@@ -1,4 +1,4 @@
-"""A headless Chromium with one tab, driven through its DevTools pipe."""
+"""Runs headless Chromium with one tab, and controls it through the DevTools pipe."""
 
 import base64
 import itertools
@@ -11,16 +11,16 @@ import time
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--remote-debugging-pipe",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
-# Seconds in which what a test waits for must happen.
+# Timeout, in seconds, for anything that a test waits for.
 PATIENCE = 60
 
 
 class Chromium:
     def __init__(self):
         self.profile = tempfile.TemporaryDirectory(prefix="localhsm-chromium-", ignore_cleanup_errors=True)
-        # As root it does not start with its sandbox.
+        # Chromium won't start as root unless its sandbox is turned off.
         flags = FLAGS + (["--no-sandbox"] if os.geteuid() == 0 else [])
-        # It reads commands from descriptor 3, and answers on 4.
+        # Chromium reads DevTools commands from file descriptor 3, and writes responses to descriptor 4.
         self.process = subprocess.Popen(
             ["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 </dev/null >&2', "sh", *flags,
              f"--user-data-dir={self.profile.name}", "about:blank"],
@@ -55,7 +55,7 @@ class Chromium:
         return message["result"]
 
     def seen(self, method):
-        """The parameters of each such event since the last address was opened."""
+        """Returns the parameters of each DevTools event named 'method' since the current page was opened."""
         self.value("0")
         return [event["params"] for event in self.events if event.get("method") == method]
 

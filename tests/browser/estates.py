@@ -1,4 +1,4 @@
-"""What the test and the screenshots do to an estate."""
+"""Functions that set up clusters, keys, and faults for the browser tests and the screenshots."""
 
 import contextlib
 import json
@@ -12,7 +12,8 @@ COLLECT = str(pathlib.Path(__file__).resolve().parents[2] / "scripts" / "collect
 
 @contextlib.contextmanager
 def serve(estate, *options, env=None):
-    """Gives the process. Its members endpoint and page are the addresses that it printed."""
+    """Runs `localhsm serve` and yields the process. Its 'endpoint' and 'page' attributes are the URLs that it printed.
+    """
     with subprocess.Popen([estate.lab.program("localhsm"), "serve", "--port", "0", *options],
                           env=estate.environment(env or {}), stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           encoding="utf-8") as server:
@@ -44,13 +45,13 @@ def set_fault(estate, hsm, kind):
 
 
 def begin_joining(estate, cluster):
-    """The id of an HSM that is being created."""
+    """Starts creating an HSM, and returns its ID. The HSM remains in progress because simulated delays are on."""
     estate.lab_command("set", "lag", "realistic")
     return control(estate, "create-hsm", "--cluster-id", cluster, "--availability-zone", "us-east-1a")["Hsm"]["HsmId"]
 
 
 def write_documents(estate):
-    """Migrates alice's keys to a clone, and returns the path of each document about that, by its command."""
+    """Plans a migration to a clone and writes the HTML reports. Returns a dict from command name to report path."""
     blue = estate.clusters["source"]
     estate.lab_command("set", "journal", "on")
     green = estate.up("copy", "--source-backup-id", estate.newest_backup())["cluster-id"]

@@ -1,4 +1,4 @@
-# The status page in Chromium, without a network. Only `scripts/test browser` runs it.
+# Tests the status page in Chromium, without network access. Only `scripts/test browser` runs this test.
 
 test('browser', find_program('sh'),
   args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('status_page.py')],

@@ -1,7 +1,9 @@
-"""screenshots.py DIRECTORY [KEYS]: takes pictures of the page of an empty, a small and a full estate.
+"""Takes screenshots of the status page for an empty, a small, and a full estate.
 
-It also captures a drill's report, and the documents of a migration at a width of 500 pixels. The manual uses three of
-the pictures: full-top.png (as docs/status.png), drill.png, and migration.png.
+It also captures a drill's report, and the reports of a migration at a width of 500 pixels. The manual uses three of the
+pictures: full-top.png (as docs/status.png), drill.png, and migration.png.
+
+usage: screenshots.py DIRECTORY [KEYS]
 """
 
 import contextlib
@@ -48,7 +50,7 @@ def write_rehearsal_report(estate):
 
 
 def write_drill_report(estate):
-    """Drills the failing script of docs/drill.md, and returns the path of its HTML report."""
+    """Runs a drill on the failing script from docs/drill.md, and returns the path of the HTML report."""
     alice = {"username": "alice", "role": "crypto-user", "password": "Passw0rd!"}
     cluster = {"name": "blue", "hsms": 3, "admin-password": "Adm1n-pass!", "users": [alice]}
     estate.write("lab.json", json.dumps({"clusters": [cluster]}))

@@ -1,4 +1,4 @@
-"""The page of `localhsm serve` and the file of `localhsm status --output html`, in Chromium."""
+"""Tests the status page of `localhsm serve` and the output of `localhsm status --output html` in Chromium."""
 
 import contextlib
 import http.client
@@ -44,7 +44,7 @@ class PageTest(lab.LabTest):
         self.browser.value("window.isFirstLoad = true")
 
     def assertUndisturbed(self):
-        """No reload, no error of the script, and nothing that the policy refused."""
+        """Asserts that the page didn't reload, throw an exception, or violate its content security policy."""
         self.assertTrue(self.browser.value("window.isFirstLoad"))
         self.assertEqual(self.browser.seen("Runtime.exceptionThrown"), [])
         self.assertEqual([each for each in self.browser.seen("Log.entryAdded")
@@ -199,7 +199,8 @@ class PageTest(lab.LabTest):
             self.assertNotEqual(other.page.partition("=")[2], page.partition("=")[2])
             self.assertIn(self.cluster, get(other.page).text)
             self.assertNotIn(SECRET, get(other.page).text)
-            # A document of another origin, without a policy that would stop the request.
+            # Fetch the page from a different origin. /health has no content security policy that would block the
+            # request.
             self.browser.open(f"{other.endpoint}/health")
             self.assertEqual(self.browser.value(f"fetch('{page}').then(() => 'read', () => 'refused')"), "refused")
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that each test depends on the programs and libraries of the build that it names, so that `meson test` builds
-them before it runs the test.
+"""Checks that each test declares a dependency on every build target that it refers to. Otherwise, `meson test` might
+run the test before the target is built.
 
 usage: depends.py BUILD_DIRECTORY
 """
@@ -18,7 +18,7 @@ def described(build, what):
 
 
 def named(test):
-    """What stands in the test's command line and environment, paths divided by ":" too."""
+    """Yields the test's arguments and environment values, split at colons so that search paths are covered."""
     for word in [*test["cmd"], *test["env"].values()]:
         yield from word.split(":")
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Checks that error_raise gets one argument for each "{}" of its text, so that no message has a gap. A call whose code
-is a variable cannot be checked."""
+"""Checks that each error_raise() call passes one argument for each "{}" in the error's message. Calls that pass the
+error code in a variable can't be checked.
+"""
 
 import re
 import sys
@@ -9,12 +10,12 @@ import tree
 
 STRING = r'"(?:\\.|[^"\\\n])*"'
 TOKEN = re.compile(rf"{STRING}|'(?:\\.|[^'\\\n])*'|/\*.*?\*/|.", re.S)
-# The last argument of these is an addition that the sentence can do without.
+# For these errors, the last argument is an optional suffix of the message, so it may be empty.
 OPTIONAL_END = {"CONFIG_NO_ID"}
 
 
 def arguments(text, start):
-    """Of the call whose opening bracket ends at start."""
+    """Returns the arguments of a C function call. 'start' is the offset just after the opening parenthesis."""
     found, depth = [""], 0
     for token in (match[0] for match in TOKEN.finditer(text, start)):
         if depth == 0 and token == ")":
@@ -31,7 +32,7 @@ def faults_of(path, text, counts):
     for call in re.finditer(r"\berror_raise(f?)\(", text):
         _, code, *given = arguments(text, call.end())
         where = f"{path}:{text.count(chr(10), 0, call.start()) + 1}"
-        # The format and its values make one argument.
+        # In error_raisef(), the format string and its values together fill one placeholder.
         given = ["format"] if call[1] else given
         for name in re.findall(r"\bERR_(\w+)", code.rpartition("?")[2]):
             if len(given) != counts[name]:

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Fails if the product's C code searches, compares, cuts or writes the text of an error, or decides by a code that
-stands for many errors. Rewording a message must never change what a program does.
+"""Checks that rewording an error message can't change what a program does.
 
-It follows a text through local variables, copies and the parameters of our own functions."""
+The check fails if the product's C code searches, compares, slices, or overwrites an error message, or branches on a
+generic code that many errors share. It tracks messages through local variables, copies, and function parameters.
+"""
 
 import re
 import sys
@@ -10,16 +11,17 @@ from typing import Dict, Iterator, List, Set, Tuple
 
 import tree
 
-# They compose the texts.
+# These files build the error messages, so they are exempt from the check.
 OWNERS = {"src/base/error.c", "src/base/sentence.c"}
-# These look for users' values and unsafe bytes in a message, or for its layout. None depends on our words.
+# These functions search a message only for user-supplied values, unsafe bytes, or layout. They are exempt because they
+# don't depend on the wording.
 BLIND = re.compile(r"redact\w*|find_value|find_withheld|append_unmarked|visible_\w+|utf8_\w+|json_write_\w+|"
                    r"man_terms|append_escaped|replace_arguments")
 
-# The functions of the C library that search or compare, and which of their arguments.
+# Maps each C library function that searches or compares strings to the indexes of the arguments that it examines.
 SEARCHES = {name: {0, 1} for name in """strstr strcasestr strcmp strncmp strcasecmp strncasecmp memcmp memmem memchr
     strchr strrchr strchrnul strpbrk strspn strcspn strsep strtok_r sscanf strtol strtoul fnmatch regexec""".split()}
-# These copy their other arguments into the first.
+# These functions copy their other arguments into the first argument.
 COPIES = {"snprintf", "memcpy", "memmove", "strncpy", "sentence_print", "bytes_append_text", "bytes_append_format"}
 GETTERS = r"\b(?:error_(?:text|hint|advice|fact|reason)|guess_text)\s*\(|\bresult->refusal\b"
 MANY_THINGS = r"ERR_(?:LAB|PLAN|RUN|SERVE|JOIN|SHARE|VERIFY)\b"
@@ -31,7 +33,7 @@ Call = Tuple[str, List[str], int]
 
 
 def calls(body: str) -> Iterator[Call]:
-    """The name, the arguments and the offset of each call."""
+    """Yields (name, arguments, offset) for each function call in 'body'."""
     for match in re.finditer(r"\b(\w+)\(", body):
         arguments, depth, start = [], 0, match.end()
         for mark in re.compile(r"[(){},]").finditer(body, start):
@@ -53,7 +55,7 @@ class Function:
         self.calls = list(calls(self.body))
 
     def with_aliases(self, pattern: str) -> str:
-        """The pattern, or a local variable that gets what it matches."""
+        """Extends 'pattern' so that it also matches local variables that are assigned or copied from a match."""
         for _ in range(2):
             names = re.findall(rf"(?<![.>\w])(\w+) = (?:strn?dup\()?[\w.>&*-]*?(?:{pattern})", self.body)
             names += [re.sub(r"^&", "", arguments[0]) for name, arguments, _ in self.calls
@@ -71,7 +73,7 @@ class Function:
 
 
 def is_text(pattern: str, argument: str) -> bool:
-    """Whether the argument is such a text, or a part of it."""
+    """Returns True if 'argument' is an expression that matches 'pattern', or points into such a string."""
     return bool(re.match(rf"(?:bytes_text\()?[\w.>&*\[\]-]*?(?:{pattern})", argument))
 
 
@@ -80,7 +82,10 @@ def error_names(code: str) -> Set[str]:
 
 
 def searched_parameters(functions: List[Function], static: Set[Tuple[str, str]]) -> Dict[Tuple[str, str], Set[int]]:
-    """For each function by (file, name), or ("", name) unless it is static: the parameters that it searches."""
+    """Returns, for each function, the indexes of the string parameters that it searches.
+
+    The key is (file, name) for a static function, and ("", name) for any other function.
+    """
     searched: Dict[Tuple[str, str], Set[int]] = {}
     candidates = [(function, i, function.with_aliases(rf"(?<![.>\w]){name}\b"))
                   for function in functions if function.path not in OWNERS and not BLIND.fullmatch(function.name)
@@ -119,7 +124,7 @@ def faults_of(sources: Dict[str, str]) -> Iterator[str]:
             yield f"{function.path}:{function.line + function.body.count(chr(10), 0, offset)}: {fault}"
 
 
-# The check must find each of these, and nothing in the last.
+# Self-test cases. The check must report every sample except the last one.
 SAMPLES = [
     'return strstr(err->text, "busy") != NULL;',
     'return strncmp(job->failure.hint, "Run", 3);',

@@ -1,9 +1,10 @@
-"""The layers of the product, and what each may include."""
+"""Defines the layers of the source tree, and which headers each layer may include."""
 
 import os
 
-# Each folder may include itself and the folders listed for it. A folder without a row belongs to the nearest one above
-# it. A row inside another one, such as src/store/sqlite, may also include that one and all that it may.
+# Each folder may include its own headers and those of the folders listed for it. A folder that isn't listed belongs to
+# its nearest listed parent. A nested entry, such as src/store/sqlite, may also include its parent and everything that
+# the parent may include.
 ENGINE = ["include/base", "include/localhsm"]
 WITH_JSON = ENGINE + ["include/json"]
 STORAGE = ["src/crypto", "src/store"]
@@ -85,7 +86,7 @@ LAYERS = {
     "libraries/pkcs11": WITH_JSON + ["include/pkcs11"],
 }
 
-# Headers of other libraries, and the only layers that may include them.
+# Maps the headers of third-party libraries to the only layers that may include them.
 RESERVED = {
     "openssl/": ["src/crypto", "libraries/openssl"],
     "libpq-fe.h": ["src/store/postgres"],
@@ -99,7 +100,7 @@ RESERVED = {
 
 
 def layer_of(path):
-    """The nearest folder above the path that has a row; "" if there is none."""
+    """Returns the nearest parent folder of 'path' that is listed in LAYERS, or "" if there is none."""
     folder = os.path.dirname(path)
     return folder if not folder or folder in LAYERS else layer_of(folder)
 

@@ -1,4 +1,5 @@
-# Rules of the tree that no compiler holds. Suite static: they ask the same of every build.
+# Checks the source tree's rules that the compiler doesn't enforce. These tests are in the 'static' suite because their
+# results don't depend on the build configuration.
 
 static_check = {'env': {'PYTHONDONTWRITEBYTECODE': '1'}, 'suite': 'static', 'timeout': 900}
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that src/crypto compiles without a warning where OpenSSL 4 has other declarations. They come from the headers
-in openssl-4, which stand before those of the OpenSSL that is installed.
+"""Checks that src/crypto compiles without warnings against the declarations that changed in OpenSSL 4. The headers in
+the openssl-4 folder supply those declarations, and override the installed OpenSSL headers.
 
 usage: openssl_4.py COMPILER...
 """

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that the tests raise every error of errors.def. It reads what tests/runner/record-errors.c wrote during the
-last whole run of scripts/test, and of its parts thorough and postgres after it.
+"""Checks that every error in errors.def is raised by at least one test.
+
+It reads the records that tests/runner/record-errors.c wrote during the last full run of scripts/test, and during any
+later runs of the 'thorough' and 'postgres' parts.
 
 usage: raised_errors.py BUILD_DIRECTORY
 """
@@ -12,7 +14,7 @@ import sys
 import lint
 import tree
 
-# Their tests need root, or an OpenSSL without ML-DSA.
+# These errors may go untested, because their tests need root or an OpenSSL version without ML-DSA.
 OPTIONAL = {"ACCESS", "LIBRARY", "SUDO_DROPPED"}
 OF_SHARING = re.compile(r"DATABASE(_\w+)?|SHARE")
 

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""Fails if the counts of docs/fidelity.md and README.md differ from errors.def, the refusals of the endpoint or
-tests/parity, or if localhsm-fidelity(7) lacks a guess or a leniency.
+"""Checks that the documentation of localhsm's guesses (unconfirmed assumptions about AWS) is up to date.
+
+The counts in docs/fidelity.md and README.md must match errors.def, the HTTP endpoint's errors, and tests/parity.
+localhsm-fidelity(7) must list every guess, and every request that localhsm accepts although AWS may reject it.
 
 usage: guesses.py MAN_PAGE
-       guesses.py --update    rewrites the counts of docs/fidelity.md
+       guesses.py --update    rewrites the counts in docs/fidelity.md
 """
 
 import glob
@@ -18,12 +20,13 @@ from leniency_list import LENIENCIES
 PAGE = "docs/fidelity.md"
 PROBE_LINE = "If you have a real cluster, the [probe script](parity.md) can measure how closely localhsm matches it.\n"
 NO_RECORDING = "Nobody has contributed measurements from a real cluster yet.\n"
-# By the hundreds of an error's number.
+# Maps the hundreds digit of an error number to the title of its area.
 AREAS = {4: "Users and login", 5: "Keys", 7: "Quorum, MFA and mutual TLS"}
-# Errors of those areas that cloudhsm-cli never gives: those of Client SDK 3, of the libraries and of localhsm.
+# Error numbers in these areas that only Client SDK 3, the libraries, or localhsm report. cloudhsm-cli never does.
 OF_OTHER_PROGRAMS = {426, 534, *range(440, 500), *range(550, 600), *range(741, 800)}
 SHARES = {"half": 1 / 2, "three-fifths": 3 / 5, "two-thirds": 2 / 3, "three-quarters": 3 / 4}
-# By the folder that raises an exception. The errors of Classic are guesses by errors.def.
+# Maps each API area to the source files that raise its errors. CloudHSM Classic is omitted because errors.def already
+# marks its errors as guesses.
 API_AREAS = {"cloudhsmv2": ["src/api/cloudhsmv2/*.c", "src/estate/**/*.c"], "KMS": ["src/api/kms/*.c", "src/kms/*.c"],
              "Malformed JSON, CBOR, HTTP, or signatures in either API": ["src/api/*.c", "src/server/*.c"]}
 RAISE = re.compile(r"\berror_v?raise(f|_known|_advice)?\(\s*[\w>-]+,[^,;\"]*(?:\bERR_(?:API|KMS)_|\bcode\b)(?=([^;]*))")
@@ -35,7 +38,7 @@ def row(title, kinds):
 
 
 def api_kinds(patterns):
-    """One for each statement that refuses a call. Equal statements count once."""
+    """Returns "ERROR" (known wording) or "GUESS" for each distinct statement that rejects an API request."""
     found = {}
     for path in (path for pattern in patterns for path in glob.glob(f"{markdown.ROOT}/{pattern}", recursive=True)):
         code = markdown.read(path)
@@ -46,14 +49,14 @@ def api_kinds(patterns):
 
 
 def cli_kinds():
-    """Of each area, one for each error of cloudhsm-cli."""
+    """Maps each area's title to a list with "ERROR" (known wording) or "GUESS" for each cloudhsm-cli error."""
     errors = re.findall(r"(?m)^(ERROR|GUESS)\((\d+),", markdown.read("include/base/errors.def"))
     errors = [(kind, int(number)) for kind, number in errors if int(number) not in OF_OTHER_PROGRAMS]
     return {title: [kind for kind, number in errors if number // 100 == hundreds] for hundreds, title in AREAS.items()}
 
 
 def share():
-    """How many of them are guesses, in the words of README.md."""
+    """Returns the fraction of cloudhsm-cli errors that have guessed wording, as words such as "two-thirds"."""
     kinds = sum(cli_kinds().values(), [])
     return min(SHARES, key=lambda words: abs(SHARES[words] - kinds.count("GUESS") / len(kinds)))
 
@@ -66,7 +69,8 @@ def table():
 
 
 def figures(folder=os.path.join(markdown.ROOT, "tests", "parity")):
-    """The first line of each list of known differences. The test parity-recordings keeps it true."""
+    """Returns the first line of each .known file as a Markdown list. The parity-recordings test verifies those lines.
+    """
     lines = [markdown.read(path).partition("\n")[0] for path in sorted(glob.glob(f"{folder}/*.known"))]
     return "".join(["\n", *(f"* {line}\n" for line in lines)]) if lines else NO_RECORDING
 
@@ -77,7 +81,7 @@ def updated(page):
 
 
 def letters(text):
-    """What is left of a text whatever its markup."""
+    """Returns only the letters and digits of 'text', so that comparisons ignore markup."""
     return re.sub(r"[^A-Za-z0-9]", "", text)
 
 

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Checks what the pages point to: files and headings that they link to, man pages that they name, and pages that no
-other page links to. It also checks that every mention of a hand-written man page links to its copy in docs/man, that
-the first screen of README.md gets a new user started, and that the manual stays short.
+"""Checks the links and the structure of the manual.
+
+Linked files, headings, and man pages must exist, and every page must be linked from another page. Every mention of a
+hand-written man page must link to its copy in docs/man. The first screen of README.md must get a new user started, and
+the manual must stay within a word limit.
 
 usage: links.py MAN_DIRECTORY
        links.py --installed DOC_DIRECTORY    checks only the links, in an installed manual
@@ -22,14 +24,15 @@ MAN_PAGE = re.compile(r"\b((?:localhsm|cloudhsm-cli|configure-cli)[a-z0-9-]*)\((
 MAN_COMMAND = re.compile(r"`man (cloudhsm-cli[a-z0-9-]*)`")
 MAN_LINK = re.compile(r"\[[^\[\]]*\]\((?:docs/)?man/[^)\s]+\)")
 SCREEN = 40, 80
-# What the first screen has: it is installed, and there are a cluster and a key.
+# The README's first screen must contain these commands, which install localhsm, create a cluster and a key, and run the
+# demo and the tests.
 START = ("scripts/package --install", "localhsm up", "cloudhsm-cli key generate", "scripts/demo", "scripts/test")
-# The limit for the prose of README.md and docs/*.md, without code blocks and comments. Details belong in the man pages.
+# Word limit for README.md and docs/*.md, excluding code blocks and comments. Details belong in the man pages.
 MOST_WORDS = 27000
 
 
 def anchors(page):
-    """The link targets of a page: its explicit anchors, and the names that GitHub gives to its headings."""
+    """Returns a page's link targets, which are its explicit anchors and the IDs that GitHub generates for headings."""
     found = set()
     for _, line in markdown.prose(page):
         found.update(ANCHOR.findall(line))

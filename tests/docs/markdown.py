@@ -30,7 +30,7 @@ COMMAND = re.compile(r"(\w+=\S+ )*(localhsm|cloudhsm-cli|configure-\S+) ")
 
 
 class Block:
-    """A fenced block: its language, its lines, the number of its first line in the page."""
+    """A fenced code block of a manual page, with its language, its lines, and the number of its first line."""
 
     def __init__(self, page, number, language, not_run):
         self.page, self.place, self.language, self.not_run = page, f"{page}:{number}", language, not_run
@@ -45,12 +45,12 @@ class Block:
 
     @property
     def is_file(self):
-        """Whether the block is a script that the reader saves, and not what they type."""
+        """True if the block is a script that the reader saves to a file instead of typing it."""
         return self.lines[:1] == ["#!/bin/sh"]
 
     @property
     def commands(self):
-        """(command, lines that it prints) of a console block."""
+        """Returns a (command, expected output lines) pair for each command in a console block."""
         found = []
         for line in self.lines:
             if line.startswith("$ "):
@@ -65,7 +65,7 @@ class Block:
 
 
 def pages():
-    """README.md and the pages under docs/, relative to the root."""
+    """Returns the paths of README.md and the pages in docs/, relative to the repository root."""
     return ["README.md"] + sorted("docs/" + name for name in os.listdir(os.path.join(ROOT, "docs"))
                                   if name.endswith(".md"))
 
@@ -76,7 +76,7 @@ def read(page):
 
 
 def blocks(page):
-    """All blocks of a page, in order."""
+    """Returns all code blocks of a page, in order, including the hidden test commands."""
     found, block, indent, before = [], None, "", ""
     for number, line in enumerate(read(page).split("\n"), 1):
         fence = FENCE.match(line)
@@ -99,7 +99,7 @@ def blocks(page):
 
 
 def prose(page):
-    """(number, line) of what is outside of blocks."""
+    """Yields (line number, line) for each line that is outside the code blocks."""
     inside = False
     for number, line in enumerate(read(page).split("\n"), 1):
         if FENCE.match(line):
@@ -109,7 +109,7 @@ def prose(page):
 
 
 def prose_commands(page):
-    """A block for each command in the prose. A span may go on in the next line."""
+    """Yields a Block for each inline code span that contains a command. A span may continue on the next line."""
     lines = dict(prose(page))
     text = "\n".join(lines.get(number, "") for number in range(1, max(lines) + 1))
     for span in re.finditer(r"`([^`]+)`", text):

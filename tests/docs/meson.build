@@ -1,5 +1,5 @@
-# Runs the commands of README.md and of each page under docs/ once, as a reader would type them. The number after a page
-# says how many of its blocks no test can run, so that no block is left out by accident.
+# Runs the commands in README.md and in each page under docs/, as a reader would type them. The number after each page
+# is the expected count of blocks marked "not run", so that no block is skipped by accident.
 
 foreach page, not_run : {
   'docs/check': 0,
@@ -39,7 +39,7 @@ test('page-readme', python, args: files('readme.py'), depends: [tested, pkcs11_m
   env: test_env + own_crypto + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'runbooks', timeout: 120)
 
 unsanitized += [[foreign_host, ['page-applications', 'page-java', 'page-softhsm']]]
-# The same of the page that needs the library, which other programs load.
+# These pages load our libraries into programs that aren't instrumented, so they can't run under a sanitizer.
 if not is_sanitized
   test('page-applications', python, args: [files('chain.py'), 'bash', 'docs/applications' + '.md', '5'],
     depends: [tested, openssl_tested], env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 120)
@@ -53,7 +53,7 @@ if tests_java and not is_sanitized
     depends: [programs, jce], env: java_env, suite: ['runbooks', 'thorough'], timeout: 120)
 endif
 
-# AWS CLI must not find a way out.
+# Run the pages that use the AWS CLI without network access, so that they can't reach AWS.
 foreach page, not_run : {'docs/aws': 2, 'docs/kms': 0}
   test('page-' + page.split('/')[-1], find_program('sh'),
     args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('chain.py'), 'bash',

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""The README works when it is typed in order, with the commands of its prose. After each, its key can still be used.
+"""Runs the README's commands in order, including the inline commands in its prose. After each inline command, the test
+checks that the README's key is still usable.
 
-The prose before the first block describes programs that the reader has not installed yet. The test uses zsh, and a
-home in which an earlier estate was destroyed. The tests of the other pages run the first block in an empty home.
+Prose before the first block is skipped, because the reader hasn't installed the programs yet. The test uses zsh, and a
+home directory in which an earlier estate was destroyed. The tests of the other pages run the README's first block in an
+empty home directory.
 """
 
 import sys

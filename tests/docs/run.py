@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Runs every command of a page, in one session, and compares what it prints with what the page shows.
+"""Runs every command of a manual page in one shell session, and compares the output with what the page shows.
 
 usage: run.py PAGE BLOCKS_NOT_RUN [SHELL]
 
-The session begins with an empty home, in an empty directory outside of the checkout, and has the programs on its
-PATH: it is a reader who installed the package. The shell is bash unless another is named; one that is not installed
-skips the test. BLOCKS_NOT_RUN is how many blocks of the page are marked as such: see markdown.py.
+The session imitates a reader who has just installed the package. It has the programs in its PATH, an empty home
+directory, and an empty working directory outside the checkout. SHELL defaults to bash, and the test is skipped if that
+shell isn't installed. BLOCKS_NOT_RUN is the expected number of blocks marked "not run" (see markdown.py).
 """
 
 import collections
@@ -22,16 +22,17 @@ import sanitizers
 
 SKIPPED = 77
 END = "== end of "
-# What differs from run to run. All but times are names: the same one on the page is the same one here.
+# IDs and timestamps differ between runs. Timestamps are ignored, but each ID on the page must always correspond to the
+# same ID in the actual output.
 NAMES = re.compile(r"\b(?:cluster|hsm|backup|subnet|vpc|sg|eni)-[0-9a-z]{8,17}\b|\b0x[0-9a-f]{16}\b")
 TIMES = re.compile(r"\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?")
 COMMENT = re.compile(r"(?m)(?:^|\s)#(?:\s|$)")
 JAR_OF_THE_PAGE = "/opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar"
 HOME_OF_THE_PAGE = "/home/you"
-# Where a package puts the libraries.
+# Maps the environment variable that locates each built library to the installed path that the pages show.
 LIBRARIES_OF_THE_PAGE = {"LOCALHSM_TEST_PKCS11": "/opt/cloudhsm/lib/libcloudhsm_pkcs11.so",
                          "LOCALHSM_TEST_PROVIDER": "/opt/cloudhsm/lib/libcloudhsm_openssl_provider.so"}
-# And its scripts and examples.
+# Matches the installed paths of scripts and examples, which the test replaces with paths in the source tree.
 SHARED_FILE = re.compile(r"/usr/share/localhsm/([\w.-]+)")
 
 
@@ -40,7 +41,7 @@ def in_the_tree(match):
 
 
 def script(blocks):
-    """The session: the lines of the page, each command followed by a line that prints its number and its status."""
+    """Returns a shell script that runs the page's commands, and prints each one's number and exit status after it."""
     lines = [f"ended() {{ status_of_it=$?; printf '\\n{END}%s %s\\n' \"$1\" $status_of_it; return $status_of_it; }}"]
     for number, block in enumerate(blocks):
         if block.language == "sh":
@@ -55,7 +56,7 @@ def script(blocks):
 
 
 def openssl_directories(top):
-    """Variables that lead OpenSSL to its own modules and to ours, as the package's links do."""
+    """Returns environment variables that let OpenSSL find both its own modules and ours, as after installation."""
     variables = {}
     for ours, variable, option in (("LOCALHSM_TEST_ENGINE", "OPENSSL_ENGINES", "-enginesdir"),
                                    ("LOCALHSM_TEST_PROVIDER", "OPENSSL_MODULES", "-modulesdir")):
@@ -67,8 +68,8 @@ def openssl_directories(top):
 
 
 def run(shell, text):
-    """(status, what it printed) of each command, by its number; and what was printed after the last of them."""
-    # A process that a page has started may still be writing there.
+    """Runs the script 'text'. Returns a dict from command number to (exit status, output), and any later output."""
+    # Ignore cleanup errors, because a process that the page started may still be writing to the directory.
     with tempfile.TemporaryDirectory(prefix="localhsm-page-", ignore_cleanup_errors=True) as top:
         top = os.path.realpath(top)
         programs, home, work, scratch = (os.path.join(top, name) for name in ("bin", "home", "work", "tmp"))
@@ -91,7 +92,7 @@ def run(shell, text):
         environment |= {"PATH": f"{programs}:{os.environ['PATH']}", "LC_ALL": "C.UTF-8"}
         environment |= {"HOME": home, "TMPDIR": scratch}
         environment |= openssl_directories(top)
-        # Not a pipe: a server that a failed page leaves running would hold it open.
+        # Capture the output in a file. If a failed page left a server running, the server would keep a pipe open.
         with tempfile.TemporaryFile("a+b") as output:
             subprocess.run([shell, typed], cwd=work, env=environment, stdin=subprocess.DEVNULL, stdout=output,
                            stderr=subprocess.STDOUT, check=False)
@@ -105,13 +106,13 @@ def run(shell, text):
 
 
 class Names:
-    """Which name of this run stands for which of the page."""
+    """Maintains a one-to-one mapping between the IDs shown on the page and the IDs printed in this run."""
 
     def __init__(self):
         self.here, self.there = {}, {}
 
     def same(self, shown, printed):
-        """Whether two lines say the same."""
+        """Returns True if the two lines match, apart from timestamps and consistently renamed IDs."""
         shown, printed = TIMES.sub("<time>", shown), TIMES.sub("<time>", printed)
         if NAMES.sub("<name>", shown) != NAMES.sub("<name>", printed):
             return False
@@ -119,7 +120,7 @@ class Names:
                    for ours, theirs in zip(NAMES.findall(shown), NAMES.findall(printed)))
 
     def matches_at(self, passage, printed, at):
-        """Returns whether the passage was printed at this position. Names are remembered only if it was."""
+        """Returns True if 'passage' was printed starting at line 'at'. New ID mappings are kept only on a match."""
         before = dict(self.here), dict(self.there)
         lines = printed[at:at + len(passage)]
         if len(lines) == len(passage) and all(map(self.same, passage, lines)):
@@ -149,7 +150,7 @@ class Names:
 
 
 def faults_of(blocks, found, rest):
-    """What is not as the page says, in order."""
+    """Yields a message for each command whose result differs from what the page shows."""
     names = collections.defaultdict(Names)
     for number, block in enumerate(blocks):
         if block.language == "sh":
@@ -187,7 +188,7 @@ def markup_faults(page, not_run):
 
 
 def check(shell, blocks, faults, prologue=""):
-    """Runs the blocks unless there are faults already, prints the faults, and returns the exit status."""
+    """Runs the blocks unless 'faults' already lists errors. Prints all errors, and returns the exit status."""
     if not shutil.which(shell):
         print(f"{shell} is not installed")
         return SKIPPED

@@ -1,4 +1,4 @@
-# Fuzz targets: libFuzzer programs under clang's AddressSanitizer. In other builds they replay their seeds.
+# Builds the fuzz targets. They use libFuzzer under Clang's AddressSanitizer, and otherwise only replay their seeds.
 
 see_fuzz = coverage + version + unit_fixtures
 fuzz_harness = static_library('fuzz-harness', 'fuzz.c', has_libfuzzer ? [] : 'replay.c', c_args: see_fuzz)

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Runs a fuzz target on its seeds, in a temporary copy of an estate of tests/released. Its keys and ids never change, so
-# seeds can name them. Inputs that fail are saved beside the program.
+# Runs a fuzz target on its seeds, in a temporary copy of an estate from tests/released. The estate's keys and IDs never
+# change, so seeds can refer to them. Failing inputs are saved next to the program.
 #
-# usage: run.sh PROGRAM [OPTION OF LIBFUZZER...]
+# usage: run.sh PROGRAM [LIBFUZZER_OPTION...]
 #
-# LOCALHSM_TEST_CORPUS names a directory that keeps new inputs for the next run.
+# To keep new inputs for the next run, set LOCALHSM_TEST_CORPUS to a directory.
 set -eu
 
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
@@ -29,6 +29,6 @@ sed -i "s|CLIENT/|$dir/client/|; s|ESTATE/|$dir/|" "$dir"/client/etc/*.cfg
 export HOME="$dir" LOCALHSM_HOME="$dir" LOCALHSM_CLIENT="$dir/client" CLOUDHSM_PIN='alice:Passw0rd!'
 export LOCALHSM_TEST_FUZZING=1 UBSAN_OPTIONS="${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1}"
 cd "$dir/work"
-# With programs of this size, the entropic schedule takes half of the time.
+# Turn off libFuzzer's entropic schedule, which uses half of the run time for programs of this size.
 "$program" -artifact_prefix="$program-" -close_fd_mask=3 -max_len=8192 -timeout=60 -reload=0 -print_final_stats=1 \
 	-entropic=0 -mutate_depth=2 -print_funcs=0 "$@" "$corpus" "$here/seeds/$target" </dev/null

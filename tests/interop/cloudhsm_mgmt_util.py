@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""cloudhsm_mgmt_util where a transcript is not enough: files that OpenSSL signs while it waits, and HSMs that go."""
+"""Tests cloudhsm_mgmt_util in cases that a fixed transcript can't cover, such as signing a file with OpenSSL while the
+tool waits, or losing an HSM during a session.
+"""
 
 import base64
 import contextlib
@@ -23,7 +25,7 @@ class CmuTest(lab.LabTest):
 
     @contextlib.contextmanager
     def session(self):
-        """Yields a function that types lines, and returns what the tool prints up to a prompt."""
+        """Starts the tool, and yields a function that sends lines and returns the output up to the next prompt."""
         with subprocess.Popen([self.lab.program("cloudhsm_mgmt_util"), CONFIG], cwd=self.estate.work,
                               env=self.estate.environment(), bufsize=0, stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as tool:

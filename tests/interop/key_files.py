@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""Files with keys and certificates as other programs write them: what is sound is read with the right value; for
-what is refused, the command that the answer names is run as it stands, and what it makes is taken."""
+"""Tests how localhsm reads key and certificate files that other programs wrote.
+
+A valid file must be read with the correct value. When a file is rejected, the error message suggests a command that
+converts it. The test runs that command unchanged, and checks that the converted file is accepted.
+"""
 
 import base64
 import re
@@ -11,11 +14,11 @@ import unittest
 import lab
 from lab import ADMIN, ALICE, LabTest
 
-# What the advice of a refusal ends with; the last names the file that the command writes.
+# Patterns for the suggested command at the end of an error message. WRITES also captures the output file's name.
 PRINTS = re.compile(r"\. To print the (?:first )?(?:public key|certificate), run: (.+)\Z", re.S)
 WRITES = re.compile(r"\. To write the key to (.+?), run: (.+)\Z", re.S)
 
-# Typed where a program asks for it.
+# The passphrase that the test sends to programs that prompt for one.
 PASSPHRASE = "secret\n"
 
 MAKE = """
@@ -31,7 +34,7 @@ done
 openssl pkcs12 -export -in rsa.crt -inkey rsa.key -out rsa.p12 -passout pass:secret
 """
 
-# Made of rsa.* and written to standard output: read as it stands.
+# Commands that print the RSA public key in different forms, all of which must be accepted without conversion.
 SOUND = {
     "PKCS#1": "openssl rsa -in rsa.key -RSAPublicKey_out",
     "PKCS#1 under the label of an SPKI": "openssl rsa -in rsa.key -RSAPublicKey_out | sed 's/RSA PUBLIC/PUBLIC/'",
@@ -59,7 +62,7 @@ SOUND = {
     "no last newline": "printf %s \"$(cat rsa.pub)\"",
 }
 
-# file name: (script that makes it, what the answer says of it, program that makes or converts it)
+# Maps a file name to (script that creates it, expected error reason, program needed to create or convert it).
 KEYS = {
     "cert.pem": ("cat rsa.crt >{}", "the file contains a certificate, not a public key", "openssl"),
     "chain.pem": ("cat rsa.crt ec.crt >{}", "the file contains 2 certificates, not a public key", "openssl"),
@@ -124,13 +127,13 @@ KEYS = {
     "rsa.pub.gz": ("gzip -c rsa.pub >{}", "the file is compressed with gzip", "gzip"),
 }
 
-# The same with the key of Ed25519, which ssh-keygen does not convert.
+# Ed25519 keys in OpenSSH format are a separate case, because ssh-keygen can't convert them to PEM.
 ED25519_KEYS = {
     "id_ed25519": ("ssh-keygen -q -t ed25519 -N '' -f {}", "the file is an OpenSSH private key, not a public key"),
     "id_ed25519.pub": ("true", "the file is an OpenSSH public key, not PEM"),
 }
 
-# Trust anchors.
+# Files that are rejected as mutual TLS trust anchors. The entries have the same format as in KEYS.
 CERTIFICATES = {
     "root.cer": ("openssl x509 -in rsa.crt -outform DER -out {}",
                  "the file is a certificate in DER format, not PEM", "openssl"),
@@ -147,7 +150,7 @@ CERTIFICATES = {
                     "the file is a certificate in plain base64, without PEM's BEGIN and END lines", "openssl"),
 }
 
-# Keys of clients.
+# Files that are rejected as a client's TLS private key. The entries have the same format as in KEYS.
 PRIVATE_KEYS = {
     "client.der": ("openssl pkey -in rsa.key -outform DER -out {}",
                    "the file is a private key in DER format, not PEM", "openssl"),
@@ -179,7 +182,7 @@ class KeyFilesTest(LabTest):
                                key_type, as_user=ALICE)
 
     def assert_key(self, result, public="rsa.pub"):
-        """That the numbers of the key are those of the file public."""
+        """Asserts that the import succeeded, and that the imported key matches the PEM file 'public'."""
         self.assertEqual(result.status, 0, str(result))
         attributes = result.data["key"]["attributes"]
         number = attributes.get("modulus") or attributes["ec-point"]
@@ -187,7 +190,7 @@ class KeyFilesTest(LabTest):
         self.assertIn(number.removeprefix("0x")[-64:], der.stdout)
 
     def samples(self, table):
-        """Makes the files; what a program that is not here would make or read is left out, and said."""
+        """Creates each sample file and yields (name, expected reason). Skips samples whose program is missing."""
         for name, (script, cause, program) in table.items():
             if not shutil.which(program):
                 print(f"{name}: skipped: there is no {program}", file=sys.stderr)
@@ -245,11 +248,11 @@ class KeyFilesTest(LabTest):
                 refused = self.estate.run("configure-cli", *words, name)
                 self.assertEqual(refused.status, 1)
                 match = self.advice(refused.stderr.strip().removeprefix('Error: "').removesuffix('"'), cause, WRITES)
-                # One by one: keytool reads more than it wants.
+                # Run the commands separately, because keytool would consume input that is meant for the next command.
                 for command in match[2].split(" && "):
                     self.estate.shell(command, stdin=PASSPHRASE * 4)
                 self.estate.run("configure-cli", *words, name + ".pem", check=True)
-                # The client reads it, too, and finds that it belongs to the certificate.
+                # Check that the client can also read the converted key, and that the key matches the certificate.
                 self.estate.ask("cluster", "hsm-info")
 
 

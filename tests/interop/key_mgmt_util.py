@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""key_mgmt_util against OpenSSL and the other front ends, and what needs more than a transcript."""
+"""Tests key_mgmt_util against OpenSSL and cloudhsm-cli, and in other cases that a fixed transcript can't cover."""
 
 import base64
 import os
@@ -49,7 +49,8 @@ class KmuTest(lab.LabTest):
                                 env=self.estate.environment(), stdout=subprocess.PIPE, **streams)
 
     def refuses(self, line, reason):
-        """The reason is shown only at a terminal."""
+        """Asserts that the command fails with 'reason'. Uses a pseudoterminal, because only a terminal shows reasons.
+        """
         screen, terminal = pty.openpty()
         with open(screen, "rb", 0) as shown, open(terminal, "wb", 0) as stream:
             with self.start("singlecmd", *f"{LOGIN} {line}".split(), stderr=stream) as tool:
@@ -174,7 +175,7 @@ class KmuTest(lab.LabTest):
         self.kmu(f"deleteKey -k {key}")
         self.assertEqual(self.attributes(*self.make(unwrap + " -nex")), {**before, "extractable": False})
         whole = self.estate.read("wrapped")
-        # The mark, the class, the type, and the lengths of IV, id and label.
+        # Truncate the header, and then corrupt its magic number, key class, key type, and IV, ID, and label lengths.
         for broken in (b"", whole[:266], *(whole[:at] + b"\xff" + whole[at + 1:] for at in (0, 11, 15, 27, 43, 111))):
             self.estate.write("wrapped", broken)
             self.refuses(unwrap, "The file does not begin with a header of wrapKey")
@@ -365,7 +366,7 @@ class KmuTest(lab.LabTest):
             self.refuses(line, "Quorum")
 
     def test_examples(self):
-        """Those that need keys or files, in an order in which each finds its own."""
+        """Runs the man page examples that need keys or files, ordered so that each finds the files that it needs."""
         self.import_rsa()
         self.kmu(f"getAttribute -o {self.public} -a 288 -out modulus.txt")
         keys = {"6": self.kek, "7": self.payload, "8": self.public, "9": self.private}

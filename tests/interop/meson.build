@@ -1,6 +1,6 @@
-# Programs of others judge: see README.md.
+# Checks our results against independent implementations, such as OpenSSL and SoftHSM. See README.md.
 
-# The strangers share nothing with the programs, so they are not instrumented as those are.
+# These reference programs share no code with localhsm, so they are built without sanitizers.
 evp = executable('evp', 'evp.c', dependencies: [openssl], override_options: ['b_sanitize=none'])
 softhsm = executable('softhsm', 'softhsm.c',
   dependencies: [p11_kit.partial_dependency(compile_args: true, includes: true),
@@ -15,7 +15,7 @@ interop_env = base_env + {
 test('x509', python, args: files('x509.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: ['interop', 'thorough'], timeout: 300)
 
-# Thousands of keys that are none: what they do to memory is the question, which a sanitizer answers.
+# This test looks for memory errors by trying thousands of corrupted keys, so it runs only under a sanitizer.
 if is_sanitized
   test('altered-keys', python, args: files('altered_keys.py'), depends: [programs, evp, softhsm],
     env: interop_env, suite: 'interop', timeout: 300, priority: 10)
@@ -33,7 +33,7 @@ test('cloudhsm_mgmt_util', python, args: files('cloudhsm_mgmt_util.py'), depends
 test('key_mgmt_util', python, args: files('key_mgmt_util.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: ['interop', 'thorough'], timeout: 300)
 
-# Python loads both PKCS #11 libraries, and SoftHSM is not instrumented.
+# This test can't run under a sanitizer, because it loads SoftHSM, which isn't instrumented, along with our library.
 unsanitized += [[foreign_host, ['pkcs11-softhsm-table']]]
 if not is_sanitized
   test('pkcs11-softhsm-table', python, args: files('softhsm_table.py'), depends: [programs, pkcs11_module],

@@ -33,7 +33,9 @@ Row = collections.namedtuple("Row", "results is_bold needs_strict")
 
 
 class Calls:
-    """The calls of the table. Each method is valid for both libraries, apart from the difference that it tests."""
+    """Has one method for each call in the table. Each call is valid for both libraries, except for the one difference
+    that it tests.
+    """
 
     def __init__(self, session):
         self.session = session
@@ -97,7 +99,7 @@ class Calls:
         self.session.create({ck.CLASS: CKO_DATA, ck.VALUE: b"data"})
 
 
-# The first column of the table.
+# Maps the text in the table's first column to the method that makes the call.
 CALLS = {
     "Create a key with `CKA_PRIVATE=false`": Calls.non_private_key,
     "Create a readable AES key (`CKA_SENSITIVE=false`)": Calls.readable_key,

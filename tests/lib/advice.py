@@ -1,4 +1,4 @@
-"""The hints and tips of the source, and the commands that they quote."""
+"""Extracts the hints and tips from the source code, and checks that the commands they quote exist."""
 
 import functools
 import itertools
@@ -12,15 +12,15 @@ import tables
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 STRING = r'"((?:[^"\\\n]|\\.)*)"'
 QUOTED = re.compile(r"(?<![\w}])'([^']+)'(?!\w)(?: (?:in|of) (\w+_util|lunash))?")
-# The commands of these groups are derived from the API models at run time, and are in no table.
+# These command groups are generated from the API models at run time, so they aren't in any command table.
 DERIVED = ("cloudhsm", "kms")
-# Where a command that names no program may belong.
+# Interactive programs to search when a quoted command doesn't start with a program name.
 SESSIONS = ("cloudhsm-cli", "lunash", "cloudhsm_mgmt_util", "key_mgmt_util")
 
 
 @functools.lru_cache(maxsize=None)
 def programs():
-    """{program: {path: the names of the command's options}}"""
+    """Returns a dict that maps each program to a dict from command path to the set of that command's option names."""
     return {table["program"]: {command["path"]: {name for option in command["options"]
                                                  for name in (option["name"], option["short"]) if name}
                                for command in table["commands"]}
@@ -28,7 +28,7 @@ def programs():
 
 
 def read(path):
-    """A source file, in which each placeholder of placeholders.def has its usual words."""
+    """Returns a source file's text, with adjacent strings joined and placeholders replaced by their default text."""
     table = (ROOT / "include/base/placeholders.def").read_text()
     usual = dict(re.findall(rf"(?m)^PLACEHOLDER\(\w+, {STRING}, {STRING}", table))
     source = re.sub(r'"[\s\\]*\n\s*"', "", (ROOT / path).read_text())
@@ -36,7 +36,10 @@ def read(path):
 
 
 def hints():
-    """{key: (program, hint)}. The key is the name of the error; in hints.def also the program and the situation."""
+    """Returns a dict from key to (program, hint).
+
+    The key is the error's name. For an entry in hints.def, the key also includes the program and the situation.
+    """
     text = read("include/base/errors.def")
     found = {name: (None, hint)
              for name, _, hint in re.findall(rf"(?m)^(?:ERROR|GUESS)\(\d+, (\w+), \w+, {STRING}, {STRING}", text)}
@@ -47,7 +50,7 @@ def hints():
 
 
 def sources():
-    """(file, text) of the product's C source. Strings are joined, and placeholders are filled."""
+    """Yields (file name, text) for each C source file of the product, with strings joined and placeholders filled."""
     for folder in "cli", "commands", "include/base", "libraries", "src":
         for path in sorted((ROOT / folder).rglob("*")):
             if path.suffix in (".c", ".h", ".def"):
@@ -58,18 +61,18 @@ def sources():
 
 
 def texts():
-    """(file, text) of all strings in the product's C source."""
+    """Returns (file name, text) for every string literal in the product's C source."""
     return [(file, text) for file, source in sources() for text in re.findall(STRING, source)]
 
 
 def situational_hints():
-    """(file, text) of each call of error_advise or error_add_hint. The text has all strings of the call."""
+    """Returns (file name, text) for each call to error_advise() or error_add_hint(), with the call's strings joined."""
     return [(file, " | ".join(re.findall(STRING, call))) for file, source in sources() if file.endswith(".c")
             for call in re.findall(r'error_(?:advise|add_hint)\((?:"(?:[^"\\\n]|\\.)*"|[^;"])*;', source)]
 
 
 def tips(file):
-    """(words, what is offered instead) of a table of mistakes."""
+    """Returns (mistyped command, suggestion) for each entry of the 'mistakes' table in a C file."""
     source = (ROOT / file).read_text()
     source = re.sub(r'"\s*\n\s*"', "", source)
     named = dict(re.findall(rf"char (\w+)\[\] =\s*{STRING}", source))
@@ -83,7 +86,11 @@ def begins_path(program, words):
 
 
 def commands_in(text, reader=None):
-    """(program, words) of each command that a text quotes. Without a reader, the first word tells the program."""
+    """Yields (program, arguments) for each command that 'text' quotes.
+
+    'reader' is the program that displays the text. If it is None, the program is inferred from the command's first
+    word.
+    """
     for quoted, owner in QUOTED.findall(text):
         first, _, rest = quoted.partition(" ")
         if first in programs() or first == "openssl":
@@ -94,7 +101,7 @@ def commands_in(text, reader=None):
 
 
 def fault_of_derived(words):
-    """The same as fault_of, by the help that localhsm prints."""
+    """Like fault_of(), but checks a command that is generated at run time against its --help output."""
     path = list(itertools.takewhile(re.compile("[a-z]").match, words[:2]))
     program = next(p for p in lab.built("LOCALHSM_TEST_PROGRAMS", "{}") if pathlib.Path(p).name == "localhsm")
     done = subprocess.run([program, *path, "--help"], env={}, check=False, capture_output=True, encoding="utf-8")
@@ -106,7 +113,7 @@ def fault_of_derived(words):
 
 
 def fault_of(program, line):
-    """Why the tables have no such command, or None."""
+    """Returns a message if 'line' uses a command or option that 'program' doesn't have. Otherwise returns None."""
     line = line.split(" -- ")[0]
     words, path = re.sub(r"<[^>]*>", "VALUE", line).split(), []
     if program == "localhsm" and words and words[0] in DERIVED:

@@ -1,4 +1,4 @@
-"""A program's own clock, by faketime: the machine's, and a number of seconds that may change meanwhile."""
+"""Uses libfaketime to offset a program's clock from the system clock. The offset can change while the program runs."""
 
 import atexit
 import ctypes
@@ -10,7 +10,10 @@ import uuid
 
 
 def library():
-    """The faketime program could tell, but it fails if an earlier process with its pid has left a semaphore."""
+    """Returns the path of libfaketime.
+
+    This doesn't ask the faketime program, which fails if an earlier process with the same PID left a semaphore behind.
+    """
     folders = (f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}", "/usr/lib*", "/usr/local/lib")
     found = [path for folder in folders for path in glob.glob(f"{folder}/faketime/libfaketime.so.1")]
     assert found, "libfaketime is missing: run `sh scripts/deps test`"
@@ -19,12 +22,13 @@ def library():
 
 @functools.cache
 def shared_state():
-    """The value of FAKETIME_SHARED: a semaphore and memory that last as long as this process.
+    """Returns a value for FAKETIME_SHARED that names a semaphore and shared memory owned by this process.
 
-    Otherwise each program makes its own, named by its pid. In a pipeline, that fails if the name was left behind.
+    By default, each program creates its own and names them after its PID. In a pipeline, that fails if an earlier
+    process left the same name behind.
     """
     libc, name = ctypes.CDLL(None), f"/localhsm-test-{uuid.uuid4().hex}"
-    mask = os.umask(0)  # programs of other users open them, too
+    mask = os.umask(0)  # Programs that run as other users must be able to open the semaphore and the memory.
     libc.sem_open(name.encode(), os.O_CREAT | os.O_EXCL, 0o666, 1)
     memory = libc.shm_open(name.encode(), os.O_CREAT | os.O_EXCL | os.O_RDWR, 0o666)
     os.umask(mask)
@@ -36,12 +40,14 @@ def shared_state():
 
 
 def clock_of(path):
-    """Variables for a program whose clock goes by a file: see set_clock. Not for one with a sanitizer, which must be
-    loaded first."""
+    """Returns environment variables that make a program read its clock offset from the file 'path' (see set_clock).
+
+    They don't work for a program built with a sanitizer, because the sanitizer's runtime must be loaded first.
+    """
     return {"LD_PRELOAD": library(), "FAKETIME_TIMESTAMP_FILE": os.path.abspath(path), "FAKETIME_NO_CACHE": "1"}
 
 
 def set_clock(path, seconds):
-    """Lets the clock be so many seconds ahead, or behind."""
+    """Sets the clock offset in the file 'path'. A negative number of seconds puts the clock behind."""
     with open(path, "w", encoding="ascii") as file:
         file.write(f"{seconds:+d}\n")

@@ -1,5 +1,7 @@
-"""PKCS #11 as Python calls it: a module, its sessions, templates and mechanisms. Numbers are those of PKCS #11 2.40
-and, from 0x80000000, of CloudHSM's header."""
+"""A ctypes binding for PKCS #11, with modules, sessions, templates, and mechanisms.
+
+Constants come from PKCS #11 2.40. Values of 0x80000000 and above come from CloudHSM's vendor header.
+"""
 
 import ctypes
 
@@ -9,7 +11,7 @@ sanitizers.load_runtime()
 
 ULONG = ctypes.c_ulong
 
-# Return codes.
+# Return codes, without the CKR_ prefix.
 OK, HOST_MEMORY, FUNCTION_FAILED, ARGUMENTS_BAD = 0x0, 0x2, 0x6, 0x7
 ATTRIBUTE_READ_ONLY, ATTRIBUTE_SENSITIVE, ATTRIBUTE_TYPE_INVALID, ATTRIBUTE_VALUE_INVALID = 0x10, 0x11, 0x12, 0x13
 ACTION_PROHIBITED, DATA_LEN_RANGE, DEVICE_ERROR = 0x1b, 0x21, 0x30
@@ -24,7 +26,7 @@ UNWRAPPING_KEY_HANDLE_INVALID, USER_ALREADY_LOGGED_IN, USER_NOT_LOGGED_IN, USER_
 WRAPPED_KEY_INVALID, WRAPPING_KEY_HANDLE_INVALID, WRAPPING_KEY_TYPE_INCONSISTENT = 0x110, 0x113, 0x115
 BUFFER_TOO_SMALL, CRYPTOKI_NOT_INITIALIZED, CRYPTOKI_ALREADY_INITIALIZED = 0x150, 0x190, 0x191
 
-# Attributes.
+# Attribute types and values, without their CKA_, CKO_, and CKK_ prefixes.
 CLASS, TOKEN, PRIVATE, LABEL, VALUE, KEY_TYPE, ID, SENSITIVE = 0x0, 0x1, 0x2, 0x3, 0x11, 0x100, 0x102, 0x103
 ENCRYPT, DECRYPT, WRAP, UNWRAP, SIGN, VERIFY, DERIVE = 0x104, 0x105, 0x106, 0x107, 0x108, 0x10a, 0x10c
 MODULUS, MODULUS_BITS, PUBLIC_EXPONENT, PRIVATE_EXPONENT, VALUE_LEN = 0x120, 0x121, 0x122, 0x123, 0x161
@@ -42,7 +44,7 @@ class Attribute(ctypes.Structure):
 
 
 class Mechanism(ctypes.Structure):
-    """parameter: bytes, a structure, or nothing. What it points to stays alive with it."""
+    """A CK_MECHANISM. The parameter is bytes, a ctypes structure, or None, and is kept alive by this object."""
     _fields_ = [("type", ULONG), ("parameter", ctypes.c_void_p), ("len", ULONG)]
 
     def __init__(self, number, parameter=None):
@@ -54,7 +56,7 @@ class Mechanism(ctypes.Structure):
 
 
 def structure(*members):
-    """A structure of numbers and buffers, each of which is a pointer and, where it says so, its length."""
+    """Builds a C structure in which each int becomes a CK_ULONG, and each buffer or None becomes a pointer."""
     fields = [(f"m{i}", ULONG if isinstance(member, int) else ctypes.c_void_p) for i, member in enumerate(members)]
     made = type("Structure", (ctypes.Structure,), {"_fields_": fields})()
     made.kept = members
@@ -77,7 +79,7 @@ def to_bytes(value):
 
 
 def template(attributes):
-    """An array of CK_ATTRIBUTE from a dictionary of booleans, numbers, texts and bytes."""
+    """Builds a CK_ATTRIBUTE array from a dict whose values are bool, int, str, or bytes."""
     made = (Attribute * max(len(attributes), 1))()
     made.kept = [buffer(to_bytes(value)) for value in attributes.values()]
     for place, type_, kept in zip(made, attributes, made.kept):
@@ -86,7 +88,7 @@ def template(attributes):
 
 
 class Refused(Exception):
-    """What a function returned."""
+    """Raised when a PKCS #11 function returns an unexpected code."""
 
     def __init__(self, name, code):
         super().__init__(f"{name} returned {code:#x}")
@@ -98,7 +100,7 @@ class Module:
         self.library = ctypes.CDLL(path)
 
     def ask(self, name, *args):
-        """The return code. Numbers become CK_ULONG."""
+        """Calls a PKCS #11 function and returns its return code. Integer arguments are passed as CK_ULONG."""
         function = getattr(self.library, name)
         function.restype = ULONG
         return function(*(ULONG(arg) if isinstance(arg, int) else arg for arg in args))
@@ -135,7 +137,10 @@ class Session:
         self.call("C_Login", USER, pin.encode(), len(pin.encode()))
 
     def output(self, name, *args):
-        """What a function writes: its length is asked for first, and a buffer that is a byte too short is refused."""
+        """Calls a function that writes to an output buffer, and returns the output.
+
+        It queries the length first, and checks that a buffer that is one byte too short is rejected.
+        """
         length = ULONG()
         self.call(name, *args, None, ctypes.byref(length))
         if length.value > 0 and name not in ("C_Decrypt", "C_DecryptFinal"):
@@ -182,7 +187,7 @@ class Session:
         return value.raw[:wanted[0].len]
 
     def run(self, operation, mechanism, key, data):
-        """Encrypt, Decrypt or Sign, of a whole message."""
+        """Runs a single-part operation and returns its output. 'operation' is "Encrypt", "Decrypt", or "Sign"."""
         self.call(f"C_{operation}Init", ctypes.byref(mechanism), key)
         return self.output(f"C_{operation}", buffer(data), len(data))
 
@@ -197,7 +202,7 @@ class Session:
                         [self.output(f"C_{operation}Final")])
 
     def verify(self, mechanism, key, data, signature):
-        """The return code."""
+        """Verifies a signature, and returns the return code of C_Verify."""
         self.call("C_VerifyInit", ctypes.byref(mechanism), key)
         return self.ask("C_Verify", buffer(data), len(data), buffer(signature), len(signature))
 

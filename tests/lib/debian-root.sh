@@ -1,4 +1,5 @@
-# Makes and enters a minimal Debian, for tests/fresh and tests/package. Sourced by sh.
+# Shell functions that create a minimal Debian root file system and run commands in it. tests/fresh and tests/package
+# source this file.
 # shellcheck shell=sh
 
 fail() {
@@ -6,7 +7,7 @@ fail() {
 	exit 1
 }
 
-# Prints the script's opening comment, from "usage:" on.
+# Prints the calling script's header comment, starting at the "usage:" line, and exits.
 usage() {
 	sed -n '/^# usage:/,/^set /s/^# \{0,1\}//p' "$0" >&2
 	exit 2
@@ -16,7 +17,7 @@ need_root() {
 	[ "$(id -u)" -eq 0 ] || fail 'only root can make and enter a Debian root: run this with sudo'
 }
 
-# Sets $scratch to a new directory, which is removed at the end.
+# Sets $scratch to a new temporary directory, which is removed when the script exits.
 make_scratch() {
 	scratch=$(mktemp -d /var/tmp/localhsm-root.XXXXXX)
 	chmod 0755 "$scratch"
@@ -24,7 +25,7 @@ make_scratch() {
 	trap 'exit 130' HUP INT PIPE TERM
 }
 
-# bootstrap RELEASE ROOT
+# bootstrap RELEASE ROOT: installs a minimal Debian release in the empty directory ROOT.
 bootstrap() {
 	keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 	command -v debootstrap >/dev/null || fail 'debootstrap is missing: apt-get install debootstrap'
@@ -36,8 +37,8 @@ bootstrap() {
 	echo "localhsm-$1" >"$2/etc/debian_chroot"
 }
 
-# configure_apt ROOT: as in Debian's container images, packages start no service and dpkg does not wait for the disk.
-# Name servers and proxies are those of the host.
+# configure_apt ROOT: configures apt like Debian's container images, so that packages don't start services and dpkg
+# doesn't sync to disk. It also copies the host's name server and proxy settings.
 configure_apt() {
 	printf '#!/bin/sh\nexit 101\n' >"$1/usr/sbin/policy-rc.d"
 	chmod 0755 "$1/usr/sbin/policy-rc.d"
@@ -50,16 +51,17 @@ configure_apt() {
 		>"$1/etc/apt/apt.conf.d/99host" || true
 }
 
-# make_root RELEASE ROOT: unless an earlier run has made it.
+# make_root RELEASE ROOT: creates a Debian system in ROOT, or reuses the system that an earlier run created there.
 make_root() {
 	grep -qsx "localhsm-$1" "$2/etc/debian_chroot" || bootstrap "$1" "$2"
 	configure_apt "$2"
 }
 
-# in_root ROOT COMMAND...: with nothing of the caller's environment but the proxies. Mounts and processes end with the
-# command. It uses pivot_root, because the kernel allows no user namespace after chroot, and tests need those.
+# in_root ROOT COMMAND...: runs COMMAND inside ROOT with a clean environment, except for the proxy variables. Its mounts
+# and processes are removed when it exits. This uses pivot_root because the tests need user namespaces, which the kernel
+# doesn't allow after chroot.
 in_root() {
-	# The inner shell expands the words.
+	# The single quotes are intentional, because the inner shell expands these variables.
 	# shellcheck disable=SC2016
 	env -i HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive \
 		${http_proxy:+"http_proxy=$http_proxy"} ${https_proxy:+"https_proxy=$https_proxy"} \
@@ -72,7 +74,7 @@ in_root() {
 			pivot_root . mnt
 			cd /
 			umount --lazy /mnt
-			# This shell stays, as process 1, to reap orphans.
+			# Do not use exec here. This shell must remain process 1 to reap orphaned processes.
 			"$@" || exit
 		' sh "$@" </dev/null
 }

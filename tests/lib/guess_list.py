@@ -1,4 +1,4 @@
-"""Reads include/base/guesses.def."""
+"""Parses include/base/guesses.def, the list of localhsm's unconfirmed assumptions about AWS."""
 
 import collections
 import json
@@ -13,7 +13,7 @@ Guess = collections.namedtuple("Guess", "name area text is_recorded other")
 with open(PATH, encoding="utf-8") as file:
     SOURCE = file.read()
 
-# The title of each area.
+# Maps each area's name to its title.
 AREAS = {name: json.loads(title) for name, _, title in re.findall(rf"(?m)^AREA\((\w+), {TEXT}, {TEXT}\)$", SOURCE)}
 ROW = rf"(?m)^(RECORDED|STANDING)\((\w+), (\w+), {TEXT}(?:, {TEXT})?\)$"
 GUESSES = {name: Guess(name, area, json.loads(text), kind == "RECORDED", json.loads(other or "null"))

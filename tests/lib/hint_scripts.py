@@ -1,10 +1,14 @@
-"""Cases of tests/terminal/hints.py for hints that take more than typing: a signature, a second session, or a choice."""
+"""Test cases for tests/terminal/hints.py, which checks that following an error's hint fixes the error.
+
+These cases are shell scripts, because their hints need more than retyping a command: a signature, a second session, or
+a choice of values.
+"""
 
 import dataclasses
 
 from lab import LOGIN_ADMIN, LOGIN_ALICE, PASSWORD
 
-# The ids of the clusters are in $source and $destination.
+# Shell functions that every script can use. The cluster IDs are in $source and $destination.
 FUNCTIONS = f"P='{PASSWORD}' ADMIN='{LOGIN_ADMIN}' ALICE='{LOGIN_ALICE}'" + r'''
 CONFIG=$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg
 lines() { printf '%s\n' "$@"; }
@@ -62,9 +66,16 @@ sign_authdata() {
 
 @dataclasses.dataclass
 class Script:
-    """Parts of one shell script. refused raises the error. steps has each command of the hint, and shows that it
-    helps. error is the name of the error that shows the hint, if the key does not have it. quotes: the hint has its
-    commands in quotes, and they are looked for in steps, unless steps follows the hint as it was printed."""
+    """A shell script that triggers an error, and then shows that the error's hint fixes it.
+
+    recipe: the name of the function in recipes.py that creates the estate.
+    prepare: setup commands.
+    refused: the command that must fail with the error.
+    steps: commands that follow the hint and verify the result.
+    error: the name of the error that shows the hint, if the key in SCRIPTS doesn't start with it.
+    quotes: True if the hint quotes commands. Each must appear in 'steps', unless 'follows' is set.
+    follows: True if 'steps' runs the commands exactly as the hint printed them.
+    """
 
     recipe: str
     prepare: str
@@ -96,7 +107,7 @@ USERS = "cloudhsm-cli user list --cluster-id $source"
 SOURCE = """'(.clusters[].cluster | select(.cluster_id == env.source))'"""
 MTLS_FILES = "'s/<CERTIFICATE>/ssl-client.pem/; s/<KEY>/ssl-client.key/'"
 UP_LUNA = 'follow "s/$/ --admin-password $P --partition-password $P/"'
-# A second cluster, in another region, that the configuration lacks.
+# Creates a second cluster in another Region, and removes it from the client configuration.
 ABROAD = """abroad=$(localhsm up --hsms 1 --region eu-west-1 --admin-password $P | jq -r '.data."cluster-id"')
     configure-cli remove-cluster --cluster-id $abroad"""
 USER_TOKEN = "quorum token-sign generate --service user --token user.token"
@@ -196,7 +207,7 @@ SCRIPTS = {
         "luna", "localhsm fault set --hsm-id 150001 --kind tamper; localhsm fault clear", "lunash partition list",
         "localhsm status; localhsm fault list; localhsm clock advance --by 1h; lunash partition list"),
 
-    # Hints of error_advise. The words after the name of the error only tell the cases apart.
+    # The remaining cases test hints from error_advise(). In each key, the words after the error name are only a label.
     "KEY_AVAILABILITY in another region": Script(
         "none", "localhsm set password-cost fast\n"
         "localhsm up --hsms 1 --region eu-west-1 --admin-password $P --crypto-user alice:$P\n"
@@ -218,7 +229,7 @@ SCRIPTS = {
     "HSM_DISCONNECTED of Client SDK 3": Script(
         "sdk3", "sed -i 's/10.0.[0-9]*.4/10.9.9.9/' $LOCALHSM_CLIENT/etc/cloudhsm_client.cfg", "kmu findKey",
         "localhsm status | grep 10.0.1.4; configure -a 10.0.1.4; kmu findKey"),
-    # The libraries advise these steps.
+    # The libraries suggest these commands when their configuration file lists several clusters.
     "MANY_CLUSTERS in the file of a library": Script(
         "empty_strangers", "", "configure-jce --log-level info",
         """for tool in jce dyn openssl-provider; do
@@ -359,7 +370,8 @@ SCRIPTS = {
         "grep 'run remove-hsm-from-hapg first' refusal.err; member remove-hsm-from-hapg --force; add", quotes=False),
 }
 
-# One of several clusters is set wrongly: in the file of cloudhsm-cli, and in one whose tool has no remove-cluster.
+# Misconfigure one of several clusters. Test this with cloudhsm-cli's file, and with the JCE file, because configure-jce
+# has no remove-cluster command.
 for tool in "cli", "jce":
     for error, change, values in (
             ("HSM_DISCONNECTED", '.servers = [{hostname: "10.9.9.9", port: 2223, enable: true}]', ""),
@@ -379,8 +391,8 @@ for tool in "cli", "jce":
         cp edited $CLOUDHSM_CONFIG_FILENAME""", USERS,
         f"grep 'requires a client certificate' refusal.err; follow {MTLS_FILES}; {USERS}", follows=True)
 
-# Each call of error_advise that quotes a command: its file, words of the hint, and the case that follows it. The case
-# is a key of SCRIPTS, or another file under tests/ with a text that marks the place.
+# Lists each error_advise() call that quotes a command, as (source file, words from the hint, test case). The test case
+# is either a key of SCRIPTS, or a file under tests/ and a string that locates the test in that file.
 ADVISED = [
     ("advice.c", "is not a clone of", ("terminal/hints.py", "def test_replicate")),
     ("advice.c", "copy the user with", ("terminal/hints.py", "def test_replicate")),

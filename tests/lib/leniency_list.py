@@ -1,4 +1,4 @@
-"""Reads include/base/leniencies.def."""
+"""Parses include/base/leniencies.def, the list of requests that localhsm accepts although AWS may reject them."""
 
 import collections
 import json

@@ -1,11 +1,11 @@
-"""Lists of a real cluster, as scripts/collect or a person saves them: for localhsm twin."""
+"""Builds sample cluster inventories, like those that scripts/collect saves, as input for `localhsm twin`."""
 
 import json
 import os
 import time
 
 CLUSTER, NEW_CLUSTER = "cluster-abcdefghijk", "cluster-lmnopqrstuv"
-# What depends on key material, which is new in a twin.
+# Attributes that depend on the key material. They differ in a local replica of a cluster, which has dummy keys.
 MATERIAL = ("check-value", "ec-point", "modulus")
 FALSE = ("always-sensitive", "derive", "local", "never-extractable", "sign", "trusted", "unwrap", "verify", "wrap",
          "wrap-with-trusted")
@@ -25,14 +25,14 @@ def without_material(keys):
     for each in keys:
         for name in MATERIAL:
             each["attributes"].pop(name, None)
-        # The DER of an RSA private key is a byte or two longer or shorter.
+        # Ignore the length of private keys, because the DER encoding of an RSA key varies by a byte or two.
         if each["attributes"]["class"] == "private-key":
             each["attributes"].pop("key-length-bytes")
     return sorted(keys, key=lambda each: each["key-reference"])
 
 
 def without_certificates(cluster):
-    """The description of a cluster without what a twin has anew."""
+    """Removes the fields of a cluster description that a local replica doesn't copy, such as the certificates."""
     for name in ("Certificates", "CreateTimestamp", "StateMessage"):
         cluster.pop(name, None)
     cluster["Hsms"].sort(key=lambda each: each["HsmId"])
@@ -62,7 +62,10 @@ def certificate(name):
 
 
 def collected(cluster, users, keys, date=None, **description):
-    """What collect saves of a cluster, by default now. Without Certificates in description, all are clones."""
+    """Returns the files that scripts/collect would save for a cluster. 'date' defaults to the current time.
+
+    Unless 'description' sets Certificates, all clusters have the same certificate, so they appear to be clones.
+    """
     date = date or time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     described = {**clusters()["Clusters"][0], "ClusterId": cluster, "Mode": "FIPS",
                  "Certificates": certificate("source"), **description}
@@ -82,7 +85,7 @@ def collected(cluster, users, keys, date=None, **description):
 
 
 def write(directory, lists):
-    """lists: bytes, texts, or what is to be JSON, by the names of their files."""
+    """Writes the dict 'lists' as files in 'directory'. Values other than bytes or str are encoded as JSON."""
     for name, text in lists.items():
         path = os.path.join(directory, name)
         os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -92,7 +95,9 @@ def write(directory, lists):
 
 
 def example():
-    """A cluster with two crypto users, of whose keys one was seen by an admin alone."""
+    """Returns an inventory with two crypto users and three keys. Only an admin listed the third key, so it has no
+    details.
+    """
     return {
         "clusters.json": clusters(),
         f"{CLUSTER}/users.json": {"error_code": 0, "data": {"users": [

@@ -1,4 +1,4 @@
-"""Words before a command that run it as another kind of user, or on a system that allows no namespaces."""
+"""Command prefixes that run a command as a different kind of user, or as if the system didn't allow namespaces."""
 
 import os
 import pathlib
@@ -9,14 +9,15 @@ import sanitizers
 AS_ROOT = ["unshare", "--user", "--map-root-user"]
 AS_USER = ["unshare", "--user", "--map-user=1234", "--map-group=4321"]
 AS_CONTAINER = ["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin"]
-# The limits are those of the new user namespace, not of the machine.
+# This prefix disables mount and network namespaces. The limits apply only inside the new user namespace.
 REFUSING = [*AS_ROOT, "sh", "-ec", 'for kind in mnt net; do echo 0 >/proc/sys/user/max_${kind}_namespaces; done; '
             'exec "$@"', "sh"]
 
 HAS_NAMESPACES = subprocess.run([*AS_USER, *AS_ROOT, "--net", "true"], check=False).returncode == 0
 IS_REAL_ROOT = os.geteuid() == 0 and "4294967295" in pathlib.Path("/proc/self/uid_map").read_text(encoding="ascii")
 
-# By name. ThreadSanitizer starts a thread, and then the kernel refuses a user namespace.
+# Maps a scenario name to its command prefix. Under ThreadSanitizer, the tests use the host as it is, because the
+# sanitizer starts a thread and the kernel doesn't let a multithreaded process create a user namespace.
 WITH_MOUNTS = {"root": AS_ROOT, "user": AS_USER, "container": [*AS_ROOT, *AS_CONTAINER]}
 WITHOUT_MOUNTS = {"refused root": REFUSING, "refused user": [*REFUSING, *AS_USER]}
 if not HAS_NAMESPACES or sanitizers.IS_TSAN:

@@ -1,7 +1,7 @@
-"""Counts the round trips of a host to PostgreSQL, with a proxy that reads the client's side of the protocol.
+"""Counts a client host's round trips to PostgreSQL, using a proxy that parses the client's protocol messages.
 
-A round trip is a list of statements that ends with a request for their answers: Sync, Flush or a simple Query. The
-COMMIT that ends a read is none: the driver goes on without its answer.
+A round trip is a list of statements followed by a message that requests their results: Sync, Flush, or a simple Query.
+The COMMIT of a read-only transaction isn't counted, because the driver doesn't wait for its result.
 """
 
 import contextlib
@@ -26,7 +26,7 @@ WRITERS_LOCK = "advisory_xact_lock"
 
 
 def messages(stream):
-    """Yields the type, the body and all bytes of each message. The first has no type."""
+    """Yields (type, body, raw bytes) for each protocol message. The startup message has an empty type."""
     size = 4
     while len(head := stream.read(size)) == size:
         body = stream.read(struct.unpack("!I", head[-4:])[0] - 4)
@@ -35,9 +35,10 @@ def messages(stream):
 
 
 class Proxy:
-    """A context manager that listens at url, and passes connections on to a postgres.Server.
+    """A context manager that listens at 'url' and forwards connections to a postgres.Server.
 
-    trips has the round trips so far. before, if set, gets each of them before the server does.
+    'trips' lists the round trips so far. If the 'before' callback is set, it is called with each round trip before the
+    server receives it.
     """
 
     def __init__(self, server):
@@ -107,7 +108,10 @@ class Proxy:
             self.before(trip)
 
     def of(self, work, other=lambda: None, size=len):
-        """The fewest round trips of a few runs of a function. other runs before each, and is not counted."""
+        """Runs work() several times, and returns the round trips of the run that had the fewest.
+
+        other() is called before each run, and its round trips aren't counted.
+        """
         def once():
             other()
             self.trips = []
@@ -118,7 +122,7 @@ class Proxy:
 
 
 def join(invitation, made, name, url):
-    """A new host of a lab.Lab, which reaches a shared estate at the URL."""
+    """Creates a client host in the lab.Lab 'made', and joins it to a shared estate through the database at 'url'."""
     host = lab.Estate(made, name)
     host.lab_command("join", invitation, "--database", url)
     return host
@@ -129,9 +133,9 @@ def takes_lock(trip):
 
 
 class Counter:
-    """The round trips of a host that is logged in through the library; a context manager.
+    """A context manager that measures the round trips of a host that is logged in through the PKCS #11 library.
 
-    other is a host of the same estate that does not use the proxy.
+    'other' is a second host that shares the same estate, but doesn't use the proxy.
     """
 
     def __init__(self, proxy, host, other):
@@ -152,7 +156,7 @@ class Counter:
         return self.proxy.of(lambda: self.host.ask(*words, as_user=lab.ALICE))
 
     def signing(self, other=lambda: time.sleep(0.001)):
-        """Of C_SignInit and C_Sign together, after the lease has ended."""
+        """Returns the round trips of C_SignInit and C_Sign together, after the lease on cached data has expired."""
         def sign():
             session = self.application.session
             session.call("C_SignInit", ctypes.byref(ck.Mechanism(sql_trace.ECDSA)), self.application.key)
@@ -167,7 +171,10 @@ class Counter:
                 return self.proxy.of(lambda: serving.call(end, "Encrypt", KeyId=key, Plaintext="bQ=="))
 
     def making_key(self):
-        """Of C_GenerateKey, from the request for the lock to COMMIT. Another host makes a key just before that."""
+        """Returns the round trips of C_GenerateKey, from its request for the write lock until COMMIT.
+
+        Another host generates a key just before the lock is requested.
+        """
         def overtake(trip):
             if takes_lock(trip):
                 self.other.ask(*GENERATE, as_user=lab.BOB)

@@ -1,4 +1,4 @@
-"""Tests of the PKCS #11 library that share one estate and one login, and read the library's log."""
+"""A base class for PKCS #11 tests that share one estate and one login, and that check the library's log."""
 
 import ctypes
 import os
@@ -20,7 +20,8 @@ USES = dict.fromkeys([ck.ENCRYPT, ck.DECRYPT, ck.WRAP, ck.UNWRAP, ck.SIGN, ck.VE
 
 
 def gcm(iv=bytes(12), iv_bits=0, tag_bits=128):
-    """Without an IV it is CloudHSM's own mechanism. The member iv is the buffer that the HSM writes to."""
+    """Returns CKM_AES_GCM, or CKM_CLOUDHSM_AES_GCM if 'iv' is empty. The HSM writes the IV to the result's 'iv' buffer.
+    """
     place = buffer(iv) if iv else None
     made = Mechanism(GCM if iv else CLOUDHSM_GCM, structure(place, len(iv), iv_bits, None, 0, tag_bits))
     made.iv = place
@@ -36,7 +37,10 @@ def words(*numbers):
 
 
 def kdf(*fields, prf=SHA256_HMAC):
-    """The counter KDF. Each field is a type and its bytes; CK_PRF_DATA_PARAM has the form of CK_ATTRIBUTE."""
+    """Returns a counter-mode KDF mechanism. Each field is a (type, bytes) pair.
+
+    The fields are built as CK_ATTRIBUTE structures, which have the same layout as CK_PRF_DATA_PARAM.
+    """
     kept = [buffer(value) for _, value in fields]
     array = (ck.Attribute * len(fields))(*(
         ck.Attribute(type_, ctypes.addressof(place), len(value)) for (type_, value), place in zip(fields, kept)))
@@ -46,7 +50,7 @@ def kdf(*fields, prf=SHA256_HMAC):
 
 class Pkcs11Case(unittest.TestCase):
     RECIPE = "hsm2m"
-    OPTIONS = []  # more for configure-pkcs11
+    OPTIONS = []  # Additional options for configure-pkcs11.
 
     @classmethod
     def setUpClass(cls):
@@ -76,7 +80,7 @@ class Pkcs11Case(unittest.TestCase):
         return self.session.derive(mechanism, base or self.key, {**AES_KEY, ck.VALUE_LEN: 32, **(more or {})})
 
     def refuses(self, code, cause, call):
-        """The log ends with the cause, which is a pattern, and then AWS's line."""
+        """Asserts that call() fails with 'code', and logs a line that matches 'cause' followed by AWS's error line."""
         before = len(self.log())
         with self.assertRaises(ck.Refused) as caught:
             call()

@@ -1,7 +1,7 @@
-"""A PostgreSQL server that belongs to one test: Debian's programs, a temporary directory and a Unix socket.
+"""Runs a private PostgreSQL server for one test, in a temporary directory with a Unix socket.
 
-It never uses a server or a setting of the machine. Its collation is English, as on most real servers, so text sorts
-differently from SQLite. ICU provides that without generated locales.
+It never uses the machine's own servers or settings. The database has an English collation, like most real servers, so
+text sorts differently than in SQLite. The collation comes from ICU, so no locales need to be generated.
 """
 
 import contextlib
@@ -16,15 +16,15 @@ import time
 USER = "localhsm"
 DATABASE = "postgres"
 NOBODY = 65534
-# Seconds in which a server must have started or stopped.
+# Timeout, in seconds, for a server to start or stop.
 PATIENCE = 120
 STOP_SIGNALS = {"smart": signal.SIGTERM, "fast": signal.SIGINT, "immediate": signal.SIGQUIT}
-# Containers have little shared memory, and the tests run several servers.
+# Limit the use of shared memory, because containers have little of it and the tests run several servers.
 SETTINGS = {"shared_buffers": "32MB", "dynamic_shared_memory_type": "mmap", "lc_messages": "C"}
 
 
 def program(name):
-    """The path of a program of the newest PostgreSQL. Debian keeps those outside of the PATH."""
+    """Returns the path of a program from the newest installed PostgreSQL. Debian doesn't put these in the PATH."""
     servers = glob.glob("/usr/lib/postgresql/*/bin/postgres")
     newest = max(servers, key=lambda path: float(path.split("/")[4])) if servers else shutil.which("postgres")
     if not newest:
@@ -33,7 +33,7 @@ def program(name):
 
 
 def environment():
-    """Without the caller's PG… variables."""
+    """Returns a minimal environment that excludes the caller's PG* variables."""
     return {"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "PGPASSFILE": "/nonexistent"}
 
 
@@ -51,24 +51,27 @@ def psql_command(url):
 
 
 def psql(url, text):
-    """Runs statements, and returns their rows: a line for each, with "|" between the columns."""
+    """Runs SQL statements, and returns their output with one line per row and "|" between the columns."""
     return run(psql_command(url), text).removesuffix("\n")
 
 
 def give_away(directory):
-    """PostgreSQL refuses to run as root. Returns the words that run a program as the directory's owner."""
+    """If we are root, transfers 'directory' to an unprivileged user, because PostgreSQL won't run as root.
+
+    Returns a command prefix that runs a program as the directory's owner.
+    """
     if os.geteuid() != 0:
         return []
     try:
         os.chown(directory, NOBODY, NOBODY)
     except OSError:
-        # This user namespace has only root. In another, the same user has another number.
+        # Root is the only user in this user namespace, so create a nested namespace that maps it to a nonzero ID.
         return ["unshare", "--user", f"--map-user={NOBODY}", f"--map-group={NOBODY}"]
     return ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
 
 
 def state_and_parent(pid):
-    """("X", 0) for a process that is gone."""
+    """Returns a process's state letter and parent PID, or ("X", 0) if the process no longer exists."""
     with contextlib.suppress(OSError, ValueError), open(f"/proc/{pid}/stat", "rb") as file:
         state, parent = file.read().rpartition(b")")[2].split()[:2]
         return state.decode(), int(parent)
@@ -84,18 +87,18 @@ def wait_until(condition, what):
 
 
 class Server:
-    """A context manager that makes, starts and removes a server. It trusts every client.
+    """A context manager that creates, starts, and removes a PostgreSQL server. The server trusts every client.
 
-    settings: more lines of postgresql.conf, as a dictionary.
-    address, port: it also listens there by TCP, and tcp_url leads there.
-    prefix: words before the server's command, such as those that enter a network namespace. They must exec it.
+    settings: a dict of additional postgresql.conf settings.
+    address, port: if 'address' is set, the server also listens there on TCP. Connect to it with 'tcp_url'.
+    prefix: a command prefix for the server, for example to enter a network namespace. It must exec the server.
     """
 
     def __init__(self, settings=None, address=None, port=5432, prefix=(), primary=None):
         self.settings, self.address, self.port, self.prefix = dict(settings or {}), address, port, list(prefix)
         self.primary = primary
         self.process = None
-        # More environment for the next start, such as that of faketime.
+        # Additional environment variables for the next start, such as faketime's settings.
         self.variables = {}
         self.dir = os.path.realpath(tempfile.mkdtemp(prefix="pg"))
         os.chmod(self.dir, 0o755)
@@ -131,12 +134,12 @@ class Server:
                         "host replication all all trust")
 
     def set_access(self, *lines):
-        """Replaces pg_hba.conf. A server that runs reads it after `SELECT pg_reload_conf()`."""
+        """Replaces pg_hba.conf. To apply it to a running server, run `SELECT pg_reload_conf()`."""
         with open(os.path.join(self.data, "pg_hba.conf"), "w", encoding="utf-8") as file:
             file.writelines(line + "\n" for line in lines)
 
     def start(self):
-        """With the settings as they are now. Returns when the server takes connections."""
+        """Starts the server with the current settings, and waits until it accepts connections."""
         settings = {**SETTINGS, "unix_socket_directories": self.dir, "listen_addresses": self.address or "",
                     "port": self.port, **self.settings}
         with open(os.path.join(self.data, "postgresql.conf"), "w", encoding="utf-8") as file:
@@ -157,7 +160,7 @@ class Server:
         return False
 
     def stop(self, mode="fast"):
-        """mode is that of pg_ctl: smart, fast or immediate."""
+        """Stops the server. 'mode' is a pg_ctl shutdown mode: smart, fast, or immediate."""
         if self.process:
             self.process.send_signal(STOP_SIGNALS[mode])
             self.process.send_signal(signal.SIGCONT)
@@ -165,7 +168,7 @@ class Server:
             self.process = None
 
     def kill(self):
-        """SIGKILL for all of the server's processes. start recovers from it."""
+        """Simulates a crash by sending SIGKILL to all of the server's processes. Call start() to recover."""
         self.process.send_signal(signal.SIGSTOP)
         wait_until(lambda: state_and_parent(self.process.pid)[0] in "TZX", "the server stops")
         children = [int(pid) for pid in os.listdir("/proc")
@@ -178,7 +181,7 @@ class Server:
         wait_until(lambda: all(state_and_parent(pid)[0] in "ZX" for pid in children), "the server's processes end")
 
     def sql(self, text):
-        """See psql."""
+        """Runs SQL statements on this server, and returns their output in the format of psql()."""
         return psql(self.url, text)
 
     def log(self):
@@ -187,9 +190,9 @@ class Server:
 
     @contextlib.contextmanager
     def replica(self, synchronous=True, source=None, **options):
-        """A context manager for a Server that follows this one, by the URL source or else by the Unix socket.
+        """Yields a new Server that replicates this server, through the URL 'source' or by default the Unix socket.
 
-        options are those of Server. If it is synchronous, commits here wait for it from now on.
+        'options' are passed to Server. If 'synchronous' is true, later commits on this server wait for the replica.
         """
         options["settings"] = {**self.settings, **options.get("settings", {})}
         with Server(primary=source or self.url, **options) as replica:
@@ -201,6 +204,6 @@ class Server:
             yield replica
 
     def promote(self):
-        """Makes a replica the primary."""
+        """Promotes this replica to primary."""
         if self.sql(f"SELECT pg_promote(true, {PATIENCE})") != "t":
             raise RuntimeError(f"the replica was not promoted:\n{self.log()}")

@@ -1,4 +1,4 @@
-"""Makes recordings of scripts/probe on clusters of localhsm, for the tests of parity."""
+"""Runs scripts/probe against simulated clusters, to produce recordings for the tests of `localhsm parity`."""
 
 import json
 import os
@@ -18,7 +18,10 @@ exec bash "$0" --throw-away "$id" --credentials "$LOCALHSM_HOME/../credentials" 
 
 
 def record(estate, level, *options, up="", wrapper=None, env=None):
-    """Probes a throw-away cluster. wrapper is a script that stands in for cloudhsm-cli, which is $REAL_CLI."""
+    """Runs scripts/probe against a temporary cluster.
+
+    'wrapper' is the text of a script that replaces cloudhsm-cli. It can call the original program as $REAL_CLI.
+    """
     if wrapper:
         os.mkdir(estate.path("wrapper"))
         os.chmod(estate.write("wrapper/cloudhsm-cli", wrapper), 0o755)
@@ -27,7 +30,7 @@ def record(estate, level, *options, up="", wrapper=None, env=None):
 
 
 class Recording:
-    """A recording whose records a test can edit."""
+    """A parsed recording from scripts/probe, whose steps a test can edit."""
 
     def __init__(self, text):
         self.header, *steps, self.end = map(json.loads, text.splitlines())
@@ -52,7 +55,7 @@ def parity(estate, recording, *options, **more):
 
 
 def verdicts(report):
-    """Of the steps that are not the same. For one that is not compared, the reason."""
+    """Maps each step that didn't match to its result or, if the step wasn't compared, to the reason."""
     return {step["step"]: step.get("reason", step["verdict"]) for step in report["steps"] if step["verdict"] != "same"}
 
 

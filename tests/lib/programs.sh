@@ -1,7 +1,8 @@
-# Sourced by bash. LOCALHSM_TEST_PROGRAMS names the programs of the build, divided by ":".
+# Installs the built programs for a Bash test, which sources this file. LOCALHSM_TEST_PROGRAMS is a colon-separated list
+# of their paths.
 # shellcheck shell=bash
 
-# install_programs DIRECTORY: also sets the array programs.
+# install_programs DIRECTORY: copies the built programs to DIRECTORY, and stores their paths in the array 'programs'.
 install_programs() {
 	IFS=: read -ra programs <<<"$LOCALHSM_TEST_PROGRAMS"
 	cp "${programs[@]}" "$1"

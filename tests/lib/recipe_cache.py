@@ -1,7 +1,7 @@
-"""Lets the tests of one run copy the estates of recipes.py from one another: a new cluster costs two RSA keys.
+"""Caches the estates that recipes.py creates, because each new cluster requires two slow RSA key generations.
 
-LOCALHSM_TEST_CACHE names the directory of the copies. scripts/test makes an empty one for each build that it tests,
-so no copy comes from older programs. Without the variable, and on PostgreSQL, each test follows its recipes itself.
+LOCALHSM_TEST_CACHE names the cache directory. scripts/test creates an empty one for each build that it tests, so an
+entry never comes from older programs. If the variable is unset, or the tests use PostgreSQL, nothing is cached.
 """
 
 import contextlib
@@ -12,12 +12,12 @@ import shutil
 import tempfile
 import time
 
-# Tokens expire after ten minutes, so a copy serves only during one period of this many seconds.
+# Maximum lifetime of a cache entry, in seconds. It must be short because quorum tokens expire after ten minutes.
 PERIOD = 180
 
 
 def store(estate, place):
-    """The copy appears whole. If another test was faster, its copy stays."""
+    """Adds an estate to the cache atomically. If another test stored the same entry first, that entry is kept."""
     draft = pathlib.Path(tempfile.mkdtemp(dir=place.parent))
     shutil.copytree(estate.dir, draft / "estate", symlinks=True)
     (draft / "facts").write_text(json.dumps([estate.lab.dir, estate.clusters, estate.iv]))
@@ -26,7 +26,7 @@ def store(estate, place):
 
 
 def load(estate, place):
-    """Configurations and logs of the client name files of the lab in which they were made."""
+    """Copies an estate from the cache, and updates the absolute paths in the client's configuration and log files."""
     origin, estate.clusters, estate.iv = json.loads((place / "facts").read_text())
     shutil.copytree(place / "estate", estate.dir, symlinks=True, dirs_exist_ok=True)
     for path in filter(pathlib.Path.is_file, pathlib.Path(estate.client).rglob("*")):
@@ -34,7 +34,10 @@ def load(estate, place):
 
 
 def follow(recipe, estate):
-    """Fills a new estate as the function recipe does. A test's own recipes may have the names of another's."""
+    """Populates a new estate by calling recipe(), or from the cache.
+
+    Only functions from recipes.py are cached, because different tests may give their own functions the same name.
+    """
     directory = os.environ.get("LOCALHSM_TEST_CACHE")
     if not directory or estate.schema or recipe.__module__ != "recipes":
         recipe(estate)

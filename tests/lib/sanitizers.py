@@ -1,16 +1,20 @@
-"""What programs need in a build with a sanitizer. tests/runner/supervise.py sets the options, and reads the reports."""
+"""Provides environment variables for running programs in a sanitizer build.
+
+tests/runner/supervise.py sets the sanitizer options and reads the reports.
+"""
 
 import os
 import sys
 
-# The sanitizer as a shared library. Our programs have a copy of their own, and refuse a second one.
+# Path of the sanitizer's shared runtime library. Don't preload it into our programs, which link their own copy and
+# reject a second one.
 RUNTIME = os.environ.get("LOCALHSM_TEST_SANITIZER")
 IS_TSAN = "tsan" in os.path.basename(RUNTIME or "")
 VARIABLES = ("ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS", "LOCALHSM_TEST_SANITIZER", "LOCALHSM_TEST_CRYPTO")
 
 
 def inherited():
-    """For an environment that is made from nothing."""
+    """Returns the variables that must be passed on when a test builds an environment from scratch."""
     return {name: os.environ[name] for name in VARIABLES if name in os.environ}
 
 
@@ -20,26 +24,26 @@ def with_options(**options):
 
 
 def for_strace():
-    """The leak checker traces its own process, and a process can have only one tracer."""
+    """Turns off leak detection for strace. The leak checker uses ptrace, and a process can have only one tracer."""
     return with_options(detect_leaks=0)
 
 
 def for_host(**options):
-    """Variables for a foreign program that loads one of our libraries. It must load the sanitizer first."""
+    """Returns variables that preload the sanitizer into a third-party program, so that it can load our libraries."""
     return with_options(**options) | {"LD_PRELOAD": RUNTIME} if RUNTIME else {}
 
 
 def for_python():
-    """The leak checker does not look for pointers in the arenas of Python's own allocator."""
+    """Makes Python use malloc, because the leak checker doesn't scan Python's own memory arenas for pointers."""
     return {**for_host(), "PYTHONMALLOC": "malloc"} if RUNTIME else {}
 
 
 def for_java():
-    """A JVM handles faults itself, and keeps pointers where the leak checker does not look."""
+    """Returns variables for the JVM, which handles signals itself and hides pointers from the leak checker."""
     return for_host(handle_segv=0, handle_sigbus=0, handle_sigfpe=0, detect_leaks=0)
 
 
 def load_runtime():
-    """Starts this script again with the sanitizer loaded. Its children do not inherit that."""
+    """Restarts this script with the sanitizer preloaded. Child processes don't inherit the preload."""
     if RUNTIME and os.environ.pop("LD_PRELOAD", None) != RUNTIME:
         os.execve(sys.executable, sys.orig_argv, {**os.environ, **for_python()})

@@ -1,4 +1,7 @@
-"""What terminals, logs and tools make of the output of a command. Each way gives text or bytes."""
+"""Simulates the ways in which terminals, logs, and other tools alter a command's output when someone saves it.
+
+Each transformation takes the original text, and returns str or bytes.
+"""
 
 import gzip
 import json
@@ -36,7 +39,7 @@ def script(text):
 
 
 def recalled(edit):
-    """Each getAttribute as a line editor shows it when the user changes the handle of an earlier one."""
+    """Simulates a line editor's output when the user recalls an earlier getAttribute command and edits its handle."""
     return lambda text: re.sub(
         r"(?<=aws-cloudhsm>getAttribute )(\d+)( \d+)",
         lambda typed: f"77{typed[2]}" + edit.format(handle=typed[1], width=len(typed[1]), rest=typed[2],
@@ -57,12 +60,12 @@ def ansible(**result):
 
 
 def edited(change):
-    """Each list of keys after jq."""
+    """Returns a transformation that applies change() to each key list, as a jq filter would."""
     return lambda text: "\n".join(json.dumps(change(each["data"]) if "matched_keys" in each["data"] else each, indent=2)
                                   for each in answers(text))
 
 
-# These keep any format.
+# Transformations after which output in any format can still be recovered.
 LOGS = {
     "plain": lambda text: text,
     "script": script,
@@ -90,7 +93,7 @@ LOGS = {
        for name in ("utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32", "cp1252")},
 }
 
-# These keep JSON.
+# Transformations after which JSON output can still be recovered.
 WHOLE = {
     **LOGS,
     "prompts": lambda text: re.sub(r"(?m)^\{", "aws-cloudhsm > {", text),
@@ -111,7 +114,7 @@ WHOLE = {
     "twice": lambda text: text + text,
 }
 
-# These lose something. With each, words of the gap that says so.
+# Transformations that lose data. Each is paired with part of the message that must report the missing data.
 LOSSY = {
     "cut-off": (lambda text: text[:-900], "truncated or damaged"),
     "scrollback": (lambda text: text[200:], "truncated or damaged"),

@@ -1,4 +1,4 @@
-"""`localhsm serve` on a free port of the loopback address, and plain KMS calls to it."""
+"""Runs `localhsm serve` on a free loopback port, and sends KMS requests to it without an AWS SDK."""
 
 import contextlib
 import http.client
@@ -10,7 +10,7 @@ HEADERS = {"Authorization": "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1
 
 @contextlib.contextmanager
 def serve(estate):
-    """Gives the process. Its member port says where it listens."""
+    """Starts the server and yields its process, whose 'port' attribute is the port that it listens on."""
     with subprocess.Popen([estate.lab.program("localhsm"), "serve", "--port", "0"], env=estate.environment(),
                           stdout=subprocess.PIPE, encoding="utf-8") as server:
         try:
@@ -25,7 +25,7 @@ def connect(port):
 
 
 def call(end, operation, **members):
-    """The answer of an operation that must succeed."""
+    """Sends a KMS request over the HTTP connection 'end', and returns the response. Raises an exception on failure."""
     end.request("POST", "/", json.dumps(members), {**HEADERS, "X-Amz-Target": f"TrentService.{operation}"})
     response = end.getresponse()
     answer = json.loads(response.read())
@@ -35,6 +35,6 @@ def call(end, operation, **members):
 
 
 def kms(port, operation, **members):
-    """The same, over a connection of its own."""
+    """Sends one KMS request over a new connection, and returns the response."""
     with contextlib.closing(connect(port)) as end:
         return call(end, operation, **members)

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Takes the place of localhsm in tests that are written in bash, and shares each new estate before its first command.
-# See sharing.py.
+# Wraps localhsm in the Bash tests, and moves each new estate to PostgreSQL before running its first command. See
+# sharing.py.
 set -eu
 
 real=$(dirname -- "$0")/real/localhsm

@@ -1,7 +1,7 @@
-"""Puts the estates of the tests into PostgreSQL, when LOCALHSM_TEST_DATABASE has the URL of a database.
+"""Stores the tests' estates in PostgreSQL when LOCALHSM_TEST_DATABASE is set to a database URL.
 
-tests/postgres/over.py sets that variable. The programs know nothing of it: lab.Estate shares each new estate as a user
-would, and share-first.sh does the same for tests in bash.
+tests/postgres/over.py sets that variable, and the programs never read it. Instead, lab.Estate runs `localhsm share` on
+each new estate, as a user would. share-first.sh does the same for the Bash tests.
 """
 
 import contextlib
@@ -17,12 +17,12 @@ import uuid
 import postgres
 
 DATABASE = os.environ.get("LOCALHSM_TEST_DATABASE")
-# Running programs keep their caches until these marks move.
+# Updates the change counters, so that running programs discard their caches after a test edits the database.
 ANNOUNCE_CHANGE = "UPDATE head SET commit_mark = commit_mark + 1, data_mark = data_mark + 1, table_marks = ''"
 
 
 def local_only(reason):
-    """A decorator for a test or class that has no meaning on a shared estate."""
+    """Returns a decorator that skips a test or class when the tests run on PostgreSQL."""
     return unittest.skipIf(DATABASE, f"not on PostgreSQL: {reason}")
 
 
@@ -31,19 +31,19 @@ def literal(value):
 
 
 class Schema:
-    """The place of one estate in a database."""
+    """The PostgreSQL schema that stores one estate."""
 
     def __init__(self, url):
         self.url, self.name = url, uuid.uuid4().hex
 
     def share(self, estate):
-        """Moves the estate here. If it has no files yet, it is shared empty."""
+        """Moves an estate into this schema. If the estate doesn't exist yet, an empty one is created."""
         estate.lab_command("share", "--database", self.url, "--name", self.name,
                            "--invitation", os.path.join(estate.lab.dir, f"{self.name}.invitation"))
         self.check(estate)
 
     def load(self, estate, snapshot):
-        """Also after the estate was destroyed. Returns the files that lead to it now, with their contents."""
+        """Restores an estate from a snapshot, even if it was destroyed. Returns its connection files by path."""
         paths = [pathlib.Path(estate.home, name) for name in ("estate.key", "estate.shared")]
         if not all(path.exists() for path in paths):
             shutil.rmtree(estate.home, ignore_errors=True)
@@ -53,19 +53,19 @@ class Schema:
         return {path: path.read_bytes() for path in paths}
 
     def check(self, estate):
-        """An estate that has SQLite's file is local, and a test of it would prove nothing."""
+        """Fails if the estate has a SQLite file, because the test would then not be exercising PostgreSQL."""
         if os.path.exists(estate.database()):
             raise AssertionError(f"{estate.home} has fallen back to SQLite")
 
     def as_if_local(self, answers):
-        """Without the members in which status and join say that the estate is shared."""
+        """Removes the fields that `localhsm status` and `localhsm join` print only for a shared estate."""
         in_json = rf',\n +"shared": true,\n +"name": "{self.name}",\n +"database": "[^"]+"'
         in_table = rf"\nshared: true\nname: {self.name}\ndatabase: .+"
         return re.sub(f"{in_json}|{in_table}", "", answers)
 
     @contextlib.contextmanager
     def writers_lock(self):
-        """The lock of src/store/postgres/transaction.c, whose number is the FNV-1a of the name."""
+        """Holds the write lock that src/store/postgres/transaction.c uses. Its key is an FNV-1a hash of the name."""
         number = 2166136261
         for byte in self.name.encode():
             number = (number ^ byte) * 16777619 % 2**32
@@ -76,7 +76,7 @@ class Schema:
             yield
 
     def sql(self, statement, *values):
-        """One statement, with a ? for each value. Returns its rows as tuples, with blobs as text."""
+        """Runs one SQL statement, replacing each ? with a value. Returns the rows as tuples, with blobs as text."""
         first, *parts = statement.split("?")
         text = first + "".join(literal(value) + part for value, part in zip(values, parts, strict=True))
         path = f'SET search_path = "localhsm_{self.name}"'
@@ -87,6 +87,6 @@ class Schema:
         return json.loads(rows or "[]", object_pairs_hook=lambda pairs: tuple(value for _, value in pairs))
 
     def dump(self):
-        """All rows, with the printable bytes of blobs as they are."""
+        """Returns a dump of all rows. Printable bytes in blobs aren't encoded, so that tests can search for them."""
         return postgres.run(["env", "PGOPTIONS=-c bytea_output=escape", postgres.program("pg_dump"), "--data-only",
                              f"--schema=localhsm_{self.name}", self.url]).encode(errors="surrogateescape")

@@ -1,4 +1,4 @@
-"""Counts the SQL statements of programs and of the PKCS #11 library, with tests/robust/tracer.c."""
+"""Counts the SQL statements that the programs and the PKCS #11 library run, using tests/robust/tracer.c."""
 
 import os
 import sys
@@ -6,22 +6,23 @@ import sys
 import cryptoki as ck
 import lab
 
-TRACER = os.environ.get("LOCALHSM_TEST_TRACER")  # Application also signs without it
+TRACER = os.environ.get("LOCALHSM_TEST_TRACER")  # Optional. The Application class also works without the tracer.
 EC_KEY_PAIR_GEN, ECDSA = 0x1040, 0x1041
 AES, AES_KEY_GEN, AES_KEY_WRAP_ZERO_PAD = 0x1f, 0x1080, 0x8000216f
 P256 = bytes.fromhex("06082a8648ce3d030107")
-# One write in a minute also stores the time, which is a change for everybody. The best of these tries has none.
+# Once a minute, a write also stores the current time, which invalidates every process's cache. Measure several times
+# and use the lowest count, to exclude that effect.
 TRIES = 3
 
 
 def preload():
-    """Starts this program again with the tracer, unless it has that."""
+    """Restarts this program with the SQL tracer preloaded, unless it is already loaded."""
     if os.environ.get("LD_PRELOAD") != TRACER:
         os.execve(sys.executable, [sys.executable, *sys.argv], {**os.environ, "LD_PRELOAD": TRACER})
 
 
 def traced(path, work):
-    """The statements that are added to a trace while a function runs."""
+    """Returns the SQL statements that are written to the trace file 'path' while work() runs."""
     with open(path, "w+", encoding="utf-8") as file:
         work()
         return file.read().splitlines()
@@ -38,7 +39,7 @@ def of_key_list(estate, *words):
 
 
 def of_key_replicate(estate):
-    """Of a key that the destination lacks. The estate is that of the recipe clones."""
+    """Returns the SQL statements for replicating a new key. 'estate' must come from recipes.clones()."""
     source, destination = estate.clusters["source"], estate.clusters["destination"]
     env = {"DESTINATION_" + name: value for name, value in lab.ALICE.items()}
 
@@ -52,7 +53,7 @@ def of_key_replicate(estate):
 
 
 class Application:
-    """The library in this process, logged in, with a token key that has signed; a context manager."""
+    """A context manager that loads the PKCS #11 library, logs in, and signs once with a new token key."""
 
     def __init__(self, estate):
         self.estate, self.path = estate, estate.path("library.sql")
@@ -76,7 +77,7 @@ class Application:
         self.session.run("Sign", ck.Mechanism(ECDSA), self.key, bytes(32))
 
     def session_key_ways(self):
-        """Functions that make session keys, each of another kind or from a token key, and return their handles."""
+        """Returns a dict of functions that each create session keys in a different way, and return their handles."""
         session, secret = self.session, {ck.CLASS: ck.SECRET_KEY, ck.KEY_TYPE: AES}
         kek = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32, ck.TOKEN: True, ck.WRAP: True, ck.UNWRAP: True})
         payload = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32, ck.EXTRACTABLE: True})

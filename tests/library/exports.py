@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that a shared library made of the engine exports only what it marks, and opens an estate for the threads of
-a program that has a function of the same name as the engine.
+"""Tests a shared library that is built from the engine.
+
+The library must export only the functions marked for export. It must also open an estate from several threads of a
+program that defines a function with the same name as one in the engine.
 
 usage: exports.py LIBRARY APPLICATION
 """

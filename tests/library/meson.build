@@ -1,4 +1,4 @@
-# The engine as a shared library: what it exports, and whether it gets along with the program that loads it.
+# Builds the engine as a shared library, and tests its exports and that it doesn't conflict with the host program.
 
 layers_library = shared_library('layers', 'layers.c', link_whole: engine)
 application = executable('application', 'application.c', export_dynamic: true,

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# The package beside one that has the places of the Client SDK: dpkg installs both, in any order, into a directory
-# of their own. What is installed of ours are the scripts of debian/, with stand-ins for the programs.
+# Tests that our Debian package can coexist with a mock Client SDK package that uses the same paths. dpkg installs and
+# removes both, in various orders, in a temporary root directory. Our package has the real maintainer scripts from
+# debian/, and placeholders for the programs.
 set -euo pipefail
 
 tree=$(cd "$(dirname -- "$0")/../.." && pwd)
@@ -22,13 +23,13 @@ fail() {
 	exit 1
 }
 
-# same EXPECTED ACTUAL
+# same EXPECTED ACTUAL: fails unless the two strings are equal.
 same() {
 	[ "$1" = "$2" ] || fail "expected '$1', got '$2'"
 }
 
-# dpkg without a terminal: a question is a failure. Its other arguments let it work as any user, in a directory that
-# has no other package.
+# Runs dpkg without a terminal, so that any prompt causes a failure. The options let it run as any user, in a root
+# directory that has no other packages.
 package() {
 	echo "== dpkg $*" >&2
 	dpkg --root="$root" --log=/dev/null --force-script-chrootless,not-root,bad-path "$@" \
@@ -58,7 +59,7 @@ make_ours() {
 	dpkg-deb --root-owner-group --build "$ours" "$lab/localhsm-$1.deb" >/dev/null
 }
 
-# configured TEXT: the client's configuration is that.
+# configured TEXT: fails unless the client configuration file contains exactly TEXT.
 configured() {
 	same "$1" "$(cat "$config")"
 }
@@ -79,7 +80,8 @@ simulated() {
 	[ -d "$root/opt/cloudhsm/run" ] || fail 'no run'
 }
 
-# real [localhsm]: the other package's files are as it brought them, and beside them there is nothing but that.
+# real [localhsm]: checks that the mock Client SDK's files are intact and that no other files exist. With the argument,
+# the link to localhsm must also exist.
 real() {
 	local file
 	for file in cloudhsm-cli configure-cli; do
@@ -90,7 +92,7 @@ real() {
 	)opt/cloudhsm/etc/cloudhsm-cli.cfg opt/cloudhsm/lib opt/cloudhsm/run ${1:+usr/bin/$1 }" "$file"
 }
 
-# empty: as before the first package, but for what dpkg keeps for itself.
+# Checks that no files remain in the root directory, except for dpkg's database.
 empty() {
 	local rest
 	rest=$(cd "$root" && find . -path ./var/lib/dpkg -prune -o -type f -print -o -type l -print -o -path './opt/*' -print)
@@ -103,7 +105,7 @@ begin() {
 	: >"$root/var/lib/dpkg/status"
 }
 
-# The package has the version of the programs.
+# The version in debian/changelog must match the version in meson.build.
 same "$(sed -n "s/^  version: '\(.*\)',/\1/p" "$tree/meson.build")" \
 	"$(sed -n '1s/^localhsm (\(.*\)) .*/\1/p' "$tree/debian/changelog")"
 make_ours 1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# scripts/deps among tools that are missing or too old, with an apt-get that installs what the test wants.
+# Tests scripts/deps with mock tools that are missing or too old, and with a mock apt-get.
 set -euo pipefail
 
 tree=$(cd "$(dirname -- "$0")/../.." && pwd)
@@ -7,13 +7,13 @@ lab=$(mktemp -d)
 trap 'rm -rf "$lab"' EXIT
 mkdir "$lab/bin"
 
-# tool NAME [LINE]: a program that succeeds, and may say something.
+# tool NAME [LINE]: creates a mock program that runs the shell command LINE, or does nothing.
 tool() {
 	printf '#!/bin/sh\n%s\n' "${2-}" >"$lab/bin/$1"
 	chmod +x "$lab/bin/$1"
 }
 
-# says STATUS TEXT: what scripts/deps answers about the build.
+# says STATUS TEXT: checks that `scripts/deps build` exits with STATUS, and that its output contains TEXT.
 says() {
 	local status=0
 	PATH=$lab/bin sh "$tree/scripts/deps" build >"$lab/said" 2>&1 || status=$?
@@ -49,7 +49,7 @@ tool apt-get "[ \"\$2\" != install ] || $(command -v cp) '$lab/new'/* '$lab/bin'
 says 0 'Installing: meson ninja-build libssl-dev libsqlite3-dev'
 says 0 ''
 
-# The script turns off the services that it installs, even if the installation fails, and leaves the others alone.
+# scripts/deps must disable the services that it installs, even if installation fails, and no other services.
 ln -s "$(command -v grep)" "$lab/bin/"
 mkdir "$lab/installed"
 # shellcheck disable=SC2016

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What an installed package gives on a Debian that had nothing: run there, as root, by tests/package.
+# Tests the installed package on a minimal Debian system. tests/package runs this script there as root.
 set -euo pipefail
 
 fail() {
@@ -11,7 +11,7 @@ step() {
 	echo "== $*" >&2
 }
 
-# as_user COMMAND: an ordinary user's login shell.
+# as_user COMMAND: runs COMMAND in an ordinary user's login shell.
 as_user() {
 	su --login user --command "$1"
 }
@@ -92,7 +92,7 @@ sys.stdout.buffer.write(shown)
 END
 echo 'autoload -U compinit; compinit -u' >/home/user/.zshrc
 for shell in 'bash -i' 'zsh -i' 'fish -i'; do
-	# The shell and its option are words on purpose.
+	# $shell is unquoted on purpose, because it contains both the program and its option.
 	# shellcheck disable=SC2086
 	python3 tab.py $shell 'cloudhsm-cli key generate-s' >shown
 	grep -q 'generate-symmetric' shown || mute="${mute-} $shell"

@@ -1,4 +1,4 @@
-# The packages, as far as they can be tried without a system of their own; tests/package and tests/tarball do the rest.
+# Packaging tests that don't need a separate Debian system. tests/package and tests/tarball cover the rest.
 
 foreach name : ['client-sdk', 'deps', 'tarball']
   test('package-' + name, bash, args: tests / 'packaging' / name + '.sh',

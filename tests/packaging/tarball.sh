@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What makes the tarball from a prefix, and what links it into /opt/cloudhsm. Small programs stand in for the real ones,
-# which need a build of their own: tests/tarball runs those.
+# Tests packaging/make-tarball.sh and link-opt with small mock programs. The real programs need a separate build, and
+# tests/tarball tests them.
 set -euo pipefail
 
 tree=$(cd "$(dirname -- "$0")/../.." && pwd)
@@ -17,18 +17,18 @@ fail() {
 	exit 1
 }
 
-# refused TEXT COMMAND...
+# refused TEXT COMMAND...: checks that COMMAND fails, and that its error output contains TEXT.
 refused() {
 	! "${@:2}" 2>said || fail "not refused: ${*:2}"
 	grep -qF -- "$1" said || fail "not '$1', but: $(cat said)"
 }
 
-# library FILE FUNCTION ARGUMENT...: a shared library that calls the function.
+# library FILE FUNCTION ARGUMENT...: builds a shared library that calls FUNCTION. The ARGUMENTs are passed to gcc.
 library() {
 	echo "void $2(void); void call(void) { $2(); }" | gcc -x c -shared -fPIC -o "$1" - -x none "${@:3}"
 }
 
-# pack FUNCTION ARGUMENT...: a prefix whose PKCS #11 library calls that function.
+# pack FUNCTION ARGUMENT...: builds a tarball whose mock PKCS #11 library calls FUNCTION.
 pack() {
 	rm -rf prefix
 	cp -a template prefix
@@ -37,7 +37,7 @@ pack() {
 }
 
 mkdir -p template/{bin,lib/ossl-modules,java,include/pkcs11,share/localhsm} jar/{native,META-INF/licenses/localhsm}
-# The loader expands $ORIGIN.
+# The single quotes are intentional, because the dynamic loader expands $ORIGIN.
 # shellcheck disable=SC2016
 echo 'char *cJSON_Version(void); int main(void) { return !cJSON_Version(); }' |
 	gcc -x c -o template/bin/localhsm - -lcjson -Wl,--disable-new-dtags,-rpath,'$ORIGIN/../lib/private'

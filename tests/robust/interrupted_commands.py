@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Commands that change several things are killed, interrupted, or meet a disk that fills up or fails, at writes all
-over their course: what is there afterwards is what their answer says, and the next command goes on from it.
+"""Tests that multistep commands report their outcome accurately when they fail partway through.
 
-usage: true_answers.py BREAKER     (the library made from breaker.c)
+Each command is killed, interrupted, or given a full or failing disk at various writes. The resulting state must match
+the command's output, and the next command must be able to continue from that state.
 
-LOCALHSM_TEST_SEED=7 takes other writes, LOCALHSM_TEST_WRITES=all every one of them.
+usage: interrupted_commands.py BREAKER     (the library built from breaker.c)
+
+Set LOCALHSM_TEST_SEED to sample different writes, or set LOCALHSM_TEST_WRITES=all to test every write.
 """
 
 import json
@@ -19,7 +21,7 @@ import lab
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
 BREAKER = ""
-SAMPLE = 7  # writes of each command and each way to break it
+SAMPLE = 7  # Number of writes to test for each command and failure type.
 PROMISE = "Nothing was changed"
 DOUBT = "may have been made anyway"
 SNAPSHOT = "lab.snapshot"
@@ -36,7 +38,7 @@ THINGS = 2 * (1 + len(USERS) + 2)
 
 
 class Broken:
-    """What came of a command that was broken."""
+    """The result of a command that ran with an injected failure."""
 
     def __init__(self, how, done):
         self.how = how
@@ -59,7 +61,9 @@ class TrueAnswersTest(LabTest):
         return os.path.join(self.lab.dir, "trace")
 
     def choose_writes(self, how, words):
-        """Some of the writes that the command makes: above all those that are no mere data, and their neighbours."""
+        """Chooses the writes at which to inject a failure. Prefers operations other than data writes, and the next
+        write.
+        """
         self.assertTrue(self.run_broken("none", 0, words).is_done)
         with open(self.trace(), encoding="ascii") as file:
             trace = file.read()
@@ -72,7 +76,7 @@ class TrueAnswersTest(LabTest):
         return sorted(set(chosen))
 
     def check_breaks(self, recipe, ways, words, check):
-        """Has what comes of each break checked, over the estate of a recipe each time."""
+        """Runs a command on a fresh estate for each failure type and chosen write, and passes the result to check()."""
         for how in ways:
             self.estate = self.lab.estate(recipe)
             self.prepare()
@@ -83,7 +87,7 @@ class TrueAnswersTest(LabTest):
                     check(self.run_broken(how, at, words))
 
     def prepare(self):
-        """What a case adds to the estate of its recipe."""
+        """Does nothing by default. A test replaces this method to add data to each fresh estate."""
 
     def clusters(self):
         status = self.estate.run("localhsm", "status")
@@ -103,7 +107,7 @@ class TrueAnswersTest(LabTest):
         self.assertEqual({user["cluster-coverage"] for user in users}, {"full"})
         return {user["username"] for user in users} - {"admin", "app_user"}
 
-    # up
+    # Tests of `localhsm up`.
 
     def check_up(self, broken, before):
         after = self.clusters()
@@ -150,10 +154,10 @@ class TrueAnswersTest(LabTest):
 
         self.check_breaks("none", ("kill", "full"), ["up", "--hsm-type", "hsm1.medium"], check)
 
-    # apply
+    # Tests of `localhsm apply`.
 
     def check_apply(self, broken):
-        """How many things a second run has still to create."""
+        """Checks that a second run creates exactly what the failed run didn't, and that a third run changes nothing."""
         made = 0
         if broken.is_done:
             made = broken.data["created"]
@@ -177,7 +181,7 @@ class TrueAnswersTest(LabTest):
         self.prepare = declare
         self.check_breaks("none", ("kill", "full", "flush", "interrupt"), ["apply", "estate.json"], self.check_apply)
 
-    # snapshot load
+    # Tests of `localhsm snapshot load`.
 
     def test_snapshot_load(self):
         self.prepare = lambda: self.estate.make_users("carol")
@@ -191,14 +195,14 @@ class TrueAnswersTest(LabTest):
                 self.assertEqual(there, {"alice", "bob", "carol"}, broken.text)
             if broken.how == "interrupt" and not broken.is_done:
                 self.assertEqual(broken.data, "Interrupted. Nothing was changed")
-            # What is there now stays.
+            # Opening the estate again must not change the users, and must leave no temporary files.
             self.assertEqual(self.names(cluster), there)
             self.assertFalse({"estate.new", "estate.loading"} & set(os.listdir(self.estate.home)))
 
         words = ["snapshot", "load", SNAPSHOT, "--replace"]
         self.check_breaks("saved", ("kill", "full", "dead", "flush", "interrupt"), words, check)
 
-    # A migration in place
+    # Tests of an in-place migration to a different HSM type.
 
     def contents(self):
         keys = self.estate.ask("key", "list", "--max-items", "1000", "--verbose", as_user=ALICE)["matched_keys"]

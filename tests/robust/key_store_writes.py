@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""An operation on a key store is killed, or its writes fail: KMS and the cluster change together or not at all.
+"""Tests that a custom key store operation updates KMS and the cluster atomically if it is killed or a write fails.
 
-usage: key_store_writes.py BREAKER     (the library made from breaker.c)
+usage: key_store_writes.py BREAKER     (the library built from breaker.c)
 """
 
 import os
@@ -13,7 +13,7 @@ import recipes
 import signing
 
 BREAKER = ""
-# At how many of its writes an operation is broken, evenly spread.
+# Number of evenly spaced writes at which a failure is injected into each operation.
 SAMPLES = 10
 
 
@@ -47,7 +47,7 @@ class KeyStoreWritesTest(lab.LabTest):
                               stdin=subprocess.DEVNULL, capture_output=True, check=False).returncode
 
     def breaks(self, *words):
-        """Yields the exit status of each run."""
+        """Runs a KMS command repeatedly with different injected failures, and yields each exit status."""
         for how in "kill", "full", "rollback":
             yield self.run_broken(how, 10**9, words)
             writes = int(self.estate.read("count"))

@@ -1,4 +1,4 @@
-# Crowds, kills, full disks and damaged files.
+# Robustness tests, which cover concurrent clients, killed processes, full disks, and damaged files.
 
 robust = {'depends': tested, 'env': test_env, 'suite': 'robust', 'timeout': 300}
 thoroughly = robust + {'suite': ['robust', 'thorough']}
@@ -14,7 +14,7 @@ if not is_sanitized
     dependencies: cc.find_library('dl', required: false))
   tracer = shared_module('tracer', 'tracer.c', c_args: '-fvisibility=default',
     dependencies: [sqlite, cc.find_library('dl', required: false)])
-  # The tracer cannot see into the SQLite that the library links, so this copy uses the shared one.
+  # The tracer can't intercept the PKCS #11 library's static SQLite, so build a copy that uses the shared SQLite.
   traced_module = shared_module('traced_pkcs11', objects: pkcs11_module.extract_all_objects(recursive: false),
     link_with: engine, dependencies: [cc.find_library('dl', required: false), dependency('threads')])
   tracer_env = {'LOCALHSM_TEST_TRACER': tracer.full_path(), 'LOCALHSM_TEST_TRACED': traced_module.full_path()}

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""A migrated estate has the tables of a new one. Rows are copied between databases by the order of their columns."""
+"""Checks that an upgraded estate has the same schema as a new one.
+
+Even the column order must match, because rows are copied between databases by column position.
+"""
 
 import os
 import tarfile

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A 'set access' that fails changes nothing, and one that is killed leaves the estate to its owner.
+"""Tests that `localhsm set access` changes nothing if it fails, and doesn't lock out the owner if it is killed.
 
 usage: set_access.py BREAKER
 """
@@ -33,7 +33,9 @@ class SetAccessTest(lab.LabTest):
                                  check=check)
 
     def rights(self):
-        """Without the files that come and go."""
+        """Lists the owner, group, and mode of the estate's and client's files, except for logs and SQLite's temporary
+        files.
+        """
         return self.estate.shell("find ../home ../client ! -name 'estate.db-*' ! -name 'cloudhsm-cli.log*' "
                                  "-printf '%p %U %G %m\\n' | sort").stdout
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Commands that get no memory at one point, all over their course: they say so, and never that the estate was
-altered or damaged, which would send people to a copy that they do not need.
+"""Injects an allocation failure at many points in each command, and checks that the error blames memory.
 
-usage: short_of_memory.py BREAKER     (the library made from breaker.c)
+The error must never say that the estate was altered or damaged, because users would then restore a backup needlessly.
+
+usage: short_of_memory.py BREAKER     (the library built from breaker.c)
 """
 
 import json
@@ -39,7 +40,7 @@ class ShortOfMemoryTest(LabTest):
             with self.subTest(words=words, at=at):
                 done = self.run_short(at, *words)
                 said = done.stdout + done.stderr
-                # OpenSSL 3.0 itself does not survive it while it starts.
+                # SIGSEGV is allowed because OpenSSL 3.0 crashes if an allocation fails during its initialization.
                 self.assertIn(done.returncode, (0, 1, 2, -signal.SIGSEGV), done)
                 if done.returncode:
                     self.assertFalse([word for word in BLAME if word in said], said)

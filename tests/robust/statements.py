@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How many SQL statements the common operations take, and that the caches which save them see every change."""
+"""Limits the number of SQL statements in common operations, and checks that the caches still see every change."""
 
 import os
 import time
@@ -9,7 +9,7 @@ import lab
 import sql_trace
 
 AES_KEY_GEN = 0x1080
-SIGNING = 2  # statements at most, after another process has logged in
+SIGNING = 2  # Maximum number of SQL statements for one signature, after another process has logged in.
 GENERATE = "key generate-symmetric aes --key-length-bytes 16 --label"
 
 
@@ -108,7 +108,7 @@ class StatementsTest(lab.LabTest):
         self.assertAtMost([line for line in statements if "JOIN audit_stream" in line], 1)
 
     def test_a_page_of_backups_a_deletion_and_a_new_hsm_read_no_old_backup(self):
-        """Whatever reads the altered row fails."""
+        """The test corrupts the oldest backup's row, so any operation that reads that row fails."""
         estate = self.lab.estate("hsm2m")
         estate.lab_command("clock", "advance", "--by", "10d")
         describe = ("localhsm", "cloudhsmv2", "describe-backups")
@@ -139,7 +139,7 @@ class StatementsTest(lab.LabTest):
             self.assertRaises(ck.Refused, ways["generate"])
 
     def test_a_change_between_logins_is_seen(self):
-        """sqlite3 stands for each program that does not tell logins from other changes."""
+        """The library must notice a change made with plain SQL, even if logins occur just before and after it."""
         changes = {
             "DELETE FROM key WHERE label = 'signer'": ck.KEY_HANDLE_INVALID,
             "DELETE FROM login WHERE username = 'alice'": ck.USER_NOT_LOGGED_IN,
@@ -165,7 +165,7 @@ class StatementsTest(lab.LabTest):
         }
         for name, way in ways.items():
             with self.subTest(name), sql_trace.Application(self.lab.estate("hsm2m")) as application:
-                # The library trusts the time of a directory only after a while.
+                # Wait, because the library relies on a directory's timestamp only after it has aged a little.
                 time.sleep(0.2)
                 application.sign()
                 way(application.estate)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# A 3DES key moves from an hsm1.medium FIPS cluster to an hsm2m.medium NON_FIPS cluster, on two client
-# hosts, by the steps that AWS published; first as they were printed, with their missing backslashes.
+# Migrates a 3DES key from an hsm1.medium FIPS cluster to an hsm2m.medium NON_FIPS cluster, using two client hosts and
+# the steps that AWS published. Some published commands are missing a backslash, so the test runs them first as printed
+# and then corrected.
 # shellcheck source=tests/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 
@@ -10,7 +11,7 @@ on() {
 	cd "$lab/work/$1"
 }
 
-# transcript FILE: a session of alice whose commands come on standard input, its answers in FILE.
+# session FILE: runs the commands on standard input in a cloudhsm-cli session as alice, and saves the output in FILE.
 session() {
 	{
 		echo 'login --username alice --role crypto-user --password Passw0rd!'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs scripts/demo with stand-ins for the package installation and the build, and with the real programs.
+# Runs scripts/demo with the real programs, but with mocks for the package installation and the build.
 tree=$(cd "$(dirname -- "$0")/../.." && pwd)
 # shellcheck source=tests/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
@@ -10,7 +10,7 @@ cp "$tree/scripts/demo" "$tree/scripts/demo-migration" "$checkout/scripts"
 echo 'seq 2000' >"$checkout/scripts/deps"
 export TMPDIR=$lab/tmp
 
-# fake_build STATUS: makes meson print a line and exit with this status.
+# fake_build STATUS: installs a mock meson that prints one line and exits with STATUS.
 fake_build() {
 	printf '#!/bin/sh\necho output of the compiler\nexit %s\n' "$1" >"$lab/bin/meson"
 	chmod +x "$lab/bin/meson"

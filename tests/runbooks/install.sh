@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What `meson install` puts under a prefix works from there, through links, and with the configuration beside
-# it, as under /opt/cloudhsm. LOCALHSM_TEST_BUILD names the build directory.
+# Tests the files that `meson install` creates. The programs must work from any prefix, through symbolic links, and with
+# a configuration inside the prefix, as in /opt/cloudhsm. LOCALHSM_TEST_BUILD names the build directory.
 links=$(realpath -- "$(dirname -- "$0")/../docs/links.py")
 # shellcheck source=tests/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the published key ceremony, and reads its evidence as an auditor does.
+# Runs the example key ceremony script, and verifies the evidence that it saves as an auditor would.
 set -euo pipefail
 published=$(realpath -- "$(dirname -- "$0")/published.sh")
 folder=$(mktemp -d)

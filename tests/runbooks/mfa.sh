@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A second factor, by the steps that AWS published: registered, used, changed and taken away, for crypto users and
-# for admins, and together with the quorum. In a session that reads a pipe the paths are lines of its input.
+# Follows AWS's published steps to register, use, change, and remove MFA for crypto users and admins, including users
+# who also have a quorum key. The session reads from a pipe, so file paths that it prompts for are sent as input lines.
 #
 # usage: mfa.sh HSMS
 # shellcheck source=tests/runbooks/runbook.sh
@@ -12,7 +12,8 @@ hsms=$1
 wrong='Incorrect authentication credentials'
 mfa='MFA is required for this user'
 
-# change_mfa LINE USER PUBLIC: runs a line that registers a key; USER signs, PUBLIC is the key that is given.
+# change_mfa LINE USER PUBLIC: runs the MFA registration command LINE. It signs the tokens with USER.key, and registers
+# PUBLIC.pub.
 change_mfa() {
 	rm -f mfa.token
 	type_in "$1 --token mfa.token"
@@ -23,8 +24,8 @@ change_mfa() {
 	listen
 }
 
-# login_mfa USER ROLE PASSWORD KEY: a login with a second factor, which KEY signs. The signed file is the unsigned
-# one: an empty line says so.
+# login_mfa USER ROLE PASSWORD KEY: logs in with MFA, signing the tokens with KEY.key. The tokens are signed in place,
+# so the prompt for the signed file is answered with an empty line.
 login_mfa() {
 	rm -f login.token
 	type_in "login --username $1 --role $2 --password $3 mfa-token-sign --token login.token"
@@ -35,17 +36,17 @@ login_mfa() {
 	listen
 }
 
-# good WHAT: the last answer was one of success.
+# good WHAT: checks that the last command succeeded. WHAT labels the failure message.
 good() {
 	[[ $answer == $'{\n  "error_code": 0,\n'* ]] || fail "$1: $answer"
 }
 
-# bad WHAT TEXT
+# bad WHAT TEXT: checks that the last command failed with the error message TEXT.
 bad() {
 	same "$1" $'{\n  "error_code": 1,\n  "data": "'"$2"$'"\n}\n' "$answer"
 }
 
-# factors USER: how user list has the user's MFA and quorum.
+# factors USER: prints the 'mfa' and 'quorum' fields that `user list` shows for USER.
 factors() {
 	must 'user list'
 	answered ".users[] | select(.username == \"$1\") | .mfa, .quorum" | paste -sd ' '

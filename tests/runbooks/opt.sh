@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The order in which set-ups for the service are published, as it stands: the programs lie under /opt/cloudhsm beside
-# a template configuration, the CA's certificate is copied there, configure-cli is run by sudo, and then an ordinary
-# user works. All of it in a mount namespace of its own, where /opt is empty; skipped where there can be none.
+# Tests the commonly published CloudHSM setup steps, unchanged. The programs and a template configuration are in
+# /opt/cloudhsm. The user copies the CA certificate there, runs configure-cli with sudo, and then works without root.
+# The test runs in its own mount namespace with an empty /opt, and is skipped if it can't create that namespace.
 # shellcheck source=tests/runbooks/runbook.sh
 if [ "${1-}" != inside ]; then
 	for unshare in 'unshare -m' 'unshare -rm'; do
@@ -39,8 +39,8 @@ cat >/opt/cloudhsm/etc/cloudhsm-cli.cfg <<'END'
 }
 END
 
-# A user who is not root, where there can be one, and what sudo does for such a user: it becomes root and hands on
-# next to nothing of the environment.
+# Set up unprivileged users, if possible, and a mock sudo. Like the real sudo, it switches to root and drops almost all
+# environment variables.
 chmod 755 "$lab"
 mkdir "$lab/ann" "$lab/bob"
 cat >"$lab/bin/sudo" <<'END'
@@ -66,7 +66,8 @@ if grep -q '^ *0 *0 *4294967295' /proc/self/uid_map; then
 	mount --bind "$lab/passwd" /etc/passwd
 	chown 4711:4711 "$lab/ann"
 	chown 4712:4712 "$lab/bob"
-	# The mock of sudo needs leave to become root, and a user has no other.
+	# Runs a command as an ordinary user. It keeps only the setuid and setgid capabilities, which the mock sudo
+	# needs.
 	as_user() {
 		local user=$1 number=$2
 		shift 2
@@ -77,7 +78,7 @@ if grep -q '^ *0 *0 *4294967295' /proc/self/uid_map; then
 	bob() { as_user bob 4712 "$@"; }
 	own_home=$lab/ann
 else
-	# Root is all there is. Its home is not that of the machine's.
+	# Root is the only user in this namespace. Mount an empty home directory to protect the machine's real /root.
 	mount -t tmpfs none /root
 	ann() { (cd "$lab/ann" && env -u LOCALHSM_HOME HOME=/root "$@"); }
 	bob() { return 0; }
@@ -162,7 +163,7 @@ if [ "$own_home" != /root ]; then
 	bob /opt/cloudhsm/bin/configure-cli --log-level info
 	bob /opt/cloudhsm/bin/cloudhsm-cli user list | grep -q app_user || fail 'bob has no client of his own'
 	ann /opt/cloudhsm/bin/cloudhsm-cli user list | grep -q kmsuser || fail 'ann lost her cluster'
-	# The certificate of the CA is found where it was copied to, for a client of one's own, too.
+	# A private client configuration must also find the CA certificate that was copied to /opt/cloudhsm/etc.
 	ann env LOCALHSM_CLIENT="$lab/ann/.local/state/localhsm/client" /opt/cloudhsm/bin/configure-cli -a 10.0.1.4
 	ann /opt/cloudhsm/bin/cloudhsm-cli user list | grep -q kmsuser || fail 'the CA of the prefix was not found'
 fi
@@ -171,7 +172,7 @@ step 'sudo drops what names another estate, and is caught at it'
 status=0
 ann env LOCALHSM_HOME="$lab/ann/second one" sudo /opt/cloudhsm/bin/localhsm status 2>err.txt || status=$?
 same 'exit status' 1 "$status"
-# The text of the refusal, in its parts.
+# Check the fixed parts of the error message.
 for part in 'sudo has dropped' \
 	'so a different estate or client host would be used. Run the command with sudo -E, or with sudo'; do
 	grep -qF "$part" err.txt || fail "$(cat err.txt)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a runbook of scripts/runbooks as it stands, with the programs of the build on the PATH.
+# Runs an example script from scripts/runbooks unchanged, with the built programs in the PATH.
 # usage: published.sh NAME [ARGUMENT...]
 set -euo pipefail
 # shellcheck source=tests/lib/programs.sh
@@ -13,7 +13,7 @@ if [ -n "${LOCALHSM_TEST_ENGINE:-}" ]; then
 	cp "$LOCALHSM_TEST_ENGINE" "$bin/cloudhsm.so"
 	export OPENSSL_ENGINES=$bin
 fi
-# A foreign program can load a sanitized library only after the sanitizer.
+# pkcs11-tool isn't instrumented, so it must preload the sanitizer before it can load our instrumented library.
 if [ -n "${LOCALHSM_TEST_SANITIZER:-}" ] && tool=$(command -v pkcs11-tool); then
 	printf '#!/usr/bin/env bash\nLD_PRELOAD=%q LSAN_OPTIONS=detect_leaks=0 exec %q "$@"\n' \
 		"$LOCALHSM_TEST_SANITIZER" "$tool" >"$bin/pkcs11-tool"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Quorum from the first key pair on, by the steps that AWS published: admins who approve what admins do, and
-# crypto users who approve what is done with a key.
+# Follows AWS's published steps for quorum authentication, starting with key registration. It covers admins who approve
+# user management, and crypto users who approve the use and management of a key.
 #
 # usage: quorum.sh HSMS
 # shellcheck source=tests/runbooks/runbook.sh
@@ -159,8 +159,8 @@ answered .signature | jq -r . | base64 -d >signature.bin
 same 'the signature' 'Verified OK' "$(openssl dgst -sha256 -verify pub.pem -signature signature.bin message.txt)"
 must_not "$signing --approval use.token" "$invalid"
 
-# managed WORD LINE: a line that manages the key is refused without an approval, with one signature, and for the
-# wrong service, and done with two.
+# managed NAME LINE [OPTION]: checks that the key management command LINE fails with no approval or one signature, and
+# succeeds with two. The token is saved as NAME.token, and passed with OPTION (default: --approval).
 managed() {
 	must_not "$2" 'Quorum Failed'
 	must "quorum token-sign generate --service key-management --token $1.token --filter $private"

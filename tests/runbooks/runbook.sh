@@ -1,5 +1,5 @@
-# What the runbooks share: the installed programs on PATH, a home of their own, and words for checking.
-# Sourced by bash; LOCALHSM_TEST_PROGRAMS names the programs, divided by ":".
+# Common setup for the Bash tests, which source this file. It puts the built programs in the PATH, creates a temporary
+# estate, and defines assertion functions. LOCALHSM_TEST_PROGRAMS is a colon-separated list of the programs.
 # shellcheck shell=bash
 
 set -euo pipefail
@@ -26,24 +26,24 @@ fail() {
 	exit 1
 }
 
-# same WHAT EXPECTED ACTUAL
+# same WHAT EXPECTED ACTUAL: fails unless EXPECTED equals ACTUAL. WHAT labels the failure message.
 same() {
 	[ "$2" = "$3" ] || fail "$1: expected '$2', got '$3'"
 }
 
-# The bytes of standard input in hex.
+# Prints standard input as hexadecimal digits.
 hex() {
 	od -An -v -tx1 | tr -d ' \n'
 }
 
-# as ROLE USER COMMAND...: one command with credentials in the environment.
+# as ROLE USER COMMAND...: runs COMMAND with the HSM user's credentials in the environment.
 as() {
 	local role=$1 user=$2
 	shift 2
 	CLOUDHSM_ROLE=$role CLOUDHSM_PIN="$user:Passw0rd!" "$@"
 }
 
-# refused TEXT COMMAND...: the command answers error_code 1 with a text that has TEXT in it.
+# refused TEXT COMMAND...: checks that COMMAND fails with error_code 1 and a message that contains TEXT.
 refused() {
 	local text=$1 answer status=0
 	shift
@@ -53,7 +53,7 @@ refused() {
 	grep -qF -- "$text" <<<"$(jq -r .data <<<"$answer")" || fail "$*: no '$text' in $answer"
 }
 
-# make_users USER...: crypto users on the client host of now, by its admin.
+# make_users USER...: logs in as admin, and creates crypto users in the currently configured cluster.
 make_users() {
 	local user
 	for user; do

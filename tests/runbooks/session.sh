@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A whole piece of work in one here-document, with errors in the middle that the session outlives.
+# Runs a complete key workflow in one interactive session, and checks that the session continues after errors.
 # shellcheck source=tests/runbooks/runbook.sh
 . "$(dirname -- "$0")/runbook.sh"
 

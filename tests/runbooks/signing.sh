@@ -1,8 +1,8 @@
-# What the runbooks of quorum and MFA share: one interactive session in the background, in which HSM is asked
-# line by line, and the operators' way to sign what it writes. Sourced behind runbook.sh.
+# Functions for the quorum and MFA tests. They send commands to an interactive cloudhsm-cli session that runs in the
+# background, and sign its token files as an operator would. Source this file after runbook.sh.
 # shellcheck shell=bash
 
-# The session, and what it answered last.
+# Starts an interactive cloudhsm-cli session as a coprocess.
 open_session() {
 	coproc HSM { exec cloudhsm-cli interactive 2>err.txt; }
 	to_hsm=${HSM[1]}
@@ -14,7 +14,7 @@ type_in() {
 	printf '%s\n' "$1" >&"$to_hsm"
 }
 
-# The next answer, which ends with a line that has but a brace.
+# Reads the session's next JSON response into $answer. A response ends at a line that contains only "}".
 listen() {
 	local line
 	answer=
@@ -25,30 +25,30 @@ listen() {
 	fail "the session ended: $answer$(cat err.txt)"
 }
 
-# ask LINE: what the session says to a line, in $answer.
+# ask LINE: sends a command to the session, and stores the response in $answer.
 ask() {
 	type_in "$1"
 	listen
 }
 
-# must LINE: the same of what must succeed.
+# must LINE: sends a command to the session, and checks that it succeeds.
 must() {
 	ask "$1"
 	[[ $answer == $'{\n  "error_code": 0,\n'* ]] || fail "$1: $answer"
 }
 
-# must_not LINE TEXT: the same of what must be refused, with exactly this text.
+# must_not LINE TEXT: sends a command to the session, and checks that it fails with exactly the message TEXT.
 must_not() {
 	ask "$1"
 	same "refusal of $1" $'{\n  "error_code": 1,\n  "data": "'"$2"$'"\n}\n' "$answer"
 }
 
-# answered FILTER: what jq finds in the data of the last answer, in one line.
+# answered FILTER: applies a jq filter to the 'data' field of the last response, and prints compact JSON.
 answered() {
 	jq -c ".data | $1" <<<"$answer"
 }
 
-# values: the quorum values, in one line.
+# Prints the cluster's quorum values as compact JSON.
 values() {
 	must 'quorum token-sign list-quorum-values'
 	answered .
@@ -68,21 +68,21 @@ logout() {
 	must logout
 }
 
-# Key pairs and signatures, as the service's guide has them.
+# make_key_pair NAME: creates NAME.key and NAME.pub with the commands from the CloudHSM user guide.
 
 make_key_pair() {
 	openssl genrsa -out "$1.key" 2048 2>/dev/null
 	openssl rsa -in "$1.key" -outform PEM -pubout -out "$1.pub" 2>/dev/null
 }
 
-# sign USER VALUE: the signature of a value that is in base64.
+# sign USER VALUE: signs the base64-encoded digest VALUE with USER.key, and prints the signature in base64.
 sign() {
 	echo -n "$2" | base64 -d >"$1.bin"
 	openssl pkeyutl -sign -inkey "$1.key" -pkeyopt digest:sha256 -keyform PEM -in "$1.bin" -out "$1.sig"
 	base64 -w0 "$1.sig"
 }
 
-# sign_tokens USER FILE: fills the member signed of each token of a registration or of MFA.
+# sign_tokens USER FILE: fills in the 'signed' field of each token in a key registration or MFA file.
 sign_tokens() {
 	local number count
 	count=$(jq '.tokens | length' "$2")
@@ -93,14 +93,14 @@ sign_tokens() {
 	done
 }
 
-# approve USER ROLE FILE: adds the user's signature to a service token.
+# approve USER ROLE FILE: adds USER's signature to the quorum token in FILE.
 approve() {
 	jq --arg username "$1" --arg role "$2" --arg signature "$(sign "$1" "$(jq -r .token "$3")")" \
 		'.signatures += [{$username, $role, $signature}]' "$3" >"$3.new"
 	mv "$3.new" "$3"
 }
 
-# register USER ROLE: a first-time registration for the quorum.
+# register USER ROLE: logs in as USER, and registers USER.pub as the user's first quorum signing key.
 register() {
 	login "$1" "$2"
 	must "quorum token-sign generate --service registration --token $1.token"
@@ -111,7 +111,7 @@ register() {
 	logout
 }
 
-# wait_for FILE: until the session has written a file that was not there before.
+# wait_for FILE: waits up to 30 seconds for the session to create FILE.
 wait_for() {
 	local tries
 	for ((tries = 0; tries < 3000; tries++)); do
@@ -121,7 +121,7 @@ wait_for() {
 	fail "$1 is not written"
 }
 
-# cluster_of HSMS: the cluster that the runbook is followed on.
+# cluster_of HSMS: creates the test cluster with the specified number of HSMs.
 cluster_of() {
 	localhsm set password-cost fast >/dev/null
 	localhsm up --hsms "$1" --admin-password 'Passw0rd!' >/dev/null

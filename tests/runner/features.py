@@ -1,4 +1,4 @@
-"""Prints the names of the tests of a feature. Without a feature, checks that each test has one.
+"""Prints the names of the tests that belong to FEATURE. Without FEATURE, checks that every test belongs to a feature.
 
 usage: features.py BUILD_DIRECTORY [FEATURE]
 """

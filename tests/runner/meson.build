@@ -1,4 +1,4 @@
-# What runs the tests. Meson's --gdb and --wrapper need `--setup unsupervised`.
+# Sets up the test runner and its own tests. To use Meson's --gdb or --wrapper option, pass `--setup unsupervised`.
 
 supervise = [python, '-IS', meson.current_source_dir() / 'supervise.py']
 add_test_setup('supervised', exe_wrapper: supervise, is_default: true)

@@ -1,4 +1,4 @@
-"""What a minimal Debian has after scripts/deps has run, according to the package database of this machine."""
+"""Uses the local dpkg database to determine which files a minimal Debian system has after scripts/deps runs."""
 
 import collections
 import os
@@ -18,12 +18,12 @@ def dpkg_query(*words):
 
 
 def names_in(relation):
-    """["a", "b"] of "a:any (>= 1) | b"."""
+    """Returns the package names in a dependency field. For example, "a:any (>= 1) | b" yields ["a", "b"]."""
     return re.findall(r"(?:^|[,|])\s*([\w.+-]+)", relation)
 
 
 def installed():
-    """The installed packages that have or provide each name."""
+    """Returns a dict from each package name, real or virtual, to the installed packages that provide it."""
     found = collections.defaultdict(list)
     for line in dpkg_query("--show", "--showformat", FIELDS):
         status, name, qualified, essential, provides, depends = line.split("\t")
@@ -34,7 +34,10 @@ def installed():
 
 
 def closure(names, packages):
-    """The named and the essential packages, and all that they depend on. Of alternatives, the first installed one."""
+    """Returns the named packages, the essential packages, and all their dependencies.
+
+    Where a dependency has alternatives, the first installed one is used.
+    """
     pending = [package for name, providers in packages.items() for package in providers
                if name in names or package.is_essential]
     found = set()
@@ -48,12 +51,13 @@ def closure(names, packages):
 
 
 def canonical(path):
-    """dpkg knows some files by their names from before /usr was merged."""
+    """Normalizes a path to its location under /usr, because dpkg lists some files by their paths before the /usr merge.
+    """
     return re.sub(r"^/(?=(s?bin|lib)/)", "/usr/", path)
 
 
 class Provided:
-    """The files and programs of some groups of scripts/deps."""
+    """The files and programs that scripts/deps installs for the specified package groups."""
 
     def __init__(self, groups):
         listed = subprocess.check_output(["sh", os.path.join(ROOT, "scripts", "deps"), "--list", *groups], text=True)
@@ -65,14 +69,16 @@ class Provided:
         self.programs = {os.path.basename(path) for path in self.files if re.search(r"/s?bin/[^/]+$", path)}
 
     def substitutes(self, probe):
-        """The packages that satisfied a probe in place of the declared one, such as another JDK."""
+        """Yields the packages that satisfied a check instead of the declared package, such as a different JDK."""
         for program in filter(None, map(shutil.which, probe)):
             self.files.add(program)
             for line in dpkg_query("--search", os.path.realpath(program)):
                 yield line.partition(":")[0]
 
     def has_file(self, path):
-        """A link of update-alternatives, such as awk, belongs to no package, and counts if its target does."""
+        """Returns True if a package provides 'path'. An update-alternatives link, such as awk, counts if its target
+        does.
+        """
         if os.path.islink(path) and os.readlink(path).startswith("/etc/alternatives/"):
             path = os.path.realpath(path)
         return canonical(path) in self.files
@@ -82,7 +88,7 @@ class Provided:
 
 
 def test_sources():
-    """(path from the root, text) of the tests, and of the pages and scripts that they run."""
+    """Yields (relative path, text) for each test, and for the manual pages and scripts that the tests run."""
     paths = [os.path.join(folder, name) for top in ("docs", "scripts", "tests")
              for folder, _, names in os.walk(os.path.join(ROOT, top)) for name in names]
     for path in sorted([*paths, os.path.join(ROOT, "README.md")]):

@@ -7,7 +7,7 @@
 release_parts='sanitize-all tsan-all analyze seeds own-crypto fuzz'
 release_records=$builds/release
 
-# These tests draw random operations from $LOCALHSM_TEST_SEED.
+# These tests use $LOCALHSM_TEST_SEED to choose random operations.
 random_tests='walk estate-walk key-random-walk compare-walk compare-quoting quorum-single-admin-walk strict-walk
 	migration-runbook-walk migration-copies check-walk interrupted-commands misplaced-passwords'
 fuzz_seconds=300
@@ -32,7 +32,7 @@ run_seeds() (
 	LOCALHSM_TEST_SEED=$(choose_seed)
 	export LOCALHSM_TEST_SEED
 	title "To repeat this part, set LOCALHSM_TEST_SEED=$LOCALHSM_TEST_SEED"
-	# $random_tests is a list of names.
+	# $random_tests is unquoted on purpose, so that it is split into test names.
 	# shellcheck disable=SC2086
 	check gcc $random_tests || true
 	check_with LOCALHSM_TEST_ROUNDS=100 verify-verdicts || true
@@ -40,7 +40,7 @@ run_seeds() (
 	check_with LOCALHSM_TEST_FULL_SIZE=1 drill-mutation
 )
 
-# The other builds link tests/runner/share-crypto.c into the product. This build doesn't, like a release.
+# Tests a build that doesn't link the cache in tests/runner/share-crypto.c. Release builds don't link it either.
 run_own_crypto() {
 	build own-crypto gcc "${LOCALHSM_OPTIMIZATION:-0}" -Dshare-crypto=false && check_default own-crypto
 }

@@ -1,9 +1,10 @@
-"""Fills a directory that is to be the whole PATH of the tests, so that they find what they find on a minimal Debian.
+"""Populates a directory that becomes the tests' only PATH entry, so that they see only a minimal Debian's programs.
 
 usage: restrict_path.py DIRECTORY GROUP...
 
-Programs that these groups of scripts/deps provide become links. Other programs of this machine whose names occur in
-the tests become traps, which record the call for supervise.py: a test fails even if it ignores their status.
+Each program that these scripts/deps groups install gets a symbolic link. Any other installed program whose name appears
+in the tests gets a stub that records the call. supervise.py then fails the test, even if the test ignores the stub's
+exit status.
 """
 
 import os
@@ -12,7 +13,7 @@ import sys
 
 import packages
 
-# Tests look for these, and say what they skip without them.
+# Optional programs. Tests check for them, and report what they skip if one is missing.
 OPTIONAL = {"fish", "go", "moto_server", "puttygen", "terraform", "tofu"}
 TRAP = """#!/bin/sh
 echo "${0##*/}" >>"${0%/*}.calls"

@@ -1,4 +1,4 @@
-"""Tests the programs that run the tests."""
+"""Tests the test runner's own scripts."""
 
 import json
 import os
@@ -16,7 +16,7 @@ import undeclared
 
 HERE = pathlib.Path(__file__).parent
 SUPERVISE = [sys.executable, HERE / "supervise.py", "sh", "-c"]
-# A server in a session of its own, with a worker that ignores SIGTERM and holds the test's standard error open.
+# Starts a daemon in a new session, with a worker that ignores SIGTERM and keeps the test's standard error open.
 DAEMON = """setsid -f sh -c 'trap "" TERM; sleep 900 & echo $$ $! "$(mktemp)"; wait' | head -n 1"""
 
 
@@ -54,7 +54,7 @@ class SuperviseTest(unittest.TestCase):
 
 
 class SanitizerTest(unittest.TestCase):
-    """A finding fails a test that passes by itself."""
+    """A sanitizer report must fail a test, even if the test itself exits successfully."""
 
     def assertFound(self, text, sanitizer, source):
         with tempfile.TemporaryDirectory() as folder:
@@ -82,7 +82,9 @@ class SanitizerTest(unittest.TestCase):
 
 @unittest.skipUnless(shutil.which("dpkg-query"), "this system has no Debian packages")
 class UndeclaredTest(unittest.TestCase):
-    """With only the group build declared: curl and boto3 are installed, but do not belong to it."""
+    """Tests the detection of undeclared dependencies. Only the 'build' group is declared, which excludes curl and
+    boto3.
+    """
 
     @classmethod
     def setUpClass(cls):
@@ -151,7 +153,7 @@ class SummaryTest(unittest.TestCase):
 
 
 class ReleaseTest(unittest.TestCase):
-    """Tests how `scripts/test release` resumes, with parts that only report a result."""
+    """Tests how `scripts/test release` resumes, using mock parts that only report a result."""
 
     SCRIPT = """
         set -eu

@@ -1,4 +1,4 @@
-"""What share-crypto.c shares must not change what a test sees."""
+"""Checks that the cache of primes and password hashes in share-crypto.c doesn't change the behavior under test."""
 
 import os
 import pathlib

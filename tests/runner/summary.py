@@ -1,13 +1,13 @@
-"""Prints where the time went, the tests that were skipped or failed, and the totals.
+"""Prints a summary of a test run: timings, skipped and failed tests, and totals.
 
-Its status is 1 if a test failed or none ran. A failure has the end of its output, because a CI service may keep only
-the end of a log.
+The exit status is 1 if a test failed or no test ran. The summary repeats the last lines of each failed test's output,
+because a CI service may keep only the end of a log.
 
 usage: summary.py [TIMES [NOTE]] <RESULTS
 
-Each line of RESULTS is one result, as in Meson's testlog.json, or {"part": NAME} before the results of a part of
-scripts/test, or {"seconds": N} after them. The file TIMES gets the times of all tests; the summary has those of the
-slowest. NOTE precedes the totals.
+Each line of RESULTS is a test result in the format of Meson's testlog.json. The results of each part of scripts/test
+are preceded by {"part": NAME} and followed by {"seconds": N}. The summary shows only the slowest tests, and the file
+TIMES receives the timings of all tests. NOTE is printed before the totals.
 """
 
 import collections
@@ -17,11 +17,12 @@ import re
 import sys
 
 OUTCOMES = {"OK": "passed", "EXPECTEDFAIL": "passed", "SKIP": "skipped"}
-# A case within a test, as unittest reports it and as other tests do.
+# Matches the report of a skipped case inside a test, in unittest's format or in that of our other tests.
 SKIPPED_CASE = re.compile(r"(?:\.\.\. skipped|\bskipped:) ['\"]?(.*?)['\"]?$", re.M)
-# From supervise.py.
+# Matches the CPU time that supervise.py prints after each test.
 PROCESSOR_TIME = re.compile(r"Processor time: ([\d.]+) s\n\Z")
-# Meson writes "localhsm:unit+long / name" or "unit+long - localhsm:name".
+# Extracts the suites from a test name, which Meson writes as "localhsm:unit+long / name" or "unit+long -
+# localhsm:name".
 SUITES = re.compile(r"([\w+]+) [/-] ")
 FAILURE_LINES = 30
 SLOWEST = 10
@@ -38,7 +39,7 @@ def result_of(logged):
 
 
 def read_parts(lines):
-    """The results of each part, and how long it took with its build."""
+    """Returns two dicts that map each part of the test run to its results, and to its duration including the build."""
     parts, seconds, part = collections.defaultdict(list), {}, "all"
     for logged in map(json.loads, lines):
         if "part" in logged:
@@ -51,14 +52,18 @@ def read_parts(lines):
 
 
 def time_rows(groups):
-    """A line for each (name, results), the slowest first."""
+    """Formats a row of CPU and wall-clock time for each (name, results) pair, with the slowest first."""
     sums = [(sum(each.processor for each in results), sum(each.wall for each in results), name)
             for name, results in groups]
     return [f"{processor:9.1f} {wall:7.1f}  {name}" for processor, wall, name in sorted(sums, reverse=True)]
 
 
 def times(parts, limit=None):
-    """A test counts in each of its suites. Tests overlap, so their wall times add up to more than the run took."""
+    """Yields the lines of the timing table.
+
+    A test counts toward each of its suites. Tests run in parallel, so their wall-clock times add up to more than the
+    duration of the run.
+    """
     for part, results in parts.items():
         if any(result.wall for result in results):
             suites = {suite for result in results for suite in result.suites}

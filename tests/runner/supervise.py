@@ -1,14 +1,14 @@
-"""Runs one test, and then ends its processes and removes its temporary files, however the test ended.
+"""Runs one test, and then kills its remaining processes and removes its temporary files, however the test ended.
 
 usage: supervise.py COMMAND...
 
-Meson starts every test through this program. If LOCALHSM_TEST_PATH names a directory made by restrict_path.py, that
-is the test's whole PATH, and the test fails if it calls a trap there.
+Meson starts every test through this program. If LOCALHSM_TEST_PATH names a directory from restrict_path.py, that
+directory becomes the test's PATH, and the test fails if it calls one of the stubs there.
 
-A test also fails if a sanitizer reports something in any of its processes. The reports go to files, because a test may
-ignore the status and the output of a child or a daemon.
+A test also fails if a sanitizer reports an error in any of its processes. The reports are written to files, because a
+test may ignore the exit status and output of a child or a daemon.
 
-The last line of standard error has the processor time of all the test's processes, for summary.py.
+For summary.py, the last line of standard error reports the CPU time of all the test's processes.
 """
 
 import contextlib
@@ -24,21 +24,24 @@ import tempfile
 PR_SET_CHILD_SUBREAPER = 36
 STOP_SIGNALS = {signal.SIGHUP, signal.SIGINT, signal.SIGTERM}
 SIGNALS = STOP_SIGNALS | {signal.SIGCHLD}
-# By Python, by nohup, or by a shell for its background jobs. The test must not inherit that.
+# Python, nohup, or a shell's job control may have set these signals to be ignored. The test must start with their
+# default actions.
 OFTEN_IGNORED = {signal.SIGPIPE, signal.SIGXFSZ, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT}
 SUPPRESSIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "tsan-suppressions.txt")
 SANITIZER_OPTIONS = {
     "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
-    # By default it sleeps for a second at each exit, and allows no new thread in the child of a program with threads.
+    # By default, ThreadSanitizer sleeps for a second at exit, and forbids new threads after a multithreaded fork.
     "TSAN_OPTIONS": f"atexit_sleep_ms=0:die_after_fork=0:second_deadlock_stack=1:suppressions='{SUPPRESSIONS}'",
 }
-# The files also get notices, such as that of a leak check whose process was killed.
+# Matches real sanitizer errors. The log files also contain harmless notices, for example if a process is killed during
+# its leak check.
 FINDING = re.compile("ERROR: |FATAL: |WARNING: ThreadSanitizer|runtime error: |CHECK failed")
 
 
 def adopt_orphans():
-    """Daemons leave the test's process group and session. This makes them our children."""
+    """Makes this process the parent of orphaned descendants, so that it can kill daemons that left the test's session.
+    """
     if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1)) != 0:
         raise OSError(ctypes.get_errno(), "prctl")
 
@@ -51,7 +54,7 @@ def children():
 
 
 def kill_descendants():
-    """One generation at a time: we adopt the children of each process that we kill."""
+    """Kills all descendants, one generation at a time. The children of each killed process are reparented to us."""
     while generation := list(children()):
         for pid in generation:
             os.kill(pid, signal.SIGKILL)
@@ -60,7 +63,7 @@ def kill_descendants():
 
 
 def wait_for(test):
-    """The test's status as a shell gives it. Orphans that end in the meantime are reaped."""
+    """Waits for the test and returns its exit status as a shell would report it. Also reaps orphans that exit."""
     while (number := signal.sigwait(SIGNALS)) not in STOP_SIGNALS:
         while ended := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG):
             if ended.si_pid == test:
@@ -77,7 +80,10 @@ def run(command):
 
 
 def run_restricted(command, programs, scratch):
-    """Traps write beside the directory through which they were called, so each test gets its own link to it."""
+    """Runs a test with the restricted PATH, and fails it if it called a stub for an undeclared program.
+
+    Stubs record calls next to the PATH directory, so each test gets its own symbolic link to that directory.
+    """
     link = os.environ["PATH"] = os.path.join(scratch, "path")
     os.symlink(programs, link)
     with open(link + ".calls", "w+", encoding="utf-8") as calls:
@@ -90,7 +96,10 @@ def run_restricted(command, programs, scratch):
 
 
 def set_sanitizer_options(log):
-    """The caller's options win over the table's. A status of its own tells a finding from a command that refuses."""
+    """Sets the sanitizer options, letting the caller's environment override the defaults.
+
+    Exit status 99 distinguishes a sanitizer error from an ordinary command failure.
+    """
     for name, options in SANITIZER_OPTIONS.items():
         os.environ[name] = f"{options}:{os.environ.get(name, '')}:exitcode=99:log_path='{log}'"
 
@@ -106,7 +115,7 @@ def main(command):
     adopt_orphans()
     scratch = os.environ["TMPDIR"] = tempfile.mkdtemp(prefix="t")
     try:
-        # Some tests act as several users.
+        # Make the directory world-writable, because some tests run as several users.
         os.chmod(scratch, 0o1777)
         programs = os.environ.pop("LOCALHSM_TEST_PATH", None)
         log = os.path.join(scratch, "sanitizer")

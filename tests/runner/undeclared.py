@@ -1,5 +1,8 @@
-"""Finds what tests use without the PATH and scripts/deps does not install: programs and jars by their absolute paths,
-modules of Python, and search paths of their own."""
+"""Finds undeclared test dependencies that the restricted PATH can't catch.
+
+It reports absolute paths of programs and jars, and Python modules, that scripts/deps doesn't install. It also reports
+tests that put system directories in their own PATH.
+"""
 
 import importlib.machinery
 import os
@@ -10,12 +13,13 @@ import sys
 import packages
 
 SKIPPED = 77
-# These run in a Debian of their own, set the PATH for the others, or test this check.
+# These files are exempt because they run in a separate Debian system, set up the tests' PATH, or test this check.
 EXEMPT = {"scripts/test", "tests/lib/debian-root.sh", "tests/packaging/inside.sh", "tests/runner/runner_test.py",
           "tests/package", "tests/tarball"}
 SYSTEM_DIRECTORY = r"(?:/usr(?:/local)?)?/s?bin"
 ABSOLUTE_PATH = re.compile(rf"(?:^|[\s=:(\[!`])[\"']?((?:{SYSTEM_DIRECTORY}|/usr/share/java)/[\w.+-]*\w)")
-# After $PATH such a directory does no harm: the traps come first.
+# Matches a PATH that includes a system directory. Appending one after $PATH is harmless, because the stubs for
+# undeclared programs are found first.
 OWN_SEARCH_PATH = re.compile(rf"(?<!\$)\bPATH\b(?:(?!\$PATH).)*[=:\"']{SYSTEM_DIRECTORY}(?![\w/])")
 IMPORT = re.compile(r"^\s*(?:from (\w+)[\w.]* import |import (\w+(?:, \w+)*))")
 

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that each list that is not made from key-table.h covers its rows, and that stored values stay."""
+"""Checks that every hand-written list of key types, curves, or attributes covers all entries of key-table.h.
+
+It also checks that the numeric values that are stored in estates haven't changed.
+"""
 
 import json
 import pathlib
@@ -15,7 +18,7 @@ def find(pattern, files):
 
 
 def rows(prefix):
-    """The name of each constant that has the prefix, in the order of the stored values."""
+    """Returns a dict from constant to name for the key-table.h entries with 'prefix', ordered by stored value."""
     found = find(rf'^\tX\(({prefix}\w+), +(\d*),? *"(.*?)"', "include/localhsm/key-table.h")
     return {constant: name for constant, _, name in sorted(found, key=lambda row: int(row[1] or 0))}
 
@@ -29,7 +32,8 @@ TYPES, CURVES, ATTRIBUTES = rows("KEY_"), rows("CURVE_"), rows("ATTR_")
 
 class KeyRowsTest(unittest.TestCase):
     def assert_covers(self, table, words, absent=""):
-        """The words have the constant or the name of every row, except those that the real tool lacks."""
+        """Asserts that 'words' has each entry's constant or name, except for the 'absent' ones that AWS's tool lacks.
+        """
         known = {word.lower() for word in words}
         missing = [name for constant, name in table.items() if not {constant.lower(), name.lower()} & known]
         self.assertCountEqual(missing, absent.split())

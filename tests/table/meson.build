@@ -1,4 +1,4 @@
-# What the tables say, and whether help, man pages, examples and transcripts agree with them.
+# Validates the command tables, and checks that the help, man pages, examples, and transcripts agree with them.
 
 dumps = []
 dump_paths = []

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A password in the wrong place reaches no file. The slips are made from the examples in the command tables.
+"""Checks that a password typed in the wrong position on a command line is never written to a file.
 
-A run tries all slips in sessions, and a sample of those that need a process each. LOCALHSM_TEST_SLIPS=all tries them
-all.
+The mistyped commands are derived from the examples in the command tables. All of them are tried in interactive
+sessions, but only a sample is tried as separate processes. To try them all, set LOCALHSM_TEST_SLIPS=all.
 """
 
 import os
@@ -19,12 +19,12 @@ from terminal import Terminal
 SECRET = "Xyzzy-77!"
 SAMPLE = 40
 CMU = ("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg")
-# These end the session or the estate, or accept any further word as a tag or a host.
+# Skip these commands because they end the session, destroy data, or accept any extra argument as a tag or host.
 SKIPPED = {"exit", "quit", "destroy", "down", "cloudhsmv2 untag-resource", "remove-tags-from-resource"}
 
 
 def slips(command):
-    """Lists of words, each of which the command must refuse."""
+    """Yields argument lists that contain a misplaced password. The command must reject each of them."""
     words = shlex.split(command.examples[0]["command"].partition(" | ")[0]) if command.examples else command.words
     yield [*words, "--pasword", SECRET]
     yield [*words, f"--pasword={SECRET}"]
@@ -40,7 +40,7 @@ def slips(command):
 
 
 def joined(name, secret=SECRET):
-    """Lists of words in which a wrong dash, joint or letter case keeps the option from taking its secret."""
+    """Yields argument lists in which a wrong dash, separator, or letter case detaches the secret from its option."""
     for joint in ":", " ", "\t", "\u00a0", "\u2009", "\u3000", "\u200b", "\uff1d", ";", ",", "-", "_", ".", "", "\r":
         yield [f"--{name}{joint}{secret}"]
     for dash in "-", "\u2013", "\u2014", "\u2212", "\u2013\u2013", "\uff0d\uff0d", "---", "\u00a0--", "\ufeff--":
@@ -56,7 +56,7 @@ def joined(name, secret=SECRET):
 
 
 def pasted(before, name, secret=SECRET):
-    """Command lines with such words, and lines whose last blanks are no-break spaces."""
+    """Yields command lines that end with the typos from joined(), or whose last spaces are no-break spaces."""
     yield from ([*before, *words] for words in joined(name, secret))
     for at in range(len(before)):
         yield [*before[:at], "\u00a0".join([*before[at:], f"--{name}", secret])]

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""localhsm's own commands are one command line. The cases come from the tables, so they cover a new command too."""
+"""Checks that localhsm's own commands have consistent options and output.
+
+The test cases are generated from the command tables, so new commands are covered automatically.
+"""
 
 import collections
 import os
@@ -12,18 +15,19 @@ from terminal import Terminal
 
 COMMANDS = {command.path: command for command in tables.programs()["localhsm"][0] if not command.aws}
 JUDGES = {"check", "doctor", "verify", "drill", "parity", "compare", "plan"}
-# With these words a command is well formed. It then fails at once if there is no estate and no file.
+# Arguments that make each command syntactically valid. The command then fails at once, because there is no estate and
+# the named files don't exist.
 WORDS = {
     "approve": ["absent"], "check": ["--lists", "absent"], "clock advance": [], "down": ["--yes"],
     "drill": ["--apply", "absent", "--", "true"], "fault set": ["--kind", "slow"], "parity": ["absent"],
     "plan": ["--to", "cluster"], "twin": ["absent"], "verify": ["--plan", "absent", "--lists", "absent"],
 }
-# Names that stand for different things, or whose values depend on what the command can do.
+# Options whose meaning or allowed values legitimately differ between commands, with the reason.
 OWN_VALUES = {
     "output": "the formats", "fail-on": "the verdicts", "hsm-type": "only up makes a Luna",
     "number": "the bounds of each quota", "name": "a cluster's, or a shared estate's",
 }
-# A command that repairs something stays on one line.
+# Matches a suggested command. These lines are never wrapped, so that users can copy them.
 TO_COPY = re.compile(r" +(Command +)?(localhsm|cloudhsm-cli) ")
 
 
@@ -83,7 +87,7 @@ class OwnCommandsTest(LabTest):
 
     def test_errors_are_text_on_standard_error_unless_the_output_is_json(self):
         estate = self.lab.estate("none")
-        # What doctor cannot open is a finding.
+        # Skip doctor, which reports a missing estate as a finding instead of an error.
         for command, option in (pair for pair in options("output") if pair[0].path != "doctor"):
             for value in set(option["choices"]) - {"json"}:
                 with self.subTest(command=command.path, output=value):
@@ -104,7 +108,7 @@ class OwnCommandsTest(LabTest):
                 ("plan", "destination-cluster-id"): ["--source-cluster-id", other],
                 ("compare", "destination-cluster-id"): ["--source-cluster-id", other],
                 ("compare", "source-cluster-id"): ["--destination-cluster-id", other]}
-        # verify has no estate: its tests name a cluster of the lists. down removes the cluster, and comes last.
+        # Skip verify, which reads inventory files instead of an estate. Run down last, because it deletes the cluster.
         cases = sorted((pair for pair in options(".*cluster-id") if pair[0].path != "verify"),
                        key=lambda pair: pair[0].path == "down")
         for command, option in cases:
@@ -126,7 +130,7 @@ class OwnCommandsTest(LabTest):
         for setting in settings:
             self.assertTrue(estate.lab_command("set", setting).data)
         self.assertFalse(os.path.exists(estate.home), "showing a setting made an estate")
-        # The examples of other settings name the default account.
+        # Run `set account-id` last, because the examples of other settings refer to the default account ID.
         for command in sorted(COMMANDS.values(), key=lambda command: command.path == "set account-id"):
             for example in command.examples if command.words[0] == "set" else ():
                 words = example["command"].replace("www-data", str(os.getgid())).split()
@@ -138,11 +142,13 @@ class OwnCommandsTest(LabTest):
                     self.assertEqual(shown, answer, example["command"])
 
     def screen(self, estate, columns, *words):
-        """The size is the terminal's own, and not in the environment."""
+        """Returns the lines that localhsm prints to a terminal 'columns' wide. COLUMNS is unset, so it must query the
+        size.
+        """
         with Terminal(["env", "-u", "COLUMNS", "localhsm", *words], estate.environment({"NO_COLOR": "1"}), estate.work,
                       columns=columns, is_sized=True) as terminal:
             terminal.wait()
-        # Progress is wiped with carriage returns.
+        # Discard progress messages, which are overwritten after a carriage return.
         return [text.rsplit("\r", 1)[-1] for text in terminal.everything.split("\r\n")]
 
     def test_text_is_folded_to_the_terminal(self):

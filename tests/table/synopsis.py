@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""The SYNOPSIS, the usage line and the syntax of every command can be typed in their order: the parser then finds that
-command, and gives each word to the option that it stands for.
+"""Checks that each command's man page SYNOPSIS, usage line, and syntax line can be typed in the order shown.
+
+The parser must find the right command, and assign each argument to the intended option.
 
 usage: synopsis.py MAN_DIRECTORY
 """
@@ -31,7 +32,7 @@ def shown_options(command):
 
 
 def read_form(form, command):
-    """[(word or option, whether it must be typed)] in the order of the form."""
+    """Parses a usage line. Returns (command word or option, is required) pairs in the order in which they appear."""
     form, places = " ".join(form.split()), []
 
     def take(pattern, item, is_required):
@@ -63,7 +64,7 @@ def typed(item, dashes):
 
 
 def lines_of(form, command, dashes):
-    """(line, the options in it): with only what must be typed, and with each option that may be."""
+    """Yields (command line, its options): first with only required arguments, and then with each optional one added."""
     items = read_form(form, command)
     for extra in [None, *(item for item, is_required in items if not is_required)]:
         rival = extra and extra["one_of"]
@@ -80,7 +81,7 @@ def page(name):
 
 class SynopsisTest(LabTest):
     def misread(self, program, forms, dashes="--"):
-        """What the parser misreads of these (command, form)."""
+        """Returns the command lines that the parser misreads. 'forms' is a list of (command, usage line) pairs."""
         cases = [(command, *case) for command, form in forms for case in lines_of(form, command, dashes)]
         [parser] = [path for path in lab.built("LOCALHSM_TEST_PARSERS", "tests/table/table-parse-{}")
                     if path.endswith(f"table-parse-{program}")]

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Completion in bash: what TAB would offer for a line.
+# Tests Bash completion by checking the candidates that pressing Tab would offer for each command line.
 # shellcheck source=tests/runbooks/runbook.sh
 . "$(dirname -- "$0")/../runbooks/runbook.sh"
 cd - >/dev/null
 # shellcheck source=cli/completions/cloudhsm-cli.bash
 . "$LOCALHSM_TEST_BUILD/cli/cloudhsm-cli.bash"
 
-# offers LINE CANDIDATE...: exactly these, in this order.
+# offers LINE CANDIDATE...: checks that completing LINE offers exactly these candidates, in this order.
 offers() {
 	local line=$1
 	shift
@@ -25,16 +25,16 @@ offers 'cloudhsm-cli key generate-asymmetric-pair ml-dsa --mldsa-algorithm ' ML-
 offers 'cloudhsm-cli key unwrap aes-gcm --key-type-class e' ec-private
 offers 'cloudhsm-cli key list --filter attr.ml' attr.mldsa-algorithm=
 offers 'cloudhsm-cli key list --filter attr.wrap-' attr.wrap-with-trusted=
-# Bash takes what stands behind the last = for the word.
+# Bash treats only the text after the last "=" as the word to complete.
 offers 'cloudhsm-cli key list --filter attr.lab' attr.label=
 offers 'cloudhsm-cli key wrap rsa-aes --hash-function=sha25' sha256
 offers 'localhsm cloudhsmv2 describe-b' describe-backups
 offers 'configure-cli add' add-cluster
 offers 'cloudhsm-cli nonsense '
-# Bash offers files itself.
+# No candidates are expected for a path, because Bash completes file names itself.
 offers 'cloudhsm-cli key import pem --path '
 
-# What the estate and the configuration have; without them there is nothing, and nothing is said of it.
+# IDs are completed from the estate and the configuration. If those don't exist, completion must print nothing.
 silent=$(localhsm __complete audit-log --cluster-id '' 2>&1; cloudhsm-cli __complete user list --cluster-id '' 2>&1)
 same 'ids without an estate' '' "$silent"
 offers 'localhsm audit-log --cluster-id '
@@ -51,7 +51,7 @@ for command in 'cloudhsm-cli user list --cluster-id' 'cloudhsm-cli key replicate
 	offers "$command " "$cluster"
 	offers "$command=clu" "$cluster"
 done
-# The lists are words on purpose.
+# The ID lists are unquoted on purpose, so that each ID becomes one argument.
 # shellcheck disable=SC2086
 {
 	offers 'localhsm fault set --hsm-id ' $hsms
@@ -66,7 +66,7 @@ offers 'localhsm cloudhsmv2 copy-backup-to-region --destination-region eu-west-'
 offers 'configure-cli -a ' 10.0.1.4 10.0.2.4
 offers 'cloudhsm-cli login --username '
 
-# The status tells the shells that a file is wanted.
+# Exit status 3 tells the shell's completion function to offer file names.
 status=0
 localhsm __complete snapshot load '' >/dev/null || status=$?
 same 'status where a file is wanted' 3 "$status"

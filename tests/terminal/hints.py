@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
-"""Hints and tips are true. Each command that the source quotes is in the tables. Each hint of errors.def and hints.def
-that has a command has a case, which raises the error and follows the hint as that user. Hints that take more
-than typing are in hint_scripts.py. For hints that depend on the estate, see next_steps.py."""
+"""Checks that the hints and tips in error messages are correct.
+
+Every command that the source quotes must exist in the command tables. Every hint in errors.def or hints.def that quotes
+a command must have a test case, which triggers the error and then follows the hint as the same user. Cases that need a
+longer script are in hint_scripts.py. For hints that depend on the estate's state, see next_steps.py.
+"""
 
 import json
 import os
@@ -21,14 +24,14 @@ SESSIONS = {CLI: "cloudhsm-cli interactive", CMU: "cloudhsm_mgmt_util {etc}/clou
 VALUES = {"<USERNAME>": "alice", "<ROLE>": "crypto-user", "<PASSWORD>": PASSWORD, "<CLUSTER ID>": "{source}",
           "<ZONE>": "us-east-1a", "<HSM IP>": "10.0.1.4", "<CERTIFICATE>": "ssl-client.pem", "<KEY>": "ssl-client.key",
           "-hpswd": f"-p {PASSWORD}"}
-# These would ask on the terminal.
+# Matches the commands that would prompt for a password, so that the test can add --password.
 ASKS_PASSWORD = re.compile(r"(cloudhsm-cli )?(login|user create|user change-password|cluster activate)\b")
 
 CREATE = f"user create --username carol --role crypto-user --password {PASSWORD}"
 AES = "key generate-symmetric aes --label k --key-length-bytes 16"
 REPLICATE = "--source-cluster-id {source} --destination-cluster-id {destination}"
 ANCHOR = "cloudhsm-cli cluster mtls register-trust-anchor --path"
-# Each attempt may reach only one of the two HSMs.
+# Locks alice out. This takes 12 failed logins, because each attempt may reach only one of the two HSMs.
 LOCK = "for _ in {{1..12}}; do cloudhsm-cli login --username alice --role crypto-user --password wrong-one; done; :"
 CO, CU = f"loginHSM CO admin {PASSWORD}", f"loginHSM CU alice {PASSWORD}"
 KMU_CU, KMU_AES = f"loginHSM -u CU -s alice -p {PASSWORD}", "genSymKey -t 31 -s 16 -l k"
@@ -37,16 +40,21 @@ SO = "hsm login -password so-password"
 
 
 class RegisteredKey(signing.KeyPair):
-    """The key pair that a recipe has left in a folder."""
+    """A user's signing key, read from the file that the estate's setup function created."""
 
     def __init__(self, folder, name):
         self.private = os.path.join(folder, f"{name}.key")
 
 
 class Case:
-    """line is refused, after the shell commands of prepare. In a session, before has the lines that precede it.
-    The hint's commands are typed: all, or those at the indexes of only. Then line works, unless they just show
-    something or retry names another line."""
+    """A test case in which the command 'line' fails, and succeeds after the user follows the hint.
+
+    prepare: shell commands to run first.
+    session, before: the interactive program to use, if any, and the lines to send before 'line'.
+    only: the indexes of the hint's commands to run. By default, all are run.
+    retry: the command that must succeed afterward, if it isn't 'line'.
+    shows: True if the hint's commands only display information, so nothing is retried.
+    """
 
     def __init__(self, recipe, line, **more):
         self.recipe, self.line = recipe, line
@@ -150,7 +158,7 @@ class HintTest(LabTest):
                            hsm=signing.hsm_ids(self.estate)[0] if "{hsm}" in text else None)
 
     def type_in(self, session, lines, user):
-        """Lines in a session of a program, or in the shell."""
+        """Runs 'lines' in an interactive session of the program 'session', or in the shell if 'session' is None."""
         env = {**DETAIL, **user}
         if not session:
             return self.estate.shell("set -e\n" + self.fill("\n".join(lines)), check=False, env=env)
@@ -158,7 +166,7 @@ class HintTest(LabTest):
         return self.estate.run(*shlex.split(self.fill(start)), stdin=self.fill("\n".join(lines)) + "\n", env=env)
 
     def error_of(self, result):
-        """(name, hint) of the first error, from standard error or from the answer."""
+        """Returns the (name, hint) of the first error, from either the JSON output or standard error."""
         said = re.search(r"^Detail: code \d+, name (\w+)\n(?:Hint: (.*))?", result.stderr, re.M)
         answered = re.search(r'"error": (\{.*?\n  \})', result.stdout, re.S)
         if answered:
@@ -173,7 +181,7 @@ class HintTest(LabTest):
         self.assertNotRegex(result.stdout + result.stderr, r"(?m)^(error|Error): ", str(result))
 
     def steps_of(self, hint, session, values):
-        """(is typed in the session, line) for each command of a hint."""
+        """Yields (is typed inside the session, command line) for each command that 'hint' quotes."""
         for program, words in advice.commands_in(hint):
             is_inside = f"'{words}'" in hint and f"'{program} {words}'" not in hint
             line = words if is_inside else f"{program} {words}"
@@ -236,7 +244,7 @@ class HintTest(LabTest):
                 self.follow_script(key, script)
 
     def approve(self, key, line, option, values):
-        """The crypto users alice and bob, or two admins, approve a line as its hint says."""
+        """Follows the hint to get quorum approval for 'line', from alice and bob or from two admins."""
         role, *names = ("admin", "admin", "officer1") if key == "QUORUM_REQUIRED" else ("crypto-user", "alice", "bob")
         with lab.LiveSession(self.estate, env=DETAIL) as session:
             session.must(LOGIN_ADMIN if role == "admin" else LOGIN_ALICE)
@@ -251,7 +259,8 @@ class HintTest(LabTest):
                 self.assertEqual(list(self.steps_of(error["hint"], CLI, {"<FILE>": "token"})), [(False, sign)])
                 self.estate.shell(f"{sign} --key {name}.key")
             session.must(f"{line} {option} token")
-            # A used token is unknown, and its hint names only what this role may run.
+            # A used token is unknown to the HSM. The hint for that error must suggest only commands that this role can
+            # run.
             again = session.ask(f"{line} {option} token")["error"]
             self.assertEqual(again["name"], "QUORUM_SIGNATURE")
             for _, more in self.steps_of(again["hint"], CLI, {}):
@@ -272,7 +281,7 @@ class HintTest(LabTest):
                      "--payload-approval", key)
 
     def hint_for(self, session, line, *signers):
-        """The hint of a line that the signers approve, each as (name, role, whose key signs)."""
+        """Runs 'line' with an approval, and returns the error's hint. Each signer is (name, role, key file's owner)."""
         token = signing.read_json(self.estate.path("token"))
         signing.write_json(self.estate.path("approval"), {**token, "signatures": [
             signing.entry(self.estate.path("token"), name, role, RegisteredKey(self.estate.work, key))
@@ -422,7 +431,7 @@ class HintTest(LabTest):
 
 
 class ProcedureTest(LabTest):
-    """A newcomer's mistakes in the main procedures. Each hint names the key or file, and its fix works."""
+    """Tests common beginner mistakes. Each hint must name the key or file, and its suggested fix must work."""
 
     def start(self, recipe, login=LOGIN_ALICE):
         self.estate = self.lab.estate(recipe)
@@ -437,7 +446,7 @@ class ProcedureTest(LabTest):
         return hint
 
     def follow(self, line, *parts):
-        """Runs the command that the hint quotes, and then the line, which must now succeed."""
+        """Runs the command that the hint quotes, and then retries 'line', which must now succeed."""
         self.session.must(re.search(r"'(key [^']*)'", self.hint(line, *parts))[1])
         self.session.must(line)
 

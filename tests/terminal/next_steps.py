@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""Refusals about configurations, clusters and estates, situation by situation: what they advise a person to type is
-typed, as it stands, and then the refused command works."""
+"""Tests the hints for errors about configurations, clusters, and estates.
+
+Each test triggers an error, runs the suggested commands exactly as printed, and checks that the original command then
+succeeds.
+"""
 
 import json
 import os
@@ -18,7 +21,7 @@ NO_CLUSTER = "cluster-aaaaaaaaaaa"
 
 class NextStepTest(LabTest):
     def on_terminal(self, *command, env=None):
-        """A program whose standard error is a terminal, where hints are shown."""
+        """Runs a command with standard error connected to a terminal, so that the command shows hints."""
         ours, theirs = os.openpty()
         with open(ours, "rb", buffering=0) as screen:
             done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=theirs,
@@ -31,11 +34,11 @@ class NextStepTest(LabTest):
                 while part := screen.read(4096):
                     said += part
             except OSError:
-                pass  # the terminal's other end is closed
+                pass  # Reading a pseudoterminal fails once its other end is closed.
         return Result(command, done.returncode, done.stdout.decode(), said.decode().replace("\r\n", "\n"))
 
     def steps_of(self, result, values):
-        """The commands that a refusal names, with values for what it leaves open."""
+        """Returns the commands that an error message suggests, with their placeholders replaced by 'values'."""
         steps = []
         for step in re.findall(r"'((?:localhsm|configure-cli|cloudhsm-cli)(?: [^']*)?)'", result.stderr):
             for name, value in values.items():
@@ -45,8 +48,10 @@ class NextStepTest(LabTest):
         return steps
 
     def follow(self, *command, text, values=None, alternatives=False, env=None):
-        """A refusal with that text, and its advice. Of alternatives each must work by itself, from where it was
-        given. What the command answers in the end."""
+        """Checks that 'command' fails with 'text', runs the suggested commands, and returns the result of a retry.
+
+        If 'alternatives' is true, each suggested command must fix the error by itself, starting from the same state.
+        """
         refusal = self.on_terminal(*command, env=env)
         self.assertEqual((refusal.status, refusal.stdout), (1, ""), str(refusal))
         self.assertIn(text, refusal.stderr)
@@ -124,7 +129,7 @@ class NextStepTest(LabTest):
         result = self.on_terminal(*LIST)
         self.assertIn(f"Cluster {cluster} has no HSM that is ACTIVE", result.stderr)
         self.take(self.steps_of(result, {"<ZONE>": "us-east-1a"}), ("localhsm", "status"), None)
-        # The new HSM may have another address than any that is configured.
+        # The new HSM's address may differ from all the configured addresses.
         if self.on_terminal(*LIST).status != 0:
             self.follow(*LIST, text="HSM is disconnected")
         self.estate.run("configure-cli", "--cluster-id", cluster, check=True)
@@ -162,7 +167,7 @@ class NextStepTest(LabTest):
         for cluster in ids:
             self.assertEqual(self.on_terminal(*LIST, "--cluster-id", cluster).status, 0)
         self.assertIn("Hint: Specify the cluster ID", self.on_terminal(*LIST, "--cluster-id", "source").stderr)
-        # One that is gone is named apart.
+        # The hint must list a configured cluster separately if that cluster no longer exists.
         with open(self.estate.config_path(), encoding="utf-8") as file:
             text = file.read().replace(ids[1], NO_CLUSTER)
         with open(self.estate.config_path(), "w", encoding="utf-8") as file:
@@ -186,7 +191,7 @@ class NextStepTest(LabTest):
         self.assertNotIn("file://", self.on_terminal(*call, "{").stderr)
 
     def test_the_ca_of_another_cluster(self):
-        """Both files are there: the right one is named."""
+        """When the CA certificates of two clusters are both present, the hint must name the correct one."""
         first = self.begin("hsm2m")
         self.estate.up("second")
         self.estate.run("configure-cli", "remove-cluster", "--cluster-id", first, check=True)
@@ -203,7 +208,7 @@ class NextStepTest(LabTest):
         self.estate.shell("openssl req -x509 -newkey rsa:2048 -nodes -keyout k.pem -out c.pem -subj /CN=x 2>/dev/null")
         self.estate.run("configure-cli", "--hsm-ca-cert", "c.pem", check=True)
         self.follow(*LIST, text="HSM is disconnected", values={"<FILE>": kept})
-        # Beside another cluster configure-cli takes no file for it.
+        # The hint must also work with two clusters, where configure-cli can't set the CA file of just one.
         self.estate.up("second")
         self.estate.shell("cat c.pem >ca.pem.wrong; cp ca.pem right.pem; cp c.pem ca.pem")
         self.follow(*LIST, "--cluster-id", cluster, text="HSM is disconnected",
@@ -213,14 +218,17 @@ class NextStepTest(LabTest):
         cluster = self.begin("hsm2m")
         self.estate.run("configure-cli", "-a", "10.0.1.4", check=True)
         self.follow(*LIST, "--cluster-id", cluster, text="has no cluster_id", values={"<CLUSTER ID>": cluster})
-        # Beside it there is room for another one.
+        # A second cluster can be added to a configuration that identifies the first cluster only by IP address.
         self.estate.run("configure-cli", "-a", "10.0.1.4", check=True)
         second = self.estate.up("second")["cluster-id"]
         self.assertEqual([cluster, second],
                          [entry["cluster"]["cluster_id"] for entry in self.estate.config()["clusters"]])
 
     def test_an_id_that_looks_like_commands(self):
-        """It came with somebody else's file. What is advised does no harm, with and without its quotes."""
+        """A cluster ID in someone else's configuration file must not inject shell commands through the hint.
+
+        The suggested command must be harmless whether the user copies it with or without the surrounding quotes.
+        """
         self.begin("clones")
         config = self.estate.config()
         config["clusters"][1]["cluster"]["cluster_id"] = text = "it's $(touch pwned)\n`touch pwned`;touch pwned"

@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""Pasted text runs, or the refusal names the character. Lines have a limit. Ctrl-C ends the calling script."""
+"""Tests terminal input.
+
+Pasted text must either run, or cause an error that names the offending character. Overlong lines must be rejected, and
+Ctrl-C must also stop the calling script.
+"""
 
 import os
 import signal

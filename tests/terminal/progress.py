@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""What a person sees who waits: one line on a terminal, after a second, which is gone before anything else comes.
+"""Tests the progress line, which appears on a terminal after one second and is erased before any other output.
 
-The estate's lock is held meanwhile, as a busy estate would be, so that a command takes as long as a test wants.
+The tests hold the estate's write lock, so that they control how long each command takes.
 """
 
 import contextlib
@@ -32,13 +32,13 @@ class ProgressTest(LabTest):
 
     @contextlib.contextmanager
     def busy(self):
-        """Nobody can write to the estate."""
+        """Holds the estate's write lock, so that commands block until the 'with' block ends."""
         with open(os.path.join(self.estate.home, "estate.lock"), "rb") as file:
             fcntl.flock(file, fcntl.LOCK_EX)
             yield
 
     def assertWiped(self, text, width):
-        """That blanks as wide as the line came last."""
+        """Asserts that 'text' ends by erasing the progress line with at least 'width' spaces."""
         self.assertRegex(text, r"\r {%d,}\r\Z" % width)
 
     def test_a_line_that_counts_seconds_and_goes(self):
@@ -128,7 +128,7 @@ class ProgressTest(LabTest):
             with self.busy():
                 terminal.line(" ".join(PAIR[1:]))
                 terminal.expect(r"\rGenerating the key pair \(1 s\) *\r")
-                # A session does not end by it, nor does the command.
+                # In an interactive session, Ctrl-C must not end the session or the running command.
                 terminal.send("\x03")
             terminal.expect('"error_code": 0')
             terminal.expect(PROMPT)

@@ -1,7 +1,7 @@
-"""Completion in real shells, with the Tab key: what is completed stays text, whatever is in it.
+"""Tests Tab completion in real shells, and checks that completed text is quoted and never executed.
 
-The program is a stand-in that has labels which no cluster should have, and writes down how it was called. Each shell
-finds the files of completion as it does after an installation: by name, in a directory of its own.
+A mock program offers labels that contain shell metacharacters, and records its arguments. Each shell loads the
+completion file by name from a directory, as it does after installation.
 """
 
 import os
@@ -41,7 +41,8 @@ LABELS = {
 
 
 class ShellTest:
-    """What each shell must do; start says how it is started and told of the files."""
+    """A mixin with the tests for every shell. Subclasses set 'start' to run the shell and 'prepare' to load completion.
+    """
 
     def setUp(self):
         if not shutil.which(self.shell):
@@ -54,7 +55,8 @@ class ShellTest:
         with open(program, "w", encoding="utf-8") as file:
             file.write(STAND_IN)
         os.chmod(program, 0o755)
-        # Beside it: otherwise it is the program of AWS, which is not asked.
+        # Completion runs cloudhsm-cli only if localhsm is in the same directory. Otherwise, it assumes that the program
+        # is AWS's.
         shutil.copy(program, self.path("bin/localhsm"))
         shutil.copy(os.path.join(COMPLETIONS, self.source), self.path("found/" + self.found))
         self.terminal = self.open_terminal()
@@ -69,13 +71,13 @@ class ShellTest:
         self.addCleanup(terminal.__exit__)
         for command in self.prepare:
             terminal.line(command)
-        # The echo of what was typed has a gap where the answer has none.
+        # The empty quotes distinguish the terminal's echo of this command from its output.
         terminal.line("echo rea''dy")
         terminal.expect("[\r\n]ready[\r\n]")
         return terminal
 
     def type(self, line):
-        """What the program is called with when the line is typed, with its Tabs, and entered."""
+        """Types 'line', including any Tab characters, and returns the arguments that the mock program received."""
         called = self.path("called")
         end = time.monotonic() + TIMEOUT
         self.terminal.send(line + "\r")

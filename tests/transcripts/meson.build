@@ -1,5 +1,5 @@
-# One test for each folder of transcripts. Those of the mechanisms are long, and tell a sanitizer nothing that the
-# unit tests of the layers below do not.
+# Defines one test for each folder of transcripts. The crypto and wrap folders are slow, so they are in the 'long'
+# suite. Sanitizer runs lose nothing by skipping them, because the unit tests cover the same code.
 
 transcript_folders = []
 foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'control-plane', 'crypto', 'key', 'key_mgmt_util',
@@ -14,6 +14,6 @@ foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'contro
     timeout: 300)
 endforeach
 
-# Most cases run in a session first. Here the same commands run as single ones.
+# The tests above run most cases in an interactive session. This test reruns them as separate commands.
 test('transcripts-second-modes', python, args: [files('run.py'), '--second-modes', transcript_folders],
   depends: tested, env: test_env, suite: ['transcripts', 'long', 'thorough'], timeout: 600, priority: 10)
