@@ -1,4 +1,6 @@
-/* Prints localhsm-fidelity(7) in mdoc, from the lists of leniencies and guesses. */
+/*
+ * Generates the localhsm-fidelity(7) man page in mdoc format from leniencies.def and guesses.def.
+ */
 #include "base/bytes.h"
 #include "base/guess.h"
 #include "base/leniency.h"
@@ -14,7 +16,7 @@ static const bool is_doubtful[LENIENCY_COUNT] = {
 #include "base/leniencies.def"
 };
 
-/* The titles of the areas and the guesses, in the order of the list. */
+/* The entries of guesses.def, in order. Each row is either an area's title or a guess. */
 static const struct {
 	const char *title;
 	enum guess_id guess;

@@ -1,4 +1,7 @@
-/* A request in Smithy RPC v2 CBOR: the first line is its path, and the rest is its body. */
+/*
+ * Fuzzes Smithy RPC v2 CBOR requests. The first line of an input is the request path, and the rest
+ * is the body.
+ */
 #include "fuzz.h"
 
 #include "localhsm/server.h"
@@ -16,7 +19,10 @@ void fuzz_setup(void)
 	fuzz_open(&host);
 }
 
-/* It is one map, or nothing. Exactly the refusals name an exception. */
+/*
+ * Checks that the response body is empty or a single CBOR map, and that it has a "__type" field
+ * if and only if the request failed.
+ */
 static void check_answer(const struct answer *answer)
 {
 	static const char type[] = "\x66__type";

@@ -1,7 +1,8 @@
 /*
- * Requests to the endpoint, as libmicrohttpd hands them over. A line "Name: value" sets a header,
- * the Method or the Path for the following requests, and "Name:" removes a header. Any other line
- * is sent as a body.
+ * Fuzzes HTTP requests to the API endpoint, after the point where libmicrohttpd has parsed them.
+ *
+ * An input line "Name: value" sets a header, the Method, or the Path for later requests, and
+ * "Name:" removes a header. Any other line is sent as a request body.
  */
 #include "fuzz.h"
 
@@ -24,7 +25,7 @@ void fuzz_setup(void)
 	fuzz_open(&host);
 }
 
-/* The text is a JSON object in UTF-8. Returns whether it has the member. */
+/* Checks that 'text' is a JSON object in UTF-8, and returns true if it has the field 'name'. */
 static bool has_member(const char *text, const char *name)
 {
 	char reason[160];
@@ -43,7 +44,10 @@ static int check_record(void *to UNUSED, const char *record, struct error *err U
 	return 0;
 }
 
-/* No request causes a server error, and exactly the refusals name an exception. */
+/*
+ * Sends a request, and returns true if it succeeded. The status must be below 500, and a JSON
+ * response must have a "__type" field if and only if the request failed.
+ */
 static bool send_request(const struct request *request)
 {
 	struct answer answer;

@@ -1,4 +1,7 @@
-/* Ciphertexts, tokens and key material for KMS. The first line of an input names its form. */
+/*
+ * Fuzzes the ciphertexts, tokens, and key material that KMS parses. The first line of an input
+ * selects the input type.
+ */
 #include "fuzz.h"
 
 #include "base/secret.h"
@@ -10,7 +13,10 @@
 #include <string.h>
 
 #define CONTEXT "\"EncryptionContext\":{\"for\":\"me\"}"
-/* The key of import.token, which waits for its material, and an imported key on P-256. */
+/*
+ * IDs of two KMS keys in the test estate: an AES key that is waiting for its material to be
+ * imported with import.token, and an imported P-256 key.
+ */
 #define AES_KEY "f8f62272-2ecd-4501-b22d-88d85759043c"
 #define EC_KEY "f3e606a8-3294-47b4-b502-2f6a508f5b9e"
 #define IMPORT "\"ImportToken\":\"@\",\"EncryptedKeyMaterial\":\"@\",\"ValidTo\":1800000000"
@@ -32,7 +38,10 @@ void fuzz_setup(void)
 	fuzz_read("import.bin", &wrapped);
 }
 
-/* Each @ in the pattern stands for the next blob. Returns the answer, or NULL for a refusal. */
+/*
+ * Calls a KMS operation. Each "@" in 'pattern' is replaced with the next blob, in base64. Returns
+ * the response, or NULL if KMS rejected the request.
+ */
 static struct json *call(const char *operation, const char *pattern, const struct bytes *blobs)
 {
 	const struct api_caller caller = {"127.0.0.1", "fuzz", .service = &api_kms};
@@ -56,7 +65,7 @@ static struct json *call(const char *operation, const char *pattern, const struc
 	return answer;
 }
 
-/* Frees the answer. */
+/* Returns true if the KMS call returned a response, and frees that response. */
 static bool succeeded(struct json *answer)
 {
 	bool has_answer = answer != NULL;
@@ -65,7 +74,10 @@ static bool succeeded(struct json *answer)
 	return has_answer;
 }
 
-/* Frees the answer, and returns a blob of it. It is empty after a refusal. */
+/*
+ * Returns the decoded blob in the response's field 'name', and frees the response. The blob is
+ * empty if the request was rejected.
+ */
 static struct bytes take_blob(struct json *answer, const char *name)
 {
 	const char *text = answer ? json_string(json_member(answer, name)) : "";
@@ -87,7 +99,7 @@ static bool import(const struct bytes *sealed, const struct bytes *material)
 	    (struct bytes[]){*sealed, *material}));
 }
 
-/* Only what KMS has encrypted can be decrypted. */
+/* Checks that Decrypt succeeds only for a ciphertext that KMS really produced. */
 static bool try_ciphertext(const struct bytes *data)
 {
 	bool is_genuine = false;
@@ -98,7 +110,7 @@ static bool try_ciphertext(const struct bytes *data)
 	return is_genuine;
 }
 
-/* Decrypt undoes Encrypt. */
+/* Checks that decrypting the result of Encrypt returns the original plaintext. */
 static bool try_plaintext(const struct bytes *data)
 {
 	struct bytes blob = take_blob(
@@ -137,7 +149,10 @@ static bool try_wrapped_material(const struct bytes *data)
 	return import(&token, data);
 }
 
-/* The material is wrapped correctly, so that KMS parses it. */
+/*
+ * Imports the input as a private key. The input is wrapped correctly, so that it reaches the key
+ * parser.
+ */
 static bool try_private_key(const struct bytes *data)
 {
 	static struct bytes ec_token, public_key;
@@ -163,7 +178,7 @@ static bool try_private_key(const struct bytes *data)
 	return is_accepted;
 }
 
-/* Only the token of a grant retires it. */
+/* Checks that RetireGrant succeeds only with the grant's real token. */
 static bool try_grant_token(const struct bytes *data)
 {
 	bool is_genuine =
@@ -173,7 +188,10 @@ static bool try_grant_token(const struct bytes *data)
 	return is_genuine;
 }
 
-/* A form has a function, or is the blob of one call. */
+/*
+ * The input types. Each has either its own test function, or a KMS request into which the input is
+ * inserted.
+ */
 static const struct form {
 	const char *name;
 	bool (*run)(const struct bytes *data);

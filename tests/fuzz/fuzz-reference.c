@@ -1,6 +1,8 @@
 /*
- * Key files for the provider, the engine and key_mgmt_util. An input is a file, or a line with a
- * PEM label and then the DER for that block. A reference gives a good signature or an error.
+ * Fuzzes the key reference files that the OpenSSL provider, the engine, and key_mgmt_util read.
+ *
+ * An input is either a whole file, or a line with a PEM label followed by the DER data for that
+ * block. Signing with a key reference must produce either a valid signature or an error.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "fuzz.h"
@@ -26,7 +28,7 @@ struct signature {
 static const unsigned char message[] = "message";
 static const char *const public_files[] = {"rsa.pub", "ec.pub", "ed.pub"};
 static EVP_PKEY *public_keys[ARRAY_LENGTH(public_files)];
-/* OpenSSL without the provider. */
+/* An OpenSSL library context that doesn't load our provider. */
 static OSSL_LIB_CTX *software;
 static OSSL_PROVIDER *default_provider, *provider;
 
@@ -40,7 +42,10 @@ static EVP_PKEY *read_private_key(OSSL_LIB_CTX *library)
 	return key;
 }
 
-/* A reference is no private key to OpenSSL alone, or has a handle as its private number. */
+/*
+ * Returns true if 'key' is a real private key instead of a reference to an HSM key. Plain OpenSSL
+ * either can't load a reference, or finds a small key handle in place of the private value.
+ */
 static bool is_real_key(const EVP_PKEY *key)
 {
 	BIGNUM *number = NULL;
@@ -94,7 +99,10 @@ static bool sign_with_provider(struct signature *signature)
 #ifdef ENGINE_PATH
 static ENGINE *engine;
 
-/* The engine is not OpenSSL's default, because it would then get the provider's keys. */
+/*
+ * Attaches the engine to this one key and signs with it. If the engine were OpenSSL's default, it
+ * would also receive the provider's keys.
+ */
 static bool sign_with_engine(EVP_PKEY *key, struct signature *signature)
 {
 	unsigned char hash[SHA256_DIGEST_LENGTH];
@@ -164,7 +172,10 @@ static void write_input(const struct bytes *input)
 	BIO_free(memory);
 }
 
-/* As IsValidKeyHandlefile does, in a program that has not loaded the provider. */
+/*
+ * Reads the key handle like key_mgmt_util's IsValidKeyHandlefile command, without our provider
+ * loaded.
+ */
 static void read_handle(void)
 {
 	OSSL_LIB_CTX *before = OSSL_LIB_CTX_set0_default(software);

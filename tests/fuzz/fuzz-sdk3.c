@@ -1,4 +1,7 @@
-/* Files for the tools of Client SDK 3. The first line of an input names its form. */
+/*
+ * Fuzzes the files that the Client SDK 3 tools read. The first line of an input selects the file
+ * type.
+ */
 #include "fuzz.h"
 
 #include "commands/programs.h"
@@ -11,7 +14,7 @@
 
 #define INPUT "input"
 #define WORDS_MAX 24
-/* Handles in the estate. */
+/* Handles of keys in the test estate. */
 #define AES "534488974"
 #define RSA_PRIVATE "1088662709"
 #define EC_PUBLIC "81750558"
@@ -29,7 +32,10 @@ static void check_result(struct command_context *context, const struct command *
 	kmu_trailer(context, command, reply, err);
 }
 
-/* Runs a command of key_mgmt_util. The login stays. */
+/*
+ * Runs a key_mgmt_util command, and returns true on success. The user stays logged in between
+ * calls.
+ */
 static bool run(const char *command)
 {
 	char line[256], *rest = line, *words[WORDS_MAX + 1] = {NULL};
@@ -54,7 +60,7 @@ void fuzz_setup(void)
 	REQUIRE(run("loginHSM -u CU -s alice -p Passw0rd!"), "");
 }
 
-/* Only what an HSM has masked can be inserted. */
+/* Checks that insertMaskedObject accepts only the masked object that the HSM really produced. */
 static bool try_masked(const struct bytes *data)
 {
 	bool is_genuine = fuzz_equal(data, &masked);
@@ -73,7 +79,10 @@ static bool try_masked_content(const struct bytes *data)
 	return run("insertMaskedObject -f " INPUT);
 }
 
-/* The file names other files. They must be in the working directory. */
+/*
+ * An approval file refers to other files. Skip inputs with a slash, so that only the working
+ * directory is accessed.
+ */
 static bool try_approval(const struct bytes *data)
 {
 	return !memchr(data->data, '/', data->len) && run("approveToken -f " INPUT);
@@ -111,7 +120,10 @@ static bool try_client(const struct bytes *data)
 	return load_config(NULL);
 }
 
-/* A form has a function, or is the file of one command. */
+/*
+ * The file types. Each has either its own test function, or a key_mgmt_util command that reads the
+ * file.
+ */
 static const struct form {
 	const char *name;
 	bool (*run)(const struct bytes *data);
@@ -144,7 +156,7 @@ bool fuzz_input(const struct bytes *input)
 		fuzz_write(INPUT, data.data, data.len);
 		fuzz_begin(&app.base.host);
 		is_accepted = form->run ? form->run(&data) : run(form->command);
-		/* No file leaves a key that the HSM cannot read. */
+		/* An accepted file must never create a key that the HSM can't read back. */
 		REQUIRE(!is_accepted || run("findKey"), form->name);
 		fuzz_undo(&app.base.host);
 	}

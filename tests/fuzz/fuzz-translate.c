@@ -1,4 +1,4 @@
-/* Scripts and sessions for localhsm translate. */
+/* Fuzzes the Client SDK 3 scripts and command lines that 'localhsm translate' reads. */
 #include "fuzz.h"
 
 #include "commands/localhsm/old-grammar.h"
@@ -12,7 +12,10 @@ void fuzz_setup(void)
 {
 }
 
-/* The result is text, and each command that is left to the user has a note. */
+/*
+ * Translates 'text', and returns true if every command was translated. The output must have no NUL
+ * bytes, and an incomplete translation must have a note.
+ */
 static bool translate(void (*function)(struct translation *, const char *), const char *text)
 {
 	struct translation result = fresh;
@@ -27,7 +30,10 @@ static bool translate(void (*function)(struct translation *, const char *), cons
 	return is_complete;
 }
 
-/* A shell script changes only if it gets a call of a new tool. */
+/*
+ * Checks that translation leaves a shell script unchanged unless the result calls cloudhsm-cli or
+ * configure-cli.
+ */
 static void check_unchanged(const char *text)
 {
 	struct translation result = fresh;

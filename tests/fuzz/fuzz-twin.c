@@ -1,4 +1,7 @@
-/* Saved lists for localhsm twin. A line "==> PATH" begins the next file of an input. */
+/*
+ * Fuzzes the cluster inventory files that 'localhsm twin' reads. A line "==> PATH" in an input
+ * starts a new file.
+ */
 #include "fuzz.h"
 
 #include "lab/twin.h"
@@ -44,7 +47,10 @@ static size_t count_users(const struct listed_cluster *cluster, const char *name
 	return count;
 }
 
-/* The cluster has an HSM and an admin. Users and keys appear once, and keys have material. */
+/*
+ * Checks that the cluster has an HSM and an admin, that no user or key is duplicated, and that
+ * every key has been assigned key material.
+ */
 static void check_cluster(const struct listed_cluster *cluster)
 {
 	bool has_admin = false;
@@ -75,7 +81,10 @@ bool fuzz_input(const struct bytes *input)
 
 	REQUIRE(lists_read_files(files, count, &twin, &err) == 0, err.text);
 	REQUIRE(twin_number_materials(&twin, &err) == 0, err.text);
-	/* The twin must not borrow from the files. */
+	/*
+	 * Free the input files now, so that the sanitizer detects any pointer into them from the
+	 * parsed result.
+	 */
 	for (size_t i = 0; i < count; i++)
 		bytes_done(&files[i].data);
 	pool_done(&paths);

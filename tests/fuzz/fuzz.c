@@ -1,4 +1,4 @@
-/* Connects a target to libFuzzer, and keeps its estate the same for each input. */
+/* Connects a fuzz target to libFuzzer, and restores the estate to the same state for each input. */
 #include "fuzz.h"
 
 #include "base/secret.h"
@@ -12,11 +12,16 @@
 #include <unistd.h>
 
 #define FILE_MAX ((size_t)1024 * 1024)
-/* Just after the estates were stored: their tokens are still valid. */
+/*
+ * The fixed clock time. It is just after the test estates were saved, so their tokens are still
+ * valid.
+ */
 #define STORED_AT INT64_C(1798189900000000)
 
 static struct fixed fixed;
-/* libFuzzer discards what the target writes to standard error. */
+/*
+ * A copy of the original standard error descriptor, because libFuzzer discards the target's output.
+ */
 static int report;
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): libFuzzer's prototype */
@@ -35,7 +40,10 @@ int LLVMFuzzerInitialize(int *argc UNUSED, char ***argv UNUSED)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	/* No spare room, so that the sanitizer sees a read beyond the terminator. */
+	/*
+	 * Allocate no spare capacity, so that the sanitizer detects any read past the terminating
+	 * NUL.
+	 */
 	struct bytes input = {calloc(size + 1, 1), size, size + 1};
 
 	REQUIRE(input.data, "");
@@ -62,7 +70,9 @@ bool fuzz_equal(const struct bytes *a, const struct bytes *b)
 	return a->len == b->len && memcmp(bytes_text(a), bytes_text(b), a->len) == 0;
 }
 
-/* These ports ignore their context, which a host replaces when it opens its log. */
+/*
+ * These callbacks ignore their context pointer, because the host replaces it when it opens its log.
+ */
 static int64_t stored_at(void *context UNUSED)
 {
 	return STORED_AT;
@@ -87,7 +97,7 @@ void fuzz_begin(const struct host *host)
 {
 	struct error err = ERROR_INIT;
 
-	(void)fixed_ports(&fixed); /* restarts the random numbers */
+	(void)fixed_ports(&fixed); /* Restart the random number sequence. */
 	REQUIRE(estate_bundle_begin(host->estate, &err) == 0, err.text);
 }
 
@@ -123,7 +133,7 @@ void fuzz_read(const char *path, struct bytes *content)
 	REQUIRE(file_read(path, FILE_MAX, content, &err) == 0, err.text);
 }
 
-/* file_write, and truncating a file, would wait for the disk. */
+/* Replaces a file quickly. It avoids file_write() and truncation, which both wait for the disk. */
 void fuzz_write(const char *path, const void *data, size_t len)
 {
 	FILE *file;

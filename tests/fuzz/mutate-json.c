@@ -22,7 +22,10 @@ static size_t below(size_t limit, unsigned *seed)
 	return (size_t)rand_r(seed) % limit;
 }
 
-/* The length of the string, number or literal that data begins with; 0 if there is none. */
+/*
+ * Returns the length of the JSON string, number, or literal at the start of 'data', or 0 if there
+ * is none.
+ */
 static size_t value_length(const uint8_t *data, size_t size)
 {
 	const uint8_t *quote = data[0] == '"' ? memchr(data + 1, '"', size - 1) : NULL;
@@ -35,13 +38,16 @@ static size_t value_length(const uint8_t *data, size_t size)
 	return len < size && strchr(",]}", data[len]) ? len : 0;
 }
 
-/* Changes the string in value, which keeps its quotes. Returns the new length. */
+/* Mutates the quoted JSON string in 'value', keeping its quotes. Returns the new length. */
 static size_t change_string(uint8_t value[VALUE_MAX], size_t len, unsigned *seed)
 {
 	size_t end = len - 1;
 
 	if (below(3, seed) == 0) {
-		/* Characters of two bytes, for buffers that cut a text. */
+		/*
+		 * Append two-byte UTF-8 characters, to find code that truncates a string in the
+		 * middle of a character.
+		 */
 		for (size_t goal = below(VALUE_MAX - 2, seed); end < goal;) {
 			value[end++] = 0xc3;
 			value[end++] = 0xa9;

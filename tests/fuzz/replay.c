@@ -1,7 +1,9 @@
 /*
- * Stands in for libFuzzer: gives the target each file of the directory in the last argument. The
- * reader must refuse those named "refused-*" and accept the others, so a seed that stops reaching
- * deep code is noticed.
+ * Replaces libFuzzer in builds that don't have it. It runs the target on each seed file in the
+ * directory that the last argument names.
+ *
+ * The target must reject the seeds named "refused-*" and accept all others. This detects a seed
+ * that no longer gets past input validation.
  */
 #include "fuzz.h"
 

@@ -1,11 +1,11 @@
 /*
+ * Loads the library built from layers.c, and has it open one estate from several threads. DIRECTORY
+ * is the client directory that the library must report.
+ *
  * usage: application LIBRARY DIRECTORY
  *
- * Loads the library of layers.c, and lets it open one estate in several threads. DIRECTORY is the
- * client host that it must find.
- *
- * The engine and this program both have a path_join, and this program exports its own, as programs
- * that take plug-ins do. Each must call the one that it was built with.
+ * The library and this program both define path_join(). This program exports its version, as
+ * programs that load plug-ins often do. Each must still call its own version.
  */
 #include "base/attributes.h"
 
@@ -94,7 +94,9 @@ int main(int argc, char **argv)
 
 	read_handlers(handlers);
 	library = argc == 3 ? dlopen(argv[1], RTLD_NOW | RTLD_GLOBAL) : NULL;
-	/* POSIX's way to make a function of what dlsym returns. */
+	/*
+	 * This cast is the POSIX idiom for converting the result of dlsym() to a function pointer.
+	 */
 	if (library)
 		*(void **)&open = dlsym(library, "layers_open");
 	if (!open) {

@@ -1,4 +1,6 @@
-/* A shared library made of the whole engine, as a PKCS #11 module is. It opens an estate. */
+/*
+ * A test library that links the whole engine, like the PKCS #11 module, and exports one function.
+ */
 #include "base/error.h"
 #include "localhsm/host.h"
 
@@ -6,7 +8,9 @@
 
 char *layers_open(void);
 
-/* Returns the directory of the client host, in fresh memory; NULL if the estate cannot be opened.
+/*
+ * Opens the estate and returns the client directory, or NULL on failure. The caller frees the
+ * result.
  */
 EXPORTED char *layers_open(void)
 {

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import javax.crypto.Cipher;
 import javax.crypto.spec.IvParameterSpec;
 
-/** For tests/tarball. Without an argument it uses only the jar. With one, it also uses that PKCS #11 library. */
+/** A smoke test that tests/tarball runs. It tests the JCE jar, and also a PKCS #11 library if one is specified. */
 class MainJob {
     private static final byte[] MESSAGE = "sixteen bytes...".getBytes();
 
@@ -23,7 +23,7 @@ class MainJob {
         }
     }
 
-    /** The JDK verifies what the HSM signs. */
+    /** Signs a message with a new HSM key, and verifies the signature with the JDK's own provider. */
     private static void sign(Provider provider, String type, int size, String algorithm) throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(type, provider);
         generator.initialize(size);
@@ -39,7 +39,7 @@ class MainJob {
         }
     }
 
-    /** Both libraries find the key "data" of the estate, in one process. */
+    /** Checks that both libraries, loaded in one process, produce the same ciphertext with the key "data". */
     private static void compare(Provider jce, Provider pkcs11) throws Exception {
         KeyStore own = KeyStore.getInstance("CloudHSM", jce);
         own.load(null, null);

@@ -1,6 +1,6 @@
 /*
- * Preloaded into a program under test: appends each SQL statement that the program runs to the file
- * TRACE_SQL, one a line.
+ * An LD_PRELOAD library that logs each SQL statement that a program runs. It appends one line per
+ * statement to the file named by $TRACE_SQL.
  */
 #include <dlfcn.h>
 #include <fcntl.h>

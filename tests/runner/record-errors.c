@@ -1,6 +1,6 @@
 /*
- * Records each error that is raised, as an entry of RECORD_DIRECTORY. With -Drecord-errors=true the
- * linker puts these functions in front of those of base/error.c.
+ * Records which errors the tests raise, by creating one entry per error name in RECORD_DIRECTORY.
+ * With -Drecord-errors=true, the linker wraps the functions in base/error.c with these functions.
  */
 #include "base/error.h"
 
@@ -19,13 +19,19 @@ int record_raise(struct error *err, enum error_code code, ...) __asm__("__wrap_e
 int record_raisef(struct error *err, enum error_code code, const char *format, ...) __asm__(
     "__wrap_error_raisef") PRINTF_LIKE(3, 4);
 
-/* Bypasses the C library, where tests count calls and make them fail. */
+/*
+ * Records an error with a raw system call, because some tests count C library calls and make them
+ * fail.
+ */
 static void record(enum error_code code)
 {
 	char path[sizeof(RECORD_DIRECTORY) + 64];
 	int saved = errno;
 
-	/* That test raises errors only to read their texts. */
+	/*
+	 * Ignore the unit test of the error module, which raises errors only to check their
+	 * messages.
+	 */
 	if (strcmp(program_invocation_short_name, "test-base-error") == 0)
 		return;
 	(void)snprintf(path, sizeof(path), "%s/%s", RECORD_DIRECTORY, error_name(code));

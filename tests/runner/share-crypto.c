@@ -1,10 +1,11 @@
 /*
- * Lets the tests of one run share the primes of their RSA keys and the hashes of their passwords,
- * which would take a quarter of their time. With -Dshare-crypto=true the linker puts these
- * functions in front of those of src/crypto. They act only if LOCALHSM_TEST_CRYPTO names a
- * directory that they can write to.
+ * Caches RSA primes and password hashes across the tests of one run. Computing them would otherwise
+ * take a quarter of the test time.
  *
- * Each key takes the next unused pair of primes, so no two keys of a run are equal, and 150 primes
+ * With -Dshare-crypto=true, the linker wraps functions in src/crypto with these functions. The
+ * cache is used only if LOCALHSM_TEST_CRYPTO names a writable directory.
+ *
+ * Each key uses the next unused pair of primes, so no two keys in a run are equal, and 150 primes
  * are enough for 11,000 keys.
  */
 #include "crypto/crypto.h"
@@ -36,7 +37,10 @@ static const char *shared_directory(void)
 	return directory && *directory ? directory : NULL;
 }
 
-/* Each call appends a byte to a file, and so gets a number of its own. -1 if it cannot. */
+/*
+ * Returns the next value of a counter that processes share, or -1 on failure. The counter is the
+ * size of a file to which each call appends one byte.
+ */
 static long next_number(const char *stem)
 {
 	int file = open(stem, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
@@ -49,7 +53,10 @@ static long next_number(const char *stem)
 	return number;
 }
 
-/* A prime is the target of a link, which appears whole or not at all. */
+/*
+ * Reads a cached prime. Primes are stored as symbolic link targets, because creating a link is
+ * atomic.
+ */
 static bool load_prime(const char *path, BIGNUM *prime)
 {
 	char digits[RSA_BITS_MAX / 4] = "";
@@ -57,7 +64,10 @@ static bool load_prime(const char *path, BIGNUM *prime)
 	return readlink(path, digits, sizeof(digits) - 1) > 0 && BN_hex2bn(&prime, digits) > 0;
 }
 
-/* If another test stores its prime first, both use that one. */
+/*
+ * Loads the cached prime at 'index', or generates and stores it. If another process stores a prime
+ * there first, this function uses that prime.
+ */
 static bool get_prime(const char *stem, long index, int bits, BIGNUM *prime, BN_CTX *context)
 {
 	char path[PATH_MAX], *digits;
@@ -75,7 +85,10 @@ static bool get_prime(const char *stem, long index, int bits, BIGNUM *prime, BN_
 	return is_stored || load_prime(path, prime);
 }
 
-/* In the order (1, 0), (2, 0), (2, 1), (3, 0), and so on. */
+/*
+ * Gets the next unused pair of primes. The pairs of indexes are (1, 0), (2, 0), (2, 1), (3, 0), and
+ * so on.
+ */
 static bool next_pair(const char *directory, int bits, BIGNUM *const primes[2], BN_CTX *context)
 {
 	char stem[PATH_MAX];
@@ -97,7 +110,10 @@ bool wrap_crypto_find_primes(BN_CTX *context, int bits, BIGNUM *const *primes, s
 	       real_crypto_find_primes(context, bits, primes, count);
 }
 
-/* Other keys, and all refusals, are left to the product. */
+/*
+ * Generates ordinary RSA keys from cached primes. All other requests, including invalid ones, go to
+ * the real crypto_generate().
+ */
 int wrap_crypto_generate(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err)
 {
@@ -111,7 +127,10 @@ int wrap_crypto_generate(
 	return rc == 0 ? crypto_public_of_private(material, spki, err) : rc;
 }
 
-/* A drill keeps its own hashes. */
+/*
+ * Looks up a password hash in the test cache, unless 'localhsm drill' is already using its own
+ * cache.
+ */
 bool wrap_known_hash_find(struct known_hash *known, const struct secret *password,
     const unsigned char salt[16], uint64_t cost, unsigned char verifier[32])
 {

@@ -1,4 +1,4 @@
-/* Checks the tables of a program. */
+/* Validates a program's command tables. */
 #ifndef LOCALHSM_TESTS_TABLE_FAULTS_H
 #define LOCALHSM_TESTS_TABLE_FAULTS_H
 
@@ -7,11 +7,13 @@
 struct program;
 
 /*
- * Every fault of a program's tables, one line each through report: duplicate paths, commands not in
- * path order of their groups, groups without commands, required options with a default, enums
- * without choices, bounds the wrong way round, options without help, reply fields without a type,
- * arrays without exactly one child, commands without summary, description, run or (unless hidden)
- * examples, one_of groups of one. Returns their number.
+ * Calls report() with one line for each mistake in a program's command tables, and returns the
+ * number of mistakes. It detects:
+ * - duplicate command paths, commands out of order, and empty groups;
+ * - required options with a default, enums without choices, and reversed bounds;
+ * - options without help, and one_of groups with only one option;
+ * - reply fields without a type, and arrays without exactly one child;
+ * - commands without a summary, description, run function, or (unless hidden) examples.
  */
 size_t program_faults(
     const struct program *program, void (*report)(void *to, const char *fault), void *to);

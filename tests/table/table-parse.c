@@ -1,6 +1,6 @@
 /*
- * For each line of standard input, prints a line with what the parser of a program makes of it: the
- * command, and each option that got something. Tabs divide them. TABLE points to the program.
+ * Parses each line of standard input with the command table of the program TABLE. For each line, it
+ * prints the command and the options that were set, separated by tabs.
  */
 #include "commands/programs.h"
 
@@ -23,7 +23,10 @@ static void print_value(const struct option_spec *option, const struct value *va
 	printf("%zu", option->type == OPTION_LIST ? value->n_list : 1);
 }
 
-/* Options that exclude each other or are missing say nothing about the order of the words. */
+/*
+ * Returns true if parsing failed because of argument order. Conflicting or missing options are
+ * ignored, because they don't depend on the order.
+ */
 static bool is_misread(const struct parsed *parsed)
 {
 	const enum usage_fault fault = parsed->usage.fault;
