@@ -40,8 +40,8 @@ int config_check_borrowed(const struct config *config, struct error *err)
 }
 
 /*
- * Returns true if the first cluster has any non-default setting other than its ID and servers. A
- * custom CA file counts too, unless the caller is about to replace it ('gets_ca_file').
+ * Returns true if the first cluster has custom settings other than its ID and servers. A custom CA
+ * file is ignored if 'gets_ca_file' is true, because the caller is about to replace that file.
  */
 static bool has_settings(const struct config *config, bool gets_ca_file)
 {

@@ -1,7 +1,7 @@
 /*
- * Adjusts a configuration after its directory has moved, for example because a volume is mounted at
- * a different path. The file format uses absolute paths, so the default CA and log file paths
- * reveal the previous location.
+ * Updates the paths in a client configuration after its directory has moved, for example because a
+ * volume is mounted in a different place. The configuration contains absolute paths, so we infer
+ * the old directory from the paths of the CA file and the log file.
  */
 #include "localhsm/config.h"
 
@@ -44,8 +44,9 @@ static const char *relative_path(const char *path, const char *dir)
 }
 
 /*
- * Returns a default CA or log file path that points into a different client directory. Returns NULL
- * if there is no such path, or if any CA or log file path points into the current directory.
+ * Looks for evidence that the client directory has moved. Returns a CA or log file path that has
+ * the default name but is in another directory. Returns NULL if there is no such path, or if any CA
+ * or log file is in the current client directory.
  */
 static const char *find_old_path(const struct config *config)
 {
@@ -66,9 +67,8 @@ static const char *find_old_path(const struct config *config)
 }
 
 /*
- * Returns true if the client directory appears to have moved away from 'old_dir'. This check is
- * needed because a user might have copied the configuration and still want to use the original
- * files.
+ * Returns true if the client directory appears to have moved away from 'old_dir'. If the user only
+ * copied the configuration file, its paths should keep pointing to 'old_dir'.
  */
 static bool has_moved(const struct config *config, const char *old_dir)
 {
@@ -80,9 +80,9 @@ static bool has_moved(const struct config *config, const char *old_dir)
 }
 
 /*
- * Rewrites the path in the JSON field 'name' from 'old_dir' to the current client directory. The
- * path of an input file is rewritten only if the file exists in the new location. Returns false if
- * memory runs out.
+ * Rewrites the path in the JSON field 'name', replacing 'old_dir' with the current client
+ * directory. If 'is_input' is true, the path is rewritten only if the file exists in the new
+ * location. Returns false if memory runs out.
  */
 static bool relocate_path(const struct config *config, const char *old_dir, struct json *object,
     const char *name, bool is_input)

@@ -2,11 +2,11 @@
  * Internal declarations for the client configuration module.
  *
  * A struct config wraps the parsed JSON of one configuration file. Unknown JSON fields are
- * preserved. The JSON tree always passes config_check(), because each edit is applied to a copy
- * that is validated before it replaces the tree.
+ * preserved. Each edit is made on a copy of the JSON tree, and is kept only if the copy passes
+ * config_check(), so the tree is always valid.
  *
  * To change a file, call config_edit(), the config_set_*() functions, config_save(), and then
- * config_free(). Other editors are locked out from the first of these calls until the last.
+ * config_free(). The file is locked from config_edit() until config_free().
  */
 #ifndef LOCALHSM_CONFIG_PRIVATE_H
 #define LOCALHSM_CONFIG_PRIVATE_H
@@ -17,8 +17,9 @@
 #include <stddef.h>
 
 /*
- * localhsm adds this JSON field to the cloudhsm-cli configuration when it writes a cluster there.
- * The field allows other programs to use that configuration, even in strict mode.
+ * This JSON field marks a cloudhsm-cli configuration file that localhsm generated. Other client
+ * programs, such as the PKCS #11 library, may use a marked file if they have no configuration file
+ * of their own. This is allowed even in strict mode.
  */
 #define CONFIG_SHARED_MEMBER "localhsm_shared"
 
@@ -34,13 +35,16 @@ struct config {
 	struct json *root;   /* Parsed file contents, already validated by config_check() */
 	const char *program; /* Static name of the program, such as CONFIG_CLI */
 	int lock;            /* Locked descriptor of the file's directory during an edit, or -1 */
-	/* Full paths that config_set_fallbacks() sets. They are NULL if there is no fallback. */
+	/*
+	 * If the CA file at 'default_ca' doesn't exist, 'other_ca' is used instead. Both paths are
+	 * NULL if there is no fallback. See config_set_fallbacks().
+	 */
 	char *default_ca, *other_ca;
 	char *other_log;
 	bool is_sdk3;
 	/*
-	 * True if the settings were read from a cloudhsm-cli configuration that the user created,
-	 * because this program has no configuration file.
+	 * True if this program has no configuration file of its own, and is using the user's
+	 * cloudhsm-cli configuration instead.
 	 */
 	bool is_borrowed;
 	unsigned minimum_nodes; /* Client SDK 3's create_object_minimum_nodes, or 0 if not set */
@@ -62,8 +66,8 @@ MUST_CHECK int config_read_sdk3(
 /* Records that the cloudhsm-cli configuration was loaded on behalf of another program. */
 void config_note_borrowed(struct config *config);
 /*
- * In strict mode, returns ERR_CONFIG_HOSTNAME if the program is using the cloudhsm-cli
- * configuration, because on AWS the program would be unconfigured.
+ * Returns ERR_CONFIG_HOSTNAME if strict mode is on and the program is borrowing the user's
+ * cloudhsm-cli configuration. On AWS, each client program needs its own configuration file.
  */
 MUST_CHECK int config_check_borrowed(const struct config *config, struct error *err);
 
@@ -73,8 +77,8 @@ MUST_CHECK int config_check_borrowed(const struct config *config, struct error *
  */
 MUST_CHECK int config_follow_move(struct config *config, struct error *err);
 /*
- * If 'path' is a default CA or log file path that doesn't exist, returns the part that is relative
- * to its client directory. Otherwise returns NULL.
+ * If 'path' names a missing CA or log file in a default location, returns its path relative to the
+ * client directory, such as "etc/customerCA.crt". Otherwise returns NULL.
  */
 const char *config_moved_name(const char *path);
 
@@ -128,8 +132,8 @@ const char *config_text(const struct json *object, const char *name);
 struct json *config_cluster_new(const struct config *config, const char *cluster_id,
     const char *ca_file, const char *const *hostnames, size_t count);
 /*
- * Like config_cluster_new(), but creates an unconfigured cluster whose only server is
- * CONFIG_PLACEHOLDER.
+ * Like config_cluster_new(), but creates the entry for a client that is not configured yet. The
+ * entry has one server, whose hostname is CONFIG_PLACEHOLDER.
  */
 struct json *config_cluster_template(const struct config *config);
 /* Creates a "servers" JSON array. Returns NULL if memory runs out. */

@@ -23,11 +23,15 @@
 
 struct reading {
 	const char *path;
-	struct config *config; /* Receives the servers, or is NULL to only validate the file */
+	/* Configuration to add the servers to, or NULL to only validate the file */
+	struct config *config;
 	struct error *err;
 };
 
-/* Holds the JSON fields that are read from any object in either configuration file. */
+/*
+ * Receives the parsed JSON fields. All objects in both Client SDK 3 configuration files share this
+ * struct.
+ */
 struct members {
 	const struct json *server, *servers, *client, *trust;
 	const char *hostname, *enable, *ca_file;
@@ -77,9 +81,9 @@ static int read_fields(struct reading *reading, const struct json *object,
 }
 
 /*
- * Resolves a configured path. A path under /opt/cloudhsm, or under a directory that has moved, is
- * redirected to the client directory when appropriate. Returns an allocated string, or NULL if
- * memory runs out.
+ * Resolves a path from a configuration file. If the path is under /opt/cloudhsm or in a client
+ * directory that has moved, prefers the matching file in the current client directory. Returns an
+ * allocated string, or NULL if memory runs out.
  */
 static char *locate(const struct config *config, const char *path)
 {

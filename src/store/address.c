@@ -2,9 +2,10 @@
  * Reads and writes estate.shared, the file that tells a host how to connect to a shared PostgreSQL
  * database.
  *
- * The first three lines contain the format version, the estate's name, and a generation number.
- * They are followed by the connection string, and then by the saved environment variables. Each
- * variable starts with a NUL byte, so earlier releases stop reading before the variables.
+ * The first three lines contain the format version, the name of the simulated account, and a
+ * generation number (see address_read()). They are followed by the connection string, and then by
+ * the saved environment variables. Each variable starts with a NUL byte, so earlier releases stop
+ * reading before the variables.
  */
 #include "base/bytes.h"
 #include "store/private.h"

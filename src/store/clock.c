@@ -22,13 +22,13 @@
 /* Limit on the total amount by which the clock can be set back. */
 #define SETBACK_MAX (100 * OFFSET_MAX)
 /*
- * The system clock may lag by this much before we conclude that it was set back. The tolerance is
- * needed because uptime can be rounded to whole seconds.
+ * If the system clock is more than this far behind the time that we expect from the uptime, we
+ * conclude that the clock was set back. The tolerance allows for uptime being rounded to seconds.
  */
 #define SLACK (2 * USEC_PER_SEC)
 /*
- * How often the current time is saved. At most this much elapsed time is lost if the machine
- * reboots with an incorrect clock.
+ * How often the current time is saved in the database. If the machine reboots with an incorrect
+ * clock, the simulated time loses at most this much.
  */
 #define MARK_PERIOD (60 * USEC_PER_SEC)
 
@@ -92,8 +92,8 @@ static void read_system_clock(struct store *store)
 		*host = (struct clock_mark){.boot_id = 0};
 	if (db_now(store->db, &store->machine_now)) {
 		/*
-		 * The server's uptime would not survive a failover, so use its wall-clock time as
-		 * the uptime.
+		 * Use the database server's wall-clock time in place of its uptime, because the
+		 * uptime would change after a failover.
 		 */
 		store->machine = (struct clock_mark){.uptime = store->machine_now, .boot_id = 1};
 	} else {
@@ -104,10 +104,11 @@ static void read_system_clock(struct store *store)
 }
 
 /*
- * Returns 'mark' advanced to the present, and stores the system time in *real.
+ * Returns a current clock reading, and stores the system time in *real. 'mark' is the previously
+ * saved reading.
  *
- * Uptime is unaffected by clock changes, so it gives a lower bound for the current time. After a
- * reboot, only the system clock can show how much time has passed.
+ * If the system clock was set back, the reading uses the saved time plus the uptime that has
+ * elapsed since. After a reboot, the uptimes can't be compared, so it uses the saved time alone.
  */
 static struct clock_mark current_mark(
     struct store *store, const struct clock_mark *mark, bool found, int64_t *real)

@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "store/driver.h"
 
-/* Interns the SQL in 'text' with db_keep_text(), and frees 'text'. */
+/* Copies the SQL in 'text' to a string that lasts as long as the connection, and frees 'text'. */
 static int intern_sql(struct db *db, struct bytes *text, const char **kept, struct error *err)
 {
 	*kept = bytes_failed(text) ? NULL : db_keep_text(db, bytes_text(text));

@@ -1,13 +1,12 @@
 /*
  * Converts between stored timestamps and the dates that users see, such as a key's creation date.
  *
- * Rows store times from store_monotonic_now(), which is ahead of the wall clock by an amount called
- * the skew. The skew changes when a clock is set back, and can differ between clients. A displayed
- * date must never change, so we remember the skew at the time when each timestamp was created.
+ * Timestamps come from store_monotonic_now(), which never goes backward. If the wall clock is set
+ * back, the two clocks differ by an amount called the skew. A displayed date must never change, so
+ * we remember the skew that applied when each timestamp was created.
  *
- * One setting stores the default skew, which never changes. A timestamp that was created with a
- * different skew gets a separate setting. If no clock was ever set back, there are no such
- * settings.
+ * The default skew is saved once in the settings table. Any timestamp that has a different skew,
+ * for example because another client's clock is wrong, gets its own row in that table.
  */
 #include "store/private.h"
 
@@ -27,7 +26,8 @@ static const char *setting_of(int64_t monotonic, char name[NAME_SIZE])
 }
 
 /*
- * Reads a clock skew from the setting 'name'. Sets *skew to NO_SKEW if the setting doesn't exist.
+ * Reads a saved clock skew (monotonic time minus wall-clock time) from the setting 'name'. Sets
+ * *skew to NO_SKEW if the setting doesn't exist.
  */
 static int read_skew(struct store *store, const char *name, int64_t *skew, struct error *err)
 {
@@ -58,9 +58,9 @@ int date_freeze_default(struct store *store, struct error *err)
 }
 
 /*
- * Moves *monotonic to the nearest unused microsecond in the direction of 'step', and maps that
- * timestamp to 'date'. The original timestamp can't be used, because a client with a different
- * clock might already have stored it with the default skew.
+ * Finds a timestamp near *monotonic, and records that it must be displayed as 'date'. The search
+ * moves by 'step' microseconds, and skips timestamps that map to other dates. The original value is
+ * skipped too, because another client might be using it for a different date.
  */
 static int assign_timestamp(
     struct store *store, int64_t date, int step, int64_t *monotonic, struct error *err)
@@ -85,13 +85,13 @@ int store_stamp(struct store *store, int64_t ahead, int64_t *monotonic, struct e
 	if (rc != 0 || store_shown(store, *monotonic) == date)
 		return rc;
 	/*
-	 * Adjust deadlines downward so that they never occur late, and adjust creation times upward
-	 * so that they stay in order.
+	 * The timestamp has to shift slightly. Shift a deadline earlier, so that it is never late.
+	 * Shift a creation time later, so that creation order is preserved.
 	 */
 	return assign_timestamp(store, date, ahead > 0 ? -1 : 1, monotonic, err);
 }
 
-/* An unreadable setting is treated as unset, as it is in clock.c. */
+/* Read errors are ignored here. A setting that can't be read is treated as missing. */
 int64_t store_shown(struct store *store, int64_t monotonic)
 {
 	struct error ignored = ERROR_INIT;

@@ -15,18 +15,20 @@
 const struct bytes *db_envelope(struct db *handle);
 
 /*
- * Begins a transaction, and creates empty tables with the specified generation number. Call this
- * instead of db_open(). Returns ERR_SHARE if the name is already in use, unless the existing tables
- * have the generation number 'abandoned', in which case they are replaced.
+ * Begins a transaction, and creates empty tables. 'generation' is a random number that identifies
+ * this set of tables. Call this instead of db_open().
+ *
+ * Existing tables are replaced if their generation number is 'abandoned'. If any other tables exist
+ * in the schema, returns ERR_SHARE.
  */
 MUST_CHECK int db_server_create(
     struct db *handle, int64_t generation, int64_t abandoned, struct error *err);
 /*
- * Begins a transaction regardless of the schema version, and stores that version in *version. Call
- * this instead of db_open().
+ * Begins a transaction, and stores the schema version in *version. Call this instead of db_open()
+ * to access a database that might have a different schema version.
  *
- * If 'is_upgrade' is true, also repairs the problems that db_server_inspect() detects, and returns
- * ERR_DATABASE_SCHEMA if the schema is too new to migrate.
+ * If 'is_upgrade' is true, also repairs the problems that db_server_inspect() detects. An upgrade
+ * fails with ERR_DATABASE_SCHEMA if the schema is too new.
  */
 MUST_CHECK int db_server_begin(
     struct db *handle, bool is_upgrade, int64_t *version, struct error *err);

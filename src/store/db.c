@@ -11,8 +11,8 @@
 int db_new(const struct db_location *place, struct db **db, struct error *err)
 {
 	/*
-	 * A fault-injection test (drill) must not modify the user's shared database. Mounts can't
-	 * hide a database server, so block access here, where every connection is created.
+	 * A fault-injection test (drill) must not modify the user's shared database. The test's
+	 * sandbox protects only files, so we also have to block connections to the server.
 	 */
 	if (place->address && sandbox_variable(TRIAL_DIRECTORY)) {
 		sandbox_report_refusal();

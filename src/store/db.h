@@ -1,19 +1,18 @@
 /*
  * The database interface that the store uses. There are two drivers (see driver.h): SQLite for a
- * local estate, and PostgreSQL for a shared one.
+ * local database, and PostgreSQL for a database that several hosts share.
  *
  * Call db_new() and db_open() first. To write, call db_lock(), db_begin(), db_commit() or
  * db_rollback(), and then db_unlock(). To read, call db_begin_read() and then db_rollback(). After
- * an error, a transaction can only be rolled back. Functions that can fail return 0, or return an
- * enum error_code and fill 'err'.
+ * an error, a transaction can only be rolled back. Functions that can fail return 0 on success. On
+ * failure, they fill 'err' and return an enum error_code.
  *
- * SQL must be portable between the drivers. It can use ? and ?1 parameters, ON CONFLICT, and
- * instr(text, part), but no other database-specific names or functions. The tables are defined in
- * schema.h. Results can contain only integers, text, and blobs, so wrap sums in CAST(... AS
- * BIGINT).
+ * SQL must be portable between the drivers. The only extensions that it may use are ? and ?1
+ * parameters, ON CONFLICT, and instr(text, part). The tables are defined in schema.h. Results can
+ * contain only integers, text, and blobs, so cast sums to BIGINT.
  *
- * The PostgreSQL driver defers statements that return no rows until the next query or commit, which
- * then reports their errors.
+ * The PostgreSQL driver defers statements that return no rows. Their errors are reported by the
+ * next query or commit.
  */
 #ifndef LOCALHSM_STORE_DB_H
 #define LOCALHSM_STORE_DB_H
@@ -72,9 +71,7 @@ bool db_is_in_place(struct db *db);
  */
 MUST_CHECK int db_lock(struct db *db, int wait_ms, struct error *err);
 void db_unlock(struct db *db);
-/*
- * Acts as if a wait for the write lock had just timed out, so that the next db_lock() doesn't wait.
- */
+/* Makes the next db_lock() fail immediately if the write lock is busy, instead of waiting. */
 void db_stop_waiting(struct db *db);
 enum db_write {
 	DB_WRITE_UNFLUSHED, /* The commit can be lost in a power failure. */
@@ -82,7 +79,7 @@ enum db_write {
 	/* Like DB_WRITE_FLUSHED, but the caller may pause for minutes between statements. */
 	DB_WRITE_BUNDLE,
 	/*
-	 * Like DB_WRITE_UNFLUSHED, but only the api_call table is modified. See
+	 * Like DB_WRITE_UNFLUSHED, but the transaction may only append to the API call log. See
 	 * db_appends_unlocked().
 	 */
 	DB_WRITE_APPEND,
@@ -90,8 +87,8 @@ enum db_write {
 /* Begins a write transaction. With SQLite, the caller must hold the write lock. */
 MUST_CHECK int db_begin(struct db *db, enum db_write kind, struct error *err);
 /*
- * Returns true if DB_WRITE_APPEND transactions bypass the write lock. Such a transaction reuses the
- * results that the previous transaction cached.
+ * Returns true if the driver appends to the API call log (DB_WRITE_APPEND) without taking the write
+ * lock. In that case, the append uses cached query results from the previous transaction.
  */
 bool db_appends_unlocked(const struct db *db);
 /*
@@ -100,8 +97,8 @@ bool db_appends_unlocked(const struct db *db);
  */
 MUST_CHECK int db_begin_read(struct db *db, struct error *err);
 /*
- * Turns cached-read mode on or off. In this mode, db_run() fails with ERR_INTERNAL, and cached
- * results are returned even outside a transaction. The caller must first use db_revision() to
+ * Turns cached-read mode on or off. In this mode, queries can return cached results even outside a
+ * transaction, and writes fail with ERR_INTERNAL. Before turning the mode on, call db_revision() to
  * confirm that the cache is valid.
  */
 void db_set_cached_read(struct db *db, bool is_cached_read);
@@ -126,7 +123,7 @@ MUST_CHECK int db_check_transaction(struct db *db, struct error *err);
 struct db_changes {
 	int64_t own;    /* Increases when this connection modifies rows. */
 	int64_t others; /* Increases when any other connection commits. */
-	/* Like 'others', but ignores commits that were made with db_commit_logs(). */
+	/* Increases when another connection commits a change to anything except logins and logs. */
 	int64_t others_beyond_logs;
 };
 /*
@@ -137,8 +134,8 @@ struct db_changes db_changes(struct db *db);
 int64_t db_own_changes(struct db *db);
 /*
  * Gets the database's current revision without locking. Sets revision->is_known to false if the
- * driver can't read the revision. Pass 'resumes' if the same operation has already checked the
- * revision, which allows a result up to a millisecond old.
+ * driver can't read the revision. Set 'resumes' to true for a repeated check within one operation.
+ * The driver may then reuse a revision that it read in the last millisecond.
  */
 void db_revision(struct db *db, bool resumes, struct revision *revision);
 /*
@@ -218,16 +215,19 @@ MUST_CHECK int db_blob(
  * logins holds a lock called a slot, which is released automatically when the process exits or
  * crashes. Slot numbers are positive.
  */
-/* Acquires a slot (liveness lock) for this process, unless the process already has one. */
+/*
+ * Acquires a lock (slot) that shows other processes that this process is still running. Does
+ * nothing if this process already has a slot.
+ */
 MUST_CHECK int db_slot_take(struct db *db, struct error *err);
 /*
- * Returns this process's slot number. Returns 0 before db_slot_take(), and after the server
- * connection was lost.
+ * Returns the number of the lock that db_slot_take() acquired. Returns 0 if no lock was acquired,
+ * or if the server connection has been lost since.
  */
 int64_t db_slot(const struct db *db);
 /*
- * Returns ERR_DATABASE_LOST if the server connection was lost and no error has reported that yet.
- * Call this before using a login, because logins end with the connection.
+ * Returns ERR_DATABASE_LOST if the server connection was lost and the loss has not been reported
+ * yet. Call this before using an HSM login, because losing the connection ends all of our logins.
  */
 MUST_CHECK int db_slot_check(struct db *db, struct error *err);
 MUST_CHECK int db_slot_alive(struct db *db, int64_t slot, bool *alive, struct error *err);

@@ -9,7 +9,8 @@ enum db_type { DB_NULL, DB_INTEGER, DB_TEXT, DB_BLOB };
 struct db_value {
 	enum db_type type;
 	int64_t number;
-	const void *data; /* NULL for a NULL string, but never NULL for a blob */
+	/* String or blob contents. A NULL pointer means SQL NULL, and is used only for strings. */
+	const void *data;
 	size_t len;
 };
 
@@ -28,13 +29,14 @@ struct db_query {
  */
 struct db {
 	const struct db_driver *driver;
-	int64_t slot;        /* Liveness lock number, which db_slot_take() sets */
+	/* Number of the lock that shows that this process is running. See db_slot_take(). */
+	int64_t slot;
 	bool is_cached_read; /* True in cached-read mode. See db_set_cached_read(). */
 	char **texts;        /* SQL strings that db_keep_text() has interned */
 	size_t n_texts;
 	/*
-	 * The most recent query. It is stored here because a stack variable of this size would have
-	 * to be cleared on every call.
+	 * Scratch space for building a query. A local variable would be slower, because this large
+	 * struct would have to be cleared on every call.
 	 */
 	struct db_query query;
 };
@@ -56,7 +58,10 @@ void db_encode_values(const struct db_query *query, struct bytes *encoded);
  */
 uint64_t db_new_revision(void);
 
-/* Expands F(P, result, name, parameters) for each function that every driver must implement. */
+/*
+ * An X macro that lists the functions that every driver must implement. F is called with the
+ * driver's prefix P, and each function's return type, name, and parameters.
+ */
 #define DB_FUNCTIONS(F, P)                                                                         \
 	F(P, int, make, (const struct db_location *place, struct db **handle, struct error *err))  \
 	F(P, void, free, (struct db * handle))                                                     \

@@ -55,8 +55,8 @@ void store_revision(struct store *store, bool resumes, struct revision *revision
 }
 
 /*
- * Minimum interval between uptime checks, in microseconds. Reading the uptime takes longer than a
- * short request, and its resolution is only one second.
+ * Minimum interval between reads of the system uptime, in microseconds. Reading it is relatively
+ * slow, and its resolution is only one second.
  */
 #define UPTIME_PERIOD 1000
 
@@ -72,8 +72,8 @@ static bool is_due(struct store *store)
 	uint64_t boot_id = 0;
 
 	/*
-	 * Skip the uptime check if one ran recently. A frozen clock can't show that, so the time
-	 * must have advanced.
+	 * Skip the uptime check if one ran recently. If the time has not advanced at all, check
+	 * anyway, because the clock might be frozen.
 	 */
 	if (now > checked && now - checked < UPTIME_PERIOD)
 		return false;
@@ -109,8 +109,8 @@ bool store_is_unchanged(struct store *store, struct store_mark *mark)
 	if (mark_is_valid(store, mark))
 		return true;
 	/*
-	 * Leave the mark empty in a write transaction, because the changes might still be rolled
-	 * back.
+	 * Save the current change counters in 'mark'. In a write transaction, flag them as invalid,
+	 * because the changes might still be rolled back.
 	 */
 	*mark =
 	    (struct store_mark){.is_filled = store->state == STORE_READING && !store->is_bundling,

@@ -55,8 +55,8 @@ static int open_existing(struct store *store, struct error *err)
 	if (!rc)
 		rc = estate_key_confirm(store, false, err);
 	/*
-	 * If the database file was not replaced while we read the key file, the two files belong
-	 * together.
+	 * Check that the database was not replaced while we were reading the key file. If it was,
+	 * the key might belong to the new database.
 	 */
 	if (db_in_place(store->db, &replaced) == 0)
 		return rc;

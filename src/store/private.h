@@ -27,12 +27,9 @@ struct secret;
 /* A saved reading of the system clock, which is used to detect that the clock was set back. */
 struct clock_mark {
 	int64_t setback; /* Total amount by which the simulated clock has been set back */
-	/* The latest known system time, which is corrected if the system clock was set back. */
+	/* The system time, adjusted so that it never goes backward. */
 	int64_t machine;
-	/*
-	 * The system uptime at the time of the reading, and an identifier of the boot that the
-	 * uptime refers to. The identifier is 0 if unknown.
-	 */
+	/* The system uptime and the boot ID. The boot ID is 0 if it is unknown. */
 	int64_t uptime;
 	uint64_t boot_id;
 };
@@ -49,15 +46,15 @@ struct clock_settings {
 };
 
 /*
- * Selects which changes by this process invalidate a cached row. Each scope also includes the
- * changes of the scopes that are listed before it.
+ * Selects which of this process's own changes invalidate a cache. The scopes are cumulative. For
+ * example, a MARK_KEYS cache is invalidated by both MARK_SETUP and MARK_KEYS changes.
  */
 enum mark_scope {
 	MARK_SETUP, /* Any change other than to keys, logins, or logs */
 	MARK_KEYS,
 	/*
-	 * Changes to the audit logs, the command journal, the API call log, and logins. A forced
-	 * logout belongs to MARK_SETUP instead.
+	 * Changes to logins, audit logs, the command history, and the API call log. Forced logouts
+	 * are an exception, and count as MARK_SETUP changes.
 	 */
 	MARK_LOGS,
 	MARK_SCOPES,
@@ -91,10 +88,7 @@ struct store {
 	const struct ports *ports;
 	bool has_owner;
 	struct file_owner owner;
-	/*
-	 * A separate key is derived for each purpose, so that one use of a key can't weaken
-	 * another.
-	 */
+	/* Separate keys for encryption, MACs, and digests, all derived from the master key. */
 	unsigned char seal_key[32], mac_key[32], digest_key[32];
 	struct crypto_kept_mac kept_mac; /* Reusable HMAC context for 'mac_key' */
 	struct timespec key_time;        /* The ctime of the key file when it was last verified */
@@ -109,7 +103,7 @@ struct store {
 	int64_t due;
 	struct store_mark due_mark;
 	_Atomic int64_t due_uptime;   /* System uptime at which the next task is due */
-	_Atomic uint64_t due_boot_id; /* Identifies the boot that 'due_uptime' refers to */
+	_Atomic uint64_t due_boot_id; /* Boot ID at the time when 'due_uptime' was computed */
 	_Atomic int64_t not_due_at;   /* System time of the last check that found no task due */
 	struct clock_settings clock;
 	bool now_is_known;
@@ -117,19 +111,19 @@ struct store {
 	bool machine_is_known;
 	int64_t machine_now;
 	/*
-	 * The uptime and boot ID of the database server, or of this host if the database is local.
-	 * The other fields are unused.
+	 * The uptime and boot ID of the machine that runs the database. Only those two fields of
+	 * the struct are used.
 	 */
 	struct clock_mark machine;
 	struct clock_mark host; /* The uptime and boot ID of this host */
 	int64_t now;            /* Simulated wall-clock time of the current transaction */
-	int64_t clock_skew;     /* How far 'now' is behind the monotonic clock */
-	int64_t entry;          /* ID of the current journal entry. See store_set_entry(). */
+	int64_t clock_skew;     /* store_monotonic_now() minus store_now() */
+	int64_t entry;          /* ID of the current command in the command history */
 	bool is_journaled;      /* True if commands are being recorded in the journal */
-	/* Number of row changes that mark_skip() has attributed to each scope. */
+	/* Number of rows that this process has changed, by scope. See mark_skip(). */
 	int64_t own_changes[MARK_SCOPES];
 	int64_t undos; /* Number of rollbacks, including rollbacks to a savepoint */
-	/* The mark_version() at which 'logs_only_changes' was cached, or 0 if it is not cached. */
+	/* Cache version of 'logs_only_changes' (see mark_version()), or 0 if it is not cached. */
 	int64_t logs_version;
 	bool logs_only_changes;
 	uint64_t transactions; /* Number of transactions that have been started */
@@ -142,15 +136,16 @@ struct store {
 };
 
 /*
- * Attributes recent row changes to 'scope', so that they don't invalidate caches in narrower
- * scopes. 'before' is the value that db_own_changes() returned before the changes.
+ * Classifies the rows that were just changed as 'scope', so that unrelated caches remain valid. For
+ * example, a log write doesn't invalidate cached keys. 'before' is the value that db_own_changes()
+ * returned before the changes.
  */
 void mark_skip(struct store *store, enum mark_scope scope, int64_t before);
 /* Like store_is_unchanged(), but never updates the mark. */
 bool mark_is_valid(struct store *store, const struct store_mark *mark);
 /*
- * Returns true if the mark is still valid and no scheduled task is due. Call this outside a
- * transaction, in an operation that has already called store_revision().
+ * Returns true if data that was cached with 'mark' is still valid, and no scheduled task is due.
+ * Call this outside a transaction, after the current operation has called store_revision().
  */
 bool mark_is_fresh(struct store *store, const struct store_mark *mark);
 /* Invalidates cached rows. Call this after every rollback, including a rollback to a savepoint. */
@@ -160,16 +155,17 @@ void mark_begin(struct store *store);
 /* Returns true if the current write transaction has changed only logins and logs. */
 bool mark_only_logs(struct store *store);
 /*
- * Returns the cache version to pass to db_query_cached(), or 0 outside a transaction. Don't use it
- * for logins or logs, because changes to those rows don't affect the version.
+ * Returns a version number to pass to db_query_cached(), or 0 outside a transaction. The number
+ * changes whenever rows in 'scope' might have changed. It doesn't track logins or logs, so don't
+ * use it to cache those rows.
  */
 int64_t mark_version(struct store *store, enum mark_scope scope);
 
 /* Discards the cached current time. Call this at the start and end of each transaction. */
 void clock_invalidate(struct store *store);
 /*
- * Returns the total amount by which the simulated clock has been set back. Earlier releases
- * subtracted this amount from every date that they displayed.
+ * Returns the total amount by which the simulated clock has been set back, in microseconds. This is
+ * needed to display dates that earlier releases stored.
  */
 int64_t clock_total_setback(struct store *store);
 
@@ -194,12 +190,13 @@ MUST_CHECK int row_mac_check(struct store *store, const char *table, struct byte
  */
 void row_mac_text(struct bytes *data, const char *text);
 /*
- * Appends a field's name and value to the MAC input. Use this for a newer column only when it has a
- * non-default value, so that MACs from older versions remain valid.
+ * Appends a field's name and value to the MAC input. Use this for columns that were added in later
+ * schema versions. Skip the call if the column has its default value, so that existing MACs remain
+ * valid.
  */
 void row_mac_field(struct bytes *data, const char *name, const char *text);
 
-/* The key_tallies_*() functions keep the counts that store_key_count() caches up to date. */
+/* store_key_count() caches its results. The key_tallies_*() functions maintain that cache. */
 struct key_row;
 /*
  * Adjusts the cached key counts after a key was added ('change' is 1) or removed ('change' is -1).
@@ -218,8 +215,8 @@ void key_tallies_note_free(struct store *store, int64_t partition, uint64_t hand
 void key_tallies_drop(struct store *store);
 
 /*
- * Decrypts a key version. The 'digest' and 'sealed' columns must be at positions 'column' and
- * 'column' + 1.
+ * Decrypts the stored key in the current row. 'column' is the index of the 'digest' column, which
+ * must be followed by the 'sealed' column.
  */
 MUST_CHECK int key_version_decrypt(
     struct store *store, struct db_rows *s, int column, struct secret *plain, struct error *err);
@@ -233,9 +230,11 @@ MUST_CHECK int store_new(const struct db_location *place, struct store **store, 
  */
 bool address_exists(const char *home);
 /*
- * Reads the connection file estate.shared, even if a local database also exists. *generation is
- * nonzero if the file was left by an unfinished store_share(), and then identifies the tables that
- * it was creating. The caller must call store_address_done().
+ * Reads the connection file estate.shared, even if a local database also exists. The caller must
+ * call store_address_done().
+ *
+ * *generation is normally 0. After an interrupted store_share(), it identifies the tables that were
+ * left on the server.
  */
 MUST_CHECK int address_read(const char *home, bool *found, struct store_address *address,
     int64_t *generation, struct error *err);
@@ -253,9 +252,12 @@ MUST_CHECK int estate_key_read(struct store *store, struct secret *key, struct e
 /* Like estate_key_load(), but uses 'key' instead of reading the key file. */
 MUST_CHECK int estate_key_use(struct store *store, const struct secret *key, struct error *err);
 /*
- * Encrypts the database key 'key' with 'host_key', and appends the result to 'envelope'. This lets
- * the hosts keep their key files when a snapshot with a different key is loaded into a shared
- * database. Leaves 'envelope' empty if the two keys are equal.
+ * Encrypts 'key' with 'host_key', and appends the result to 'envelope'. Appends nothing if the two
+ * keys are equal.
+ *
+ * 'key' protects the database, and 'host_key' comes from the hosts' key files. They differ after a
+ * shared database is replaced with a snapshot that has its own key. Storing the encrypted key on
+ * the server lets every host keep its key file.
  */
 MUST_CHECK int estate_key_envelope(const struct secret *host_key, const struct secret *key,
     struct bytes *envelope, struct error *err);

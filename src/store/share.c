@@ -63,9 +63,9 @@ struct move {
 };
 
 /*
- * Creates the tables on the server, replacing any that an interrupted attempt left there. Every
- * attempt uses the same generation number, so that the next attempt can recognize the leftover
- * tables.
+ * Creates the tables on the server, replacing any that an interrupted store_share() call left
+ * there. The tables are tagged with a random generation number. A retry reuses that number, which
+ * is how it recognizes the leftover tables.
  */
 static int begin_on_server(struct move *move, struct error *err)
 {
@@ -125,8 +125,8 @@ static int move_locked(struct move *move, struct error *err)
 	if (rc == 0)
 		rc = db_remove_keeping_key(local, err);
 	/*
-	 * Clear the generation number, so that a later attempt can't mistake the live tables for
-	 * leftovers and replace them.
+	 * The move is complete, so clear the generation number in the connection file. Otherwise, a
+	 * later store_share() call would treat the tables as leftovers and replace them.
 	 */
 	if (rc == 0 && write_address(move, 0, NULL) != 0)
 		ports_log(move->store->ports, LOG_LEVEL_WARN, "store",
@@ -284,8 +284,8 @@ int store_leave(const char *home, struct error *err)
 }
 
 /*
- * Reads this host's key, and verifies it against the server. Another team might have reused the
- * name since this host joined.
+ * Reads this host's key file, and verifies that the key opens the shared database. Someone else
+ * might have created a different database under the same name since this host joined.
  */
 static int read_host_key(const struct db_location *place, struct secret *key, struct error *err)
 {
@@ -294,7 +294,10 @@ static int read_host_key(const struct db_location *place, struct secret *key, st
 	return rc != 0 ? rc : try_key(place, key, err);
 }
 
-/* Encrypts the key of the store 'from' with the key that the hosts already have. */
+/*
+ * Encrypts the master key of the store 'from' with the key in this host's key file, which all hosts
+ * share.
+ */
 static int make_envelope(
     const struct db_location *place, struct store *from, struct bytes *envelope, struct error *err)
 {

@@ -3,9 +3,9 @@
  * schema.
  *
  * Each host's directory contains the key file estate.key and the connection file estate.shared, but
- * no estate.db. store_open(), store_remove(), and snapshot loading then operate on the server. An
- * estate is local as long as estate.db exists, so removing that file atomically switches to the
- * server.
+ * no estate.db. In such a directory, opening, removing, or replacing the estate acts on the server.
+ * The local database always takes precedence, so deleting estate.db is the atomic step that
+ * switches a host to the server.
  *
  * Functions that connect to the server can also fail with any of the ERR_DATABASE errors. Error
  * messages never contain the database password.
@@ -27,11 +27,12 @@ struct source;
 
 struct store_address {
 	struct secret database; /* libpq connection string or URI, which may contain a password */
-	char name[STORE_NAME_MAX + 1]; /* Name that identifies the estate in the database */
+	char name[STORE_NAME_MAX + 1]; /* Name of the simulated account on the server */
 	/*
-	 * The libpq environment variables that selected the server when this host joined, each
-	 * preceded by a NUL byte. If none were set, this is a single NUL byte. It is empty if the
-	 * host joined with an earlier release, which didn't save them.
+	 * The libpq environment variables, such as PGHOST, that were saved when this host joined
+	 * the database. Each variable is preceded by a NUL byte. A lone NUL byte means that none
+	 * were set. An empty value means that the host joined with an earlier release, which didn't
+	 * save them.
 	 */
 	struct secret variables;
 };
@@ -60,17 +61,17 @@ MUST_CHECK int store_address_read(
 /* A description of a database connection that contains no secrets and is safe to display. */
 struct store_server {
 	char text[STORE_SERVER_SIZE]; /* For example, "db.example.com:5432/lab" */
-	bool uses_tcp; /* True if any host might not be a Unix socket in the file system */
+	bool uses_tcp; /* False if the server is reached only through a Unix socket file */
 	bool is_named; /* True if the connection string specifies a host or service */
 	/*
-	 * True if the user asked for a read-only server. Otherwise, a read-only server is treated
-	 * as a former primary that might be out of date.
+	 * True if the user asked for a read-only server. If this is false, we don't trust a
+	 * read-only server, because it might be a former primary with stale data.
 	 */
 	bool wants_read_only;
 	bool has_password, has_variable_password;
 	/*
-	 * Names of the libpq environment variables that are set, split into those that were used
-	 * and those that were ignored.
+	 * Comma-separated names of the libpq environment variables that we used ('followed'), and
+	 * of those that are set but were not used ('ignored').
 	 */
 	char followed[STORE_SERVER_SIZE], ignored[STORE_SERVER_SIZE];
 };
@@ -93,19 +94,19 @@ MUST_CHECK int store_inspect(
 MUST_CHECK int store_invitation_key(const char *home, struct secret *key, struct error *err);
 
 /*
- * Receives the key and the database image that store_share() is about to move, so that the caller
- * can save a backup. It is called after the server has accepted the name. Returning an error
+ * A callback that can back up the key and the database before store_share() moves the database to a
+ * server. It runs after the server has confirmed that the name is available. Returning an error
  * cancels the move.
  */
 typedef int store_keep_fn(
     void *context, const struct secret *key, const struct source *image, struct error *err);
 /*
  * Atomically moves the local database to a PostgreSQL server. Other writers wait during the move.
- * Afterward, every open handle, including 'store', gets ERR_ESTATE_REPLACED. Returns ERR_SHARE if
- * the name is in use or the database is already shared.
+ * Afterward, operations on any open store, including 'store', fail with ERR_ESTATE_REPLACED.
+ * Returns ERR_SHARE if address->name is in use on the server, or if the database is already shared.
  *
- * If the process is killed, or the result is ERR_ESTATE_DOUBT, the database remains local.
- * Repeating the call replaces any data that was left on the server.
+ * The database remains local if the process is killed or this function returns ERR_ESTATE_DOUBT. It
+ * is safe to retry, because a retry replaces any data that was left on the server.
  */
 MUST_CHECK int store_share(struct store *store, const struct store_address *address,
     store_keep_fn *keep, void *context, struct error *err);

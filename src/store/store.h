@@ -5,17 +5,17 @@
  *
  * After store_open(), access rows in one of two ways:
  * - To read, call store_begin_read() and store_end_read(). Readers don't wait for writers.
- * - To write, call store_begin(), and then store_commit() or store_rollback(). This holds the write
- *   lock, so do slow work, such as key generation, beforehand.
+ * - To write, call store_begin(), and then store_commit() or store_rollback(). A write transaction
+ *   blocks other writers, so do slow work, such as key generation, beforehand.
  *
  * Only one transaction can be open at a time. Within a write transaction, store_part_begin()
- * creates a savepoint. To make several transactions atomic, enclose them in a bundle with
- * store_bundle_begin(). There is no daemon, so each transaction first runs any scheduled tasks that
- * are due. This is called settling.
+ * creates a savepoint. To commit several transactions atomically, call store_bundle_begin() first.
+ * There is no daemon, so each transaction starts by running any scheduled tasks that are due. The
+ * code calls this step "settling".
  *
- * Only one thread may use a store at a time, except where noted. Functions that can fail return 0,
- * or return an enum error_code and fill 'err'. ERR_ESTATE_ALTERED means that a row was modified
- * outside localhsm.
+ * Only one thread may use a store at a time, except where noted. Functions that can fail return 0
+ * on success. On failure, they fill 'err' and return an enum error_code. ERR_ESTATE_ALTERED means
+ * that a row was modified outside localhsm.
  */
 #ifndef LOCALHSM_STORE_STORE_H
 #define LOCALHSM_STORE_STORE_H
@@ -51,10 +51,10 @@ void store_checkpoint(struct store *store);
 const struct ports *store_ports(const struct store *store);
 
 /*
- * Callbacks that run scheduled tasks at the start of each transaction. due() is called inside a
- * transaction, and its result is cached until the database changes. settle() runs the due tasks in
- * a write transaction. Callbacks are used because the client layer can't call the control plane
- * directly.
+ * Callbacks that run scheduled tasks, such as backups, at the start of each transaction. due()
+ * reports when the next task is due, and its result is cached until the database changes. settle()
+ * runs the due tasks. Both are called inside a transaction. They are callbacks because the tasks
+ * belong to the control plane, which client code can't call directly.
  */
 struct store_settling {
 	void *context;
@@ -75,8 +75,8 @@ enum store_durability {
 	STORE_FLUSH,
 	STORE_NO_FLUSH,
 	/*
-	 * Like STORE_NO_FLUSH, but only for adding to the API call log immediately after another
-	 * transaction.
+	 * Like STORE_NO_FLUSH, but the transaction may only append to the API call log. Use this
+	 * only right after another transaction, because it reuses that transaction's cached rows.
 	 */
 	STORE_APPEND,
 };
@@ -118,16 +118,16 @@ struct store_mark {
 };
 /*
  * Returns true if data that was cached with 'mark' is still valid. Call this inside a transaction.
- * Changes to logins and logs are ignored, except for forced logouts. This process's changes to keys
- * are ignored too.
+ * This check ignores log writes, normal logins and logouts, and this process's own changes to keys.
  *
- * If the result is false, a read transaction updates the mark to the current state, and a write
- * transaction clears the mark.
+ * If the data is stale, this function also resets 'mark'. In a read transaction, it saves the
+ * current change counters there. In a write transaction, it clears 'mark'.
  */
 bool store_is_unchanged(struct store *store, struct store_mark *mark);
 /*
- * Returns true if 'mark' is still valid and no task is due, so that the caller can skip a read
- * transaction. Always returns false inside a transaction, and for a shared database.
+ * Returns true if data that was cached with 'mark' is still valid and no scheduled task is due. The
+ * caller can then skip a read transaction. Always returns false inside a transaction, and for a
+ * shared database.
  */
 bool store_is_current(struct store *store, const struct store_mark *mark);
 
@@ -136,33 +136,36 @@ bool store_is_current(struct store *store, const struct store_mark *mark);
  * before reading the rows. The rows remain valid while the revision is unchanged and
  * store_is_settled() returns true.
  *
- * Both checks take microseconds on a local database. A shared database needs a round trip, unless
- * 'resumes' is true and the same operation has just checked the revision.
+ * This takes microseconds on a local database, but needs a round trip on a shared one. Set
+ * 'resumes' to true for a repeated check within one operation, which can avoid the round trip.
  */
 void store_revision(struct store *store, bool resumes, struct revision *revision);
 /*
- * Returns true if no task has become due since the last transaction, and the database has not been
- * replaced. This function is thread-safe.
+ * Returns true if no scheduled task has become due since the last transaction, and the database has
+ * not been replaced. This function is thread-safe.
  */
 bool store_is_settled(struct store *store);
 
 /*
- * Begins a bundle, which is an outer transaction that makes the following transactions atomic.
- * Their changes are invisible to other processes until store_bundle_commit(). Other writers wait
- * for up to 30 seconds while a bundle is open. Bundles can't be nested.
+ * Begins an outer transaction, called a bundle, so that the transactions that follow are committed
+ * together. Other processes see none of the changes until store_bundle_commit(). Other writers are
+ * blocked meanwhile, and time out after 30 seconds. Bundles can't be nested.
  */
 MUST_CHECK int store_bundle_begin(struct store *store, struct error *err);
 /*
- * Like store_bundle_begin(), but for callers that do no slow work. A PostgreSQL server applies its
- * normal idle timeout to the transaction, instead of an extended one.
+ * Like store_bundle_begin(), but doesn't extend PostgreSQL's idle transaction timeout. Use this if
+ * the caller does no slow work before it commits.
  */
 MUST_CHECK int store_bundle_begin_brief(struct store *store, struct error *err);
 /*
- * Commits all transactions in the bundle, or rolls them back on failure. Returns the same errors as
- * store_commit().
+ * Commits everything since store_bundle_begin(), or rolls it back on failure. Returns the same
+ * errors as store_commit().
  */
 MUST_CHECK int store_bundle_commit(struct store *store, struct error *err);
-/* Rolls back all transactions in the bundle. Does nothing if no bundle is open. */
+/*
+ * Rolls back everything since store_bundle_begin(). Does nothing if there is no such outer
+ * transaction.
+ */
 void store_bundle_undo(struct store *store);
 bool store_is_bundling(const struct store *store);
 
@@ -172,12 +175,12 @@ bool store_is_bundling(const struct store *store);
  */
 MUST_CHECK int store_begin_read(struct store *store, struct error *err);
 /*
- * Begins a read that needs no database access if 'mark' is still valid. If 'mark' is NULL or stale,
- * begins a normal read transaction. End either kind with store_end_read(). Attempts to write fail
- * harmlessly.
+ * Like store_begin_read(), but skips the transaction if data that was cached with 'mark' is still
+ * valid. 'mark' may be NULL. Writes are not allowed, and the caller must always finish with
+ * store_end_read().
  *
- * Without a transaction, the view is not consistent: cached rows date from the last
- * store_revision() call, and other rows can be newer.
+ * If the transaction is skipped, reads are not guaranteed to be consistent. Cached rows reflect the
+ * last store_revision() call, but uncached rows can be newer.
  */
 MUST_CHECK int store_begin_cached_read(
     struct store *store, const struct store_mark *mark, struct error *err);
@@ -188,8 +191,8 @@ uint64_t store_transactions(const struct store *store);
 int64_t store_undos(const struct store *store);
 
 /*
- * These functions create, release, and roll back a savepoint, so that one HSM's changes can be
- * undone separately. They require a write transaction.
+ * These functions create, release, and roll back a savepoint. This allows a change to be undone on
+ * one HSM but kept on the others. They require a write transaction.
  */
 MUST_CHECK int store_part_begin(struct store *store, struct error *err);
 MUST_CHECK int store_part_keep(struct store *store, struct error *err);
@@ -208,8 +211,9 @@ MUST_CHECK int store_setting_set(
     struct store *store, const char *name, const char *value, struct error *err);
 MUST_CHECK int store_setting_remove(struct store *store, const char *name, struct error *err);
 /*
- * Returns true if the "logs" setting is "changes", which turns off logging for session keys and
- * read-only API calls. Returns false if the setting can't be read. Call this inside a transaction.
+ * Returns true if the "logs" setting has the value "changes". In that mode, session key operations
+ * and read-only API calls are not logged. Returns false if the setting can't be read. Call this
+ * inside a transaction.
  */
 bool store_logs_only_changes(struct store *store);
 
@@ -224,8 +228,8 @@ int64_t store_now(struct store *store);
  */
 MUST_CHECK int store_clock_offset(struct store *store, int64_t *offset, struct error *err);
 /*
- * Sets the simulated clock's offset, effective immediately. Requires a write transaction. Returns
- * ERR_LAB if the clock has been set back too far in total.
+ * Sets the simulated clock's offset from the system clock, effective immediately. Requires a write
+ * transaction. Returns ERR_LAB if the total of all backward adjustments exceeds the limit.
  */
 MUST_CHECK int store_clock_set_offset(struct store *store, int64_t offset, struct error *err);
 
@@ -248,8 +252,9 @@ void store_pretend_now(struct store *store, int64_t monotonic);
 MUST_CHECK int store_clock_watch(struct store *store, struct error *err);
 
 /*
- * Creates a monotonic timestamp for a date that users will see, 'ahead' microseconds from now.
- * store_shown() converts the timestamp back to a date. Requires a write transaction.
+ * Computes the timestamp for 'ahead' microseconds from now, and stores it in *monotonic. Use this
+ * for times that are shown to users, and convert the timestamp to a date with store_shown().
+ * Requires a write transaction.
  */
 MUST_CHECK int store_stamp(
     struct store *store, int64_t ahead, int64_t *monotonic, struct error *err);

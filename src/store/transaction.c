@@ -1,6 +1,6 @@
 /*
- * Implements read and write transactions, savepoints, and bundles, which combine several
- * transactions into one.
+ * Implements read transactions, write transactions, and savepoints. It also implements bundles,
+ * which combine several transactions into one.
  */
 #include "store/store.h"
 
@@ -30,8 +30,8 @@ static bool is_due(struct store *store)
 }
 
 /*
- * Runs the scheduled tasks that are due. Unflushed transactions, such as audit log writes, are
- * frequent, so they take a faster path when nothing is due.
+ * Runs the scheduled tasks that are due. Transactions that skip the disk flush, such as audit log
+ * writes, are frequent, so they check the cached due time first and usually return early.
  */
 static int settle(struct store *store, enum store_durability durability, struct error *err)
 {
@@ -274,7 +274,10 @@ int store_begin_cached_read(struct store *store, const struct store_mark *mark, 
 
 bool store_is_current(struct store *store, const struct store_mark *mark)
 {
-	/* Checking a database server for changes would take as long as running the transaction. */
+	/*
+	 * Don't try the cache for a shared database. Asking the server whether the cache is valid
+	 * would take as long as a read transaction.
+	 */
 	if (store->is_shared)
 		return false;
 	return store->state == STORE_IDLE && !store->is_bundling && mark_is_valid(store, mark) &&

@@ -47,8 +47,8 @@ static int has_address(struct store *store, const struct hsm_row *hsm, const cha
 	int rc;
 
 	/*
-	 * Assume dual-stack at first, so that the cluster's row has to be loaded only if the
-	 * address matches.
+	 * First compare the address as if the cluster supported IPv6. This avoids loading the
+	 * cluster's network type for addresses that can't match.
 	 */
 	*has = topology_is_address(hsm->ip, true, address);
 	rc = *has ? store_cluster_get(store, hsm->cluster_id, &cluster, has, err) : 0;

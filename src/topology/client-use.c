@@ -1,6 +1,6 @@
 /*
- * Records when a client last connected to each cluster. One setting covers all SDK versions, and
- * another covers only Client SDK 3.
+ * Records when a client last connected to each cluster. Two times are stored: one for any client,
+ * and one for Client SDK 3 clients only.
  */
 #include "topology/topology.h"
 

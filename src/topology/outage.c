@@ -1,6 +1,6 @@
 /*
- * Tracks cluster outages. For each cluster that had no reachable HSM, a setting identifies the HSM
- * that ended the most recent outage.
+ * Tracks cluster outages, which are periods with no reachable HSM. For each cluster, we store which
+ * HSM ended the most recent outage.
  */
 #include "topology/topology.h"
 

@@ -2,9 +2,9 @@
  * Reports which clusters and HSMs exist, and which HSMs a client can reach. Both the client and the
  * control plane use this module.
  *
- * The module keeps no state of its own. The caller must have a store transaction open for every
- * function that takes a store, except for topology_record_use(). Results are copies, and aren't
- * updated when the cluster changes.
+ * The module keeps no state of its own. Functions that have a 'store' parameter must be called
+ * inside a transaction, except for topology_record_use(). Results are copies, and aren't updated
+ * when the cluster changes.
  */
 #ifndef LOCALHSM_TOPOLOGY_TOPOLOGY_H
 #define LOCALHSM_TOPOLOGY_TOPOLOGY_H
@@ -20,8 +20,8 @@ struct store;
 struct hsm_faults {
 	bool has[FAULT_KINDS];
 	/*
-	 * Delay in milliseconds or number of remaining requests, depending on the fault. See
-	 * fault.h.
+	 * The parameter of each injected failure, which is either a delay in milliseconds or the
+	 * number of requests that it will still affect. See fault.h.
 	 */
 	uint32_t amount[FAULT_KINDS];
 };
@@ -83,9 +83,9 @@ bool faults_allow_changes(const struct hsm_faults *faults);
 MUST_CHECK int topology_faults(
     struct store *store, const char *hsm_id, struct hsm_faults *faults, struct error *err);
 /*
- * Counts one request against an injected fault on each of the cluster's HSMs, and clears the fault
- * when its count reaches zero. Sets *is_met to true if any HSM had the fault. Requires a write
- * transaction.
+ * Decrements the remaining request count of the injected failure 'kind' on each of the cluster's
+ * HSMs. The failure is cleared when its count reaches zero. Sets *is_met to true if any HSM had the
+ * failure. Requires a write transaction.
  */
 MUST_CHECK int topology_count_request(struct store *store, const char *cluster_id,
     enum fault_kind kind, bool *is_met, struct error *err);
@@ -97,8 +97,8 @@ MUST_CHECK int topology_count_request(struct store *store, const char *cluster_i
  */
 
 /*
- * Records the end of an outage if the new HSM is the cluster's only reachable HSM. Call this after
- * an HSM becomes ACTIVE in a cluster that was already in use.
+ * Call this after a new HSM becomes ACTIVE in a cluster that was already in use. If no other HSM is
+ * reachable, this function records that the new HSM ended an outage.
  */
 MUST_CHECK int topology_record_arrival(
     struct store *store, const char *cluster_id, int64_t partition, struct error *err);
@@ -113,15 +113,15 @@ MUST_CHECK int topology_forget_outages(
     struct store *store, const char *cluster_id, struct error *err);
 
 /*
- * Selects which clients a last-connection time applies to. Clients record that time, and the
- * control plane reads it before it changes a cluster's HSM type.
+ * Selects whether to track the last connection by any client, or only by Client SDK 3. The control
+ * plane checks these times before it changes a cluster's HSM type.
  */
 
 enum client_sdk { CLIENT_ANY_SDK, CLIENT_SDK3 };
 
 /*
- * Gets the store_monotonic_now() time at which a client last connected to the cluster, or 0 if none
- * has connected. Call this inside a transaction.
+ * Sets *at to the time when a client last connected to the cluster, or to 0 if no client has
+ * connected. The time is from store_monotonic_now(). Call this inside a transaction.
  */
 MUST_CHECK int topology_last_use(struct store *store, const char *cluster_id, enum client_sdk sdk,
     int64_t *at, struct error *err);
@@ -129,7 +129,7 @@ MUST_CHECK int topology_last_use(struct store *store, const char *cluster_id, en
 MUST_CHECK int topology_put_use(
     struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err);
 /*
- * Like topology_put_use(), but manages its own transactions, and writes at most once per minute.
+ * Records that a client is using the cluster now, but updates the database at most once per minute.
  * Call this outside a transaction.
  */
 MUST_CHECK int topology_record_use(

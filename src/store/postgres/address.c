@@ -37,9 +37,9 @@ static const char *value_of(const struct options *options, const char *keyword)
 }
 
 /*
- * Returns true if a password appears to have been parsed as part of another option. A wrong
- * separator or an empty value can cause this. For example, in "//host:5432?password=a@b", libpq
- * treats "5432?password=a" as the password and "b" as the host.
+ * Returns true if libpq appears to have parsed "password=..." as part of another option's value. A
+ * wrong separator or an empty value can cause this. For example, in "//host:5432?password=a@b",
+ * libpq takes everything between ':' and '@' as the password.
  */
 static bool has_stray_password(const PQconninfoOption *option)
 {

@@ -47,8 +47,8 @@ static bool matches_query(const struct pg_result *result, const struct pg_statem
 }
 
 /*
- * Returns the cache slot that contains a valid result for the query. If there is none, frees a slot
- * and returns it.
+ * Returns the cache slot that contains a valid result for the query. On a cache miss, returns an
+ * empty slot, evicting an old result if necessary.
  */
 static struct pg_result **find(
     struct pg_db *db, const struct pg_statement *statement, const struct bytes *parameters)

@@ -13,8 +13,9 @@
 #define RECONNECT_MS 10000
 #define RECONNECT_PAUSE_MS 200
 /*
- * Maximum age at which a missing commit receipt proves that the commit failed. Receipts are kept
- * twice as long, and about one in every PURGE_PERIOD commits deletes the expired ones.
+ * Each durable commit adds a row to the 'receipt' table. For this long after a commit, a missing
+ * row proves that the commit failed. Rows are kept twice as long, and expired rows are deleted
+ * about once every PURGE_PERIOD commits.
  */
 #define RECEIPT_AGE (1800 * USEC_PER_SEC)
 #define PURGE_PERIOD 256
@@ -48,9 +49,10 @@ static int send_commit(struct pg_db *db)
 }
 
 /*
- * Reconnects and looks for a commit receipt. Acquiring the write lock guarantees that the lost
- * session has ended. If the receipt exists, we commit again to wait for any synchronous replica,
- * which might not have received the original commit yet.
+ * Reconnects after a connection was lost during a commit, and looks for the commit's row in the
+ * 'receipt' table. We acquire the write lock first, which guarantees that the old session has
+ * ended. If the row exists, we commit another transaction, which waits for any synchronous replica
+ * to catch up.
  */
 static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 {
@@ -62,7 +64,10 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 		rc = pg_lock(db, pg_wait);
 	if (rc != 0)
 		return rc;
-	/* Reject a standby server, because it might not have replicated the commit receipt yet. */
+	/*
+	 * Reject a standby server, because the commit that we are looking for might not have been
+	 * replicated to it yet.
+	 */
 	if (pg_ask_integer(db, PLAIN("SELECT " IS_READ_ONLY), &is_read_only) == 0 && is_read_only)
 		pg_fail_read_only(db, "the server is read-only");
 	rc = pg_ask_integer(db, PLAIN("SELECT to_regclass('receipt') IS NOT NULL"), &has_table);
@@ -107,8 +112,9 @@ static void resolve_lost_commit(struct pg_db *db, int64_t mark, int64_t sent_at)
 }
 
 /*
- * Commits an append-only transaction. If a snapshot was loaded in the meantime, the new row's MAC
- * would be invalid, so the first query aborts the transaction by dividing by zero.
+ * Commits a transaction that appended to the API call log. If the database was replaced in the
+ * meantime, the new row's MAC would be invalid. In that case, the query below deliberately divides
+ * by zero to abort the transaction.
  */
 static void commit_append(struct pg_db *db)
 {
@@ -119,8 +125,9 @@ static void commit_append(struct pg_db *db)
 }
 
 /*
- * Commits a transaction that modified rows. Only logins and logs may skip the disk flush, so that a
- * crash can't make a used quorum approval valid again.
+ * Commits a transaction that modified rows. The commit may skip the disk flush only if it changed
+ * nothing but logins and logs. Other changes must survive a crash, or a quorum approval could be
+ * used twice.
  */
 static void commit_changes(struct pg_db *db, bool only_logs)
 {

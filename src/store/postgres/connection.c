@@ -8,19 +8,19 @@
 #include "base/text.h"
 
 /*
- * How long to wait for a pooler to serve a second test connection. A pooler in session mode might
- * have no free session.
+ * How long to wait for the second connection when testing for a connection pooler. A pooler in
+ * session mode might never serve that connection, because all of its sessions can be in use.
  */
 #define POOLER_MS 300
 /*
- * The pooler test is repeated, because another client's activity can make a single round pass by
- * chance.
+ * Number of times to test for a connection pooler in transaction mode. A single test can miss the
+ * pooler if other clients are active.
  */
 #define POOLER_ROUNDS 6
 
 /* PostgreSQL 12 is the first version that supports plan_cache_mode. */
 #define OLDEST_SERVER 12
-/* A connection that fails within this many milliseconds was refused, and didn't time out. */
+/* A connection failure within this many milliseconds counts as a refusal instead of a timeout. */
 #define REFUSAL_MS 1000
 /*
  * Session setup is retried, because a short statement_timeout can cancel the statement that
@@ -109,9 +109,8 @@ static void ignore_notice(void *context UNUSED, const char *message UNUSED)
 static const char backend_query[] = "SELECT pg_backend_pid()";
 
 /*
- * Returns the ID of the backend process that serves the connection 'other', or 0 if the response
- * has not arrived yet. If the query from a previous call is still pending, libpq doesn't send a new
- * one.
+ * Queries the backend process ID of the connection 'other'. Returns 0 if no response arrives before
+ * the deadline. In that case, the next call continues to wait for the same response.
  */
 static int64_t other_backend(PGconn *other, const struct deadline *deadline)
 {
@@ -133,8 +132,8 @@ static int64_t other_backend(PGconn *other, const struct deadline *deadline)
 }
 
 /*
- * Detects a pooler in transaction mode by checking whether two connections share a backend process.
- * If this test misses such a pooler, pg_head_read() detects it later.
+ * Detects a connection pooler in transaction mode, by checking whether two connections share a
+ * backend process. If this test misses the pooler, pg_head_read() detects it later.
  */
 static int check_pooler(struct pg_db *db)
 {
@@ -159,14 +158,15 @@ static int check_pooler(struct pg_db *db)
 }
 
 /*
- * Applies our session settings, skipping any that the server doesn't support. They are applied only
- * if the backend process is db->backend, so that they can't affect another client of a pooler.
+ * Applies our session settings, skipping any that the server doesn't support. Nothing is applied
+ * unless the backend process ID is db->backend, because a connection pooler could route the
+ * statement to another client's session.
  *
  * - TCP keepalives end the session of an unreachable host after 10 seconds.
  * - Sequential scans are disabled, because every query has an index and the planner's statistics
  *   are often out of date.
- * - The "replica" replication role is turned off, because it disables cascading deletes. The
- *   connection fails if the user isn't allowed to change it.
+ * - session_replication_role is changed from "replica" to "origin", because "replica" disables
+ *   cascading deletes. The connection fails if the user isn't allowed to make this change.
  */
 static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 {
@@ -203,8 +203,9 @@ static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 }
 
 /*
- * Configures a new connection. A pooler reports a fake backend process ID, so the first attempt to
- * apply the settings fails if there is a pooler.
+ * Configures a new connection. If the session settings are not applied on the first attempt, a
+ * connection pooler has probably reported a fake backend process ID. In that case, we test the
+ * pooler, and retry with the real ID.
  */
 static int set_up(struct pg_db *db)
 {
@@ -230,8 +231,9 @@ static int set_up(struct pg_db *db)
 		return error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	if (is_published) {
 		/*
-		 * Try to add missing replica identities. Errors are ignored, because a role that
-		 * doesn't own the tables can still read them.
+		 * The database uses logical replication, so try to give every table a replica
+		 * identity. Ignore errors, because only a table's owner can do this, and other
+		 * users must still be able to connect.
 		 */
 		pg_queue(db, PLAIN("SELECT set_config('lock_timeout', '2000', true)"));
 		pg_queue_identities(db);
@@ -266,9 +268,9 @@ int pg_connect(struct pg_db *db)
 }
 
 /*
- * Sends a dummy query so that a new backend loads the catalog entries for the tables that a login
- * uses, which takes several milliseconds. The next round trip reads the response. The 'head' table
- * is locked first, as in every transaction.
+ * Speeds up the first HSM login by sending a dummy query, without waiting for the response. The
+ * query makes the server load the catalog entries for the tables that a login uses, which takes
+ * several milliseconds. It locks the 'head' table first, to follow the usual lock order.
  */
 void postgres_warm_up(struct db *handle)
 {

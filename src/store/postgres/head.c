@@ -9,22 +9,22 @@
 #include "base/revision.h"
 #include "base/time.h"
 
-/* PostgreSQL timestamps start at the year 2000, so add this offset to get Unix time. */
+/* Microseconds from the Unix epoch (1970) to the PostgreSQL epoch (2000). */
 #define EPOCH_OFFSET (INT64_C(946684800) * USEC_PER_SEC)
 /*
- * Maximum age of the cached 'head' row, in microseconds. RESUME_AGE applies within one operation,
- * and IDLE_AGE applies to change checks between transactions.
+ * How long to reuse the last check for database changes, in microseconds. RESUME_AGE applies to
+ * repeated checks within one operation, and IDLE_AGE applies between transactions.
  */
 #define RESUME_AGE 1000
 #define IDLE_AGE 20000
 /*
- * After requesting the 'head' row, a reader can trust its cache for this many microseconds. A
- * writer waits equally long after each commit, so no host misses an acknowledged change. All
- * releases that share a database must use the same value.
+ * After checking the server for changes, a reader can trust its cache for this many microseconds. A
+ * writer sleeps for the same time after a commit, so that no reader is still using stale data when
+ * the commit returns. All releases that share a database must use the same value.
  */
 #define LEASE 500
 
-/* Interval between checks of the database and role settings, in microseconds. */
+/* How often to check whether the database or role has been made read-only, in microseconds. */
 #define SETTINGS_AGE 100000
 
 enum column { VERSION, GENERATION, COMMIT_MARK, DATA_MARK, MARKS, ENVELOPE, NOW, PID, READ_ONLY };
@@ -65,9 +65,9 @@ void pg_head_wait_for_leases(void)
 }
 
 /*
- * Updates the per-table change markers, and returns the set of tables that changed. If the stored
- * list is too short, for example after a manual edit, every commit invalidates the tables that have
- * no marker.
+ * Reads each table's change marker from 'row', and returns a bit mask of the tables that changed.
+ * If a table's marker is missing, for example after a manual edit, we assume that every commit
+ * changes that table.
  */
 static uint64_t read_table_marks(struct pg_head *head, const PGresult *row)
 {
@@ -192,8 +192,9 @@ void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_hea
 }
 
 /*
- * Rereads the 'head' row if no transaction is open and the cached row is older than 'age'. Returns
- * false on failure, and leaves the error for the next transaction to report.
+ * Checks the server for changes, unless a transaction is open or the last check was less than 'age'
+ * microseconds ago. Returns false on failure. The error is discarded, because the next transaction
+ * will report any lasting problem.
  */
 static bool refresh_head(struct pg_db *db, int64_t age)
 {

@@ -94,7 +94,8 @@ struct completion {
 	const struct secret *kept;
 	struct store_server *server;
 	PQconninfoOption *options;
-	bool uses_environment; /* True if the current environment may select the server */
+	/* True if variables such as PGHOST in the current environment are honored */
+	bool uses_environment;
 	char path[PATH_MAX];
 };
 
@@ -135,8 +136,9 @@ static const char *file_in(struct completion *c, const char *directory, const ch
 }
 
 /*
- * Applies the options for 'service' from a service file. Returns true if the file defines the
- * service, and the definition contains only ordinary options.
+ * Applies the options that the libpq service file 'path' defines for 'service'. Returns false if
+ * the service is not defined, or if its definition has a line that we can't parse, such as an LDAP
+ * URL.
  */
 static bool read_service(struct completion *c, const char *path, const char *service)
 {
@@ -171,9 +173,9 @@ static bool read_service(struct completion *c, const char *path, const char *ser
 }
 
 /*
- * Applies the options from the connection's service definition. If we can't resolve the service,
- * returns its name so that libpq can try, because libpq also supports LDAP and its own
- * configuration directory. Otherwise returns NULL.
+ * Looks up the connection's service in the libpq service files, and applies its options. Returns
+ * NULL on success, or if no service is specified. Otherwise returns the service name, so that the
+ * caller can pass it to libpq, which can also search LDAP and its built-in configuration directory.
  */
 static const char *apply_service(struct completion *c)
 {
@@ -193,8 +195,9 @@ static const char *apply_service(struct completion *c)
 }
 
 /*
- * Returns true if we must pass 'service' to libpq to override PGSERVICE. Without an override, libpq
- * fails if PGSERVICE names an undefined service.
+ * Returns true if we must pass 'service' to libpq explicitly. Otherwise, libpq would use the
+ * service that the PGSERVICE environment variable names, and would fail if that service is
+ * undefined.
  */
 static bool must_override_pgservice(struct completion *c, const char *service)
 {
@@ -219,8 +222,8 @@ static const char *default_value(
 	if (has_service && name && getenv(name))
 		return NULL;
 	/*
-	 * Ignore a saved PGPASSFILE that is no longer readable, so that a worker process that has
-	 * switched users reads its own password file.
+	 * Ignore the saved PGPASSFILE value if that file is unreadable. A worker process that has
+	 * switched to another user can then use that user's password file.
 	 */
 	if (value && strcmp(name, "PGPASSFILE") == 0 && !getenv(name) && access(value, R_OK) != 0)
 		value = NULL;

@@ -8,8 +8,8 @@
 #include <string.h>
 
 /*
- * Number of queue entries to keep free. A statement needs up to two entries, and a pipeline sync
- * needs one.
+ * Number of queue entries to keep free, so that one more statement (up to two entries) and a
+ * pipeline sync (one entry) always fit.
  */
 #define QUEUE_RESERVE 4
 /* Polling interval for checking the deadline and any buffered encrypted data, in milliseconds. */
@@ -167,8 +167,8 @@ bool pg_await(PGconn *connection, const struct deadline *deadline)
 		    ((is_ready || is_encrypted) && !pq.consumeInput(connection)))
 			return false;
 		/*
-		 * Check for a response before checking the deadline. If this process was suspended,
-		 * the response might have arrived in time.
+		 * Time out only if no response is waiting. The deadline might have passed only
+		 * because this process was suspended.
 		 */
 		if (!is_ready && pq.isBusy(connection) && deadline_has_passed(deadline))
 			return false;

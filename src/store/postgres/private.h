@@ -62,8 +62,8 @@ struct pg_result {
 	const struct pg_statement *statement;
 	struct bytes parameters;
 	/*
-	 * Logical time at which the query was queued. The result is stale if a table that it reads
-	 * has a later 'changed_at' value.
+	 * Value of a logical clock when the query was queued. The result is stale if any of the
+	 * query's tables has changed since then.
 	 */
 	uint64_t tick;
 	uint64_t used;
@@ -71,7 +71,7 @@ struct pg_result {
 
 struct pg_rows {
 	struct db_rows base;
-	/* NULL after the cursor is closed, which makes this struct available for reuse. */
+	/* The rows being read. NULL if the cursor is closed and can be reused. */
 	struct pg_result *result;
 	int row;
 	struct pg_rows *next;
@@ -142,16 +142,20 @@ struct pg_db {
 	bool is_dropping;
 	struct error failure; /* The first error in the current transaction */
 	int wait_ms;
-	struct deadline no_wait; /* Until this deadline, writers don't wait for the write lock. */
-	uint64_t written;        /* Set of tables that the current transaction has modified */
-	/* The liveness locks of all running clients, cached for the current transaction. */
+	/* After a lock timeout, we don't wait for the write lock again until this time. */
+	struct deadline no_wait;
+	uint64_t written; /* Set of tables that the current transaction has modified */
+	/*
+	 * The advisory locks that show which client processes are running. The list is cached for
+	 * the current transaction.
+	 */
 	struct pg_result *slots;
 
 	bool has_head;
 	struct pg_head head;
 	struct bytes envelope;
 	int64_t head_time; /* Uptime when the 'head' row was received, or 0 if it is stale */
-	/* Uptime when the 'head' row was requested, which starts the cache lease. */
+	/* Uptime when we last asked the server for changes. See LEASE in head.c. */
 	int64_t asked_at;
 	int64_t settings_time; /* Uptime when the database and role settings were last checked */
 	int64_t clock_offset;  /* The server's time minus pg_uptime() */
@@ -202,9 +206,9 @@ MUST_CHECK int pg_address_complete(const struct store_address *address, struct s
     struct secret *text, struct error *err);
 
 /*
- * Appends the complete connection string to 'text'. 'given' contains the user's options, and
- * receives the options from the service file. 'implied' contains libpq's defaults. Returns false if
- * memory runs out.
+ * Builds a full libpq connection string, and appends it to 'text'. 'given' contains the user's
+ * options, and 'implied' contains libpq's defaults. Options from the service file are added to
+ * 'given'. Returns false if memory runs out.
  */
 bool pg_options_complete(const struct store_address *address, PQconninfoOption *given,
     const PQconninfoOption *implied, struct store_server *server, struct secret *text);
@@ -314,8 +318,8 @@ void pg_cache_trim(struct pg_db *db, const struct pg_result *result);
 /* Returns the system uptime in microseconds. */
 int64_t pg_uptime(void);
 /*
- * Sends the queued statements together with a query for the 'head' row, and waits for the results.
- * Returns db->failure.code.
+ * Sends the queued statements, and waits for their results. Also reads the 'head' table to detect
+ * changes by other connections. Returns 0 or the error code in db->failure.
  */
 int pg_head_read(struct pg_db *db);
 /*
@@ -324,11 +328,14 @@ int pg_head_read(struct pg_db *db);
  */
 int pg_head_check(struct pg_db *db);
 /*
- * Queues the update of the 'head' row for a commit that is identified by 'mark', and stores the new
- * row in *head.
+ * Queues an update of the 'head' table, which tells other connections about this commit. 'mark' is
+ * a random ID for the commit. Stores the updated row in *head.
  */
 void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_head *head);
-/* Sleeps after a commit until the cache leases of all other hosts have expired. */
+/*
+ * Sleeps briefly after a commit, so that no other host is still using stale cached data when the
+ * commit returns. See LEASE in head.c.
+ */
 void pg_head_wait_for_leases(void);
 /* Invalidates all cached data, because anything in the database might have changed. */
 void pg_head_invalidate(struct pg_db *db);

@@ -31,15 +31,15 @@ static void queue_format(struct pg_db *db, const char *format, ...)
 	TABLES " AND relreplident = 'd'"                                                           \
 	       " AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)"
 /*
- * Selects the tables that are owned by a member of the schema owner's role. Earlier releases made
- * the user who created a table its owner.
+ * Selects the tables that belong to an individual member of the role that owns the schema. In
+ * earlier releases, each table belonged to the user who created it.
  */
 #define OWNED_BY_MEMBER                                                                            \
 	TABLES " AND relowner <> nspowner AND pg_has_role(relowner, nspowner, 'USAGE')"
 
 /*
- * Queues a loop that evaluates the SQL expression 'statement' for each row, and executes the
- * resulting string.
+ * Queues a PL/pgSQL loop that runs one generated statement per row. 'rows' is a FROM clause, and
+ * 'statement' is an SQL expression that builds the text of the statement.
  */
 static void queue_each(struct pg_db *db, const char *statement, const char *rows)
 {
@@ -70,9 +70,9 @@ int db_server_inspect(
 }
 
 /*
- * Switches to the shared role for this transaction, so that all of the role's members can access
- * the new tables. That role is the schema's owner. If the schema doesn't exist yet, it is a role
- * that may create one. A superuser doesn't need to switch roles to create the schema.
+ * Switches to a group role for this transaction, so that all of the role's members can access the
+ * new tables. If the schema exists, we use the role that owns it. Otherwise we use a role that is
+ * allowed to create the schema, unless the current user is a superuser.
  */
 static void assume_shared_role(struct pg_db *db)
 {
@@ -118,9 +118,9 @@ static void create_tables(struct pg_db *db, int64_t generation)
 }
 
 /*
- * Locks the tables in an order that avoids deadlocks. Connections that append to api_call don't
- * hold the write lock, and they read 'head' afterward, so api_call is locked first. Locking 'head'
- * blocks readers.
+ * Locks the API call log against writes, and also blocks all readers if 'with_readers' is true. Log
+ * writers access the 'api_call' table before the 'head' table, so we lock the tables in that order
+ * to avoid a deadlock.
  */
 static void lock_tables(struct pg_db *db, bool with_readers)
 {
@@ -131,8 +131,8 @@ static void lock_tables(struct pg_db *db, bool with_readers)
 }
 
 /*
- * Drops all tables except 'receipt', which another host might still need to find out whether its
- * commit succeeded. The schema is kept, so that its grants are preserved.
+ * Drops all tables except 'receipt'. Another host might still need that table to find out whether
+ * its last commit succeeded. The schema is kept, so that its grants are preserved.
  */
 static void drop_tables(struct pg_db *db)
 {

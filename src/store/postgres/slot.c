@@ -46,8 +46,8 @@ int postgres_slot_take(struct db *handle, struct error *err)
 }
 
 /*
- * The list of liveness locks can be cached for the whole transaction. A process acquires its lock
- * before it adds a login, so the list covers every login that the transaction can see.
+ * Each running client holds an advisory lock. One query of these locks is enough for the whole
+ * transaction, because a client acquires its lock before it records an HSM login.
  */
 int postgres_slot_alive(struct db *handle, int64_t slot, bool *alive, struct error *err)
 {

@@ -1,8 +1,9 @@
 /*
  * Converts text for databases that use the UTF8 encoding. Key labels can contain arbitrary bytes,
- * so each byte is stored as the corresponding Latin-1 character. We don't let the server do this
- * conversion, because it would also convert translated error messages, and a failure to do so would
- * hide the original error code.
+ * so each byte is stored as the corresponding Latin-1 character.
+ *
+ * We don't let the server do this, because it would also try to convert its localized error
+ * messages to Latin-1. If that failed, we would get a conversion error instead of the real error.
  */
 #include "store/postgres/private.h"
 

@@ -6,14 +6,14 @@
 #include <string.h>
 
 /*
- * A writer gives up its place in the lock queue after this many milliseconds, and then retries.
- * Otherwise, each suspended process in the queue would acquire the lock in turn and hold it for
- * WRITER_IDLE_MS.
+ * How long a writer stays in the server's queue for the write lock before it retries, in
+ * milliseconds. This limit removes suspended processes from the queue. Otherwise, each of them
+ * would get the lock in turn, and would block all writers for WRITER_IDLE_MS.
  */
 #define QUEUE_MS 2000
 /*
- * After a lock timeout, transactions that start within this many milliseconds don't wait. This
- * keeps a command that has several transactions from timing out repeatedly.
+ * For this many milliseconds after a lock timeout, new transactions don't wait for the lock.
+ * Otherwise, a command that has several transactions would wait for the full timeout in each one.
  */
 #define AFTER_TIMEOUT_MS 1000
 
@@ -69,8 +69,8 @@ void pg_end(struct pg_db *db)
 }
 
 /*
- * Hashes the estate's name with FNV-1a to get its lock ID. Advisory locks are database-wide, so
- * each estate needs a different ID.
+ * Derives an advisory lock ID by hashing the name of the simulated account. Several accounts can
+ * share a database, and each one needs its own lock.
  */
 static int64_t lock_number(const struct pg_db *db)
 {
@@ -78,16 +78,16 @@ static int64_t lock_number(const struct pg_db *db)
 }
 
 /*
- * The first keys of our two-key advisory locks. One is for the write lock. The other signals that
- * the writer is in a long-running transaction.
+ * A PostgreSQL advisory lock can be identified by a class number and an ID. WRITERS_CLASS is the
+ * class of the write lock. A lock in BUNDLE_CLASS marks a long-running transaction.
  */
 #define WRITERS_CLASS "1818784621"
 #define BUNDLE_CLASS "1818784622"
 
 /*
- * Terminates the session of a lock holder that has stalled. The server has no timeout for a client
- * that stops in the middle of a request or response. This works only if we have the privileges of
- * the stalled session's role.
+ * Terminates the session of a stalled client that holds the write lock. This is needed because the
+ * server never times out a client that stops in the middle of a request or response. It works only
+ * if we have the privileges of that client's role.
  */
 static void end_stalled_writer(struct pg_db *db)
 {

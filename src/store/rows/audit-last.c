@@ -57,8 +57,8 @@ int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t 
 }
 
 /*
- * Each event refers to a single key, so one of the two handles is 0, and a bitwise OR yields the
- * other.
+ * An audit event sets only one of secret_handle and public_handle, and the other is 0. A bitwise OR
+ * of the two columns therefore gives the key's handle.
  */
 int store_audit_words_of_keys(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err)

@@ -13,8 +13,8 @@
 struct audit_row {
 	int64_t number; /* Assigned by the store, and increases across all logs */
 	/*
-	 * ID of the journal entry that caused the event, or 0. The store sets this field. See
-	 * store_set_entry().
+	 * ID of the command that caused the event, as recorded in the command history, or 0. The
+	 * store sets this field. See store_set_entry().
 	 */
 	int64_t entry;
 	int64_t partition;
@@ -40,8 +40,8 @@ void store_audit_expect(struct store *store, int64_t partition);
  */
 void store_audit_keep(struct store *store, const struct audit_row *row);
 /*
- * A buffered audit event is dropped if the log already ends with this many events that have the
- * same opcode and response. This keeps repeated failed requests from filling the disk.
+ * Maximum number of consecutive audit events with the same opcode and response. Buffered events
+ * beyond this limit are dropped, so that repeated failed requests can't fill the disk.
  */
 #define AUDIT_ALIKE_MAX 16
 /*
@@ -54,7 +54,7 @@ struct audit_word {
 	char username[USERNAME_MAX + 1];
 	uint64_t handle;
 	int64_t partition; /* Partition ID of the HSM that logged the event */
-	int64_t number; /* Orders the events across all logs. Later events have greater numbers. */
+	int64_t number;    /* Event number, which increases across all HSMs' logs */
 	int opcode;
 };
 struct audit_words {
@@ -62,8 +62,9 @@ struct audit_words {
 	size_t count;
 };
 /*
- * Lists each user's most recent successful event on every past or present HSM in the partition's
- * cluster, sorted by username. 'opcodes' is a bit mask of the operations to consider.
+ * Lists the most recent successful audit event for each combination of user and HSM, sorted by
+ * username. The search covers every HSM in the same cluster as 'partition', including deleted HSMs.
+ * 'opcodes' is a bit mask of the operations to consider.
  */
 MUST_CHECK int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err);

@@ -112,8 +112,8 @@ MUST_CHECK int store_backup_list(
 /* A position in the list of backups, which is sorted by creation time. */
 struct backup_cursor {
 	bool ascends;
-	int64_t created; /* Creation time at which to resume */
-	int64_t skipped; /* Number of backups with that creation time that were already returned */
+	int64_t created; /* Creation time of the backup at which the listing resumes */
+	int64_t skipped; /* Number of backups already listed whose creation time equals 'created' */
 };
 /* Lists up to 'most' backups, and advances the cursor past them. */
 MUST_CHECK int store_backup_list_next(struct store *store, struct backup_cursor *cursor,
@@ -123,8 +123,8 @@ MUST_CHECK int store_backup_list_next(struct store *store, struct backup_cursor 
 MUST_CHECK int store_backup_list_of(struct store *store, const char *cluster_id,
     struct backup_row **rows, size_t *count, struct error *err);
 /*
- * Gets the newest backup that store_backup_list_of() would return, after skipping the newest
- * 'skipped' backups.
+ * Gets a cluster's newest backup if 'skipped' is 0, its second newest if 'skipped' is 1, and so on.
+ * Deleted backups and copies of backups are ignored.
  */
 MUST_CHECK int store_backup_newest_of(struct store *store, const char *cluster_id, size_t skipped,
     struct backup_row *row, bool *found, struct error *err);
@@ -153,14 +153,17 @@ MUST_CHECK int store_tag_list(struct store *store, const char *resource_id, stru
     size_t *count, struct error *err);
 
 /*
- * Checks whether a fault of this type was injected into the HSM. Faults that have a nonzero amount
- * are not found.
+ * Checks whether a failure of this type was injected into the HSM. This doesn't find failures that
+ * have a delay or a request count, so use store_fault_list() for those.
  */
 MUST_CHECK int store_fault_exists(
     struct store *store, const char *hsm_id, const char *kind, bool *exists, struct error *err);
 struct fault_row {
 	char kind[32];
-	/* Delay in milliseconds or number of remaining requests, or 0 if not specified. */
+	/*
+	 * The injected failure's parameter, which is either a delay in milliseconds or the number
+	 * of requests that it will still affect. It is 0 if there is no parameter.
+	 */
 	uint32_t amount;
 };
 /* Lists the faults that were injected into an HSM. The caller must free *rows. */
@@ -182,7 +185,7 @@ struct event_row {
 };
 MUST_CHECK int store_event_add(
     struct store *store, int64_t partition, enum event_kind kind, struct error *err);
-/* Gets the oldest unprocessed event. */
+/* Gets the oldest HSM event that the control plane has not processed yet. */
 MUST_CHECK int store_event_next(
     struct store *store, struct event_row *event, bool *found, struct error *err);
 MUST_CHECK int store_event_remove(struct store *store, int64_t id, struct error *err);
@@ -198,9 +201,9 @@ enum task_kind {
 	TASK_CLUSTER_ACTIVATED,
 	TASK_CLUSTER_DELETED,
 	TASK_CLUSTER_BACKUP,   /* Creates the periodic backup. */
-	TASK_CLUSTER_EXPIRY,   /* Expires the cluster's next backup. */
+	TASK_CLUSTER_EXPIRY,   /* Deletes the backups whose retention period has ended. */
 	TASK_CLUSTER_SYNC,     /* Synchronizes token keys between the cluster's HSMs. */
-	TASK_CLUSTER_MODIFIED, /* Replaces the next HSM in a migration or rollback. */
+	TASK_CLUSTER_MODIFIED, /* Replaces the next HSM during a change of HSM type. */
 	TASK_HSM_SNAPSHOT,
 	TASK_HSM_ACTIVE,
 	TASK_HSM_DELETED,
@@ -244,8 +247,8 @@ MUST_CHECK int store_policy_remove(struct store *store, const char *resource_id,
 MUST_CHECK int store_api_call_add(
     struct store *store, const char *region, const char *record, struct error *err);
 /*
- * If the API call log's size limit has caused records to be dropped, sets *before to the time of
- * the oldest remaining record. Otherwise sets it to 0.
+ * Sets *before to 0 if the API call log is complete. If old records were dropped to limit the log's
+ * size, sets *before to the time of the oldest remaining record.
  */
 MUST_CHECK int store_api_call_dropped(struct store *store, int64_t *before, struct error *err);
 struct api_call_row {

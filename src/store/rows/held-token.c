@@ -1,4 +1,4 @@
-/* Reads and writes quorum tokens that an HSM keeps together with their approvals. */
+/* Reads and writes Client SDK 3 quorum tokens and their approvals. */
 #include "store/rows/held-token.h"
 
 #include "base/bytes.h"

@@ -1,6 +1,6 @@
 /*
- * Stores quorum tokens that an HSM keeps together with their approvals. Each row is protected by a
- * MAC, and is deleted when its user is deleted.
+ * Stores Client SDK 3 quorum tokens. The HSM keeps each token, and the list of users who approved
+ * it. Each row is protected by a MAC. Deleting a user also deletes that user's tokens.
  */
 #ifndef LOCALHSM_STORE_ROWS_HELD_TOKEN_H
 #define LOCALHSM_STORE_ROWS_HELD_TOKEN_H
@@ -10,7 +10,8 @@
 #include "store/rows/quorum.h"
 
 struct held_token_row {
-	struct token_row token; /* token.id is the ID that users see. token.login is unused. */
+	/* token.id is the token ID that is shown to users. The token.login field is unused. */
+	struct token_row token;
 	struct token_approvers approvers;
 };
 /* Inserts a token, or updates the approvers of the existing token that has the same ID. */

@@ -1,4 +1,4 @@
-/* Reads and writes the journal (the command history) and its notes. */
+/* Reads and writes the command history (journal), including notes on what each command changed. */
 #include "store/rows/journal.h"
 
 #include "base/bytes.h"

@@ -13,16 +13,19 @@
 #include <stdint.h>
 
 /*
- * Sets the journal entry ID for subsequent audit events and notes, which links them to the command
- * that caused them. Pass 0 for no entry. Returns the previous ID.
+ * Sets the ID of the current command in the command history, or 0 for none. Later audit events and
+ * change notes are tagged with this ID. Returns the previous ID.
  */
 int64_t store_set_entry(struct store *store, int64_t entry);
 int64_t store_entry(const struct store *store);
 /*
- * Tells the store whether command recording is on. store_note_label() does nothing while it is off.
+ * Tells the store whether the command history is enabled. While it is disabled, store_note_label()
+ * does nothing.
  */
 void store_set_journaled(struct store *store, bool is_on);
-/* Records a command in the journal, with the current entry ID and time. */
+/*
+ * Adds a command to the command history, with the current time and the ID from store_set_entry().
+ */
 MUST_CHECK int store_journal_add(
     struct store *store, const struct journal_entry *entry, struct error *err);
 
@@ -44,8 +47,8 @@ MUST_CHECK int store_journal_clear(struct store *store, struct error *err);
 MUST_CHECK int store_audit_last(struct store *store, int64_t *number, struct error *err);
 
 /*
- * A journal note, which records a change that no HSM audit log contains, such as a control plane
- * operation.
+ * A note in the command history. It records a change that doesn't appear in any HSM's audit log,
+ * such as a control plane operation.
  */
 struct note_row {
 	int64_t entry;
@@ -57,19 +60,21 @@ struct note_row {
 MUST_CHECK int store_note_add(struct store *store, int kind, const char *cluster_id,
     const char *name, uint64_t count, struct error *err);
 /*
- * The note type that records a key's label, because audit events don't include labels. In such a
- * note, 'name' is the label, and 'count' is the number of the audit event.
+ * Audit events don't include key labels, so the command history stores each label in a note of this
+ * type. The note's 'name' field contains the label, and its 'count' field contains the audit
+ * event's number.
  */
 #define NOTE_LABEL 1000
 /*
- * Records the label of the key in the most recent audit event. Does nothing while command recording
- * is off.
+ * Saves a key's label in the command history, and links the label to the most recent audit event.
+ * Does nothing if the command history is disabled.
  */
 MUST_CHECK int store_note_label(struct store *store, const char *label, struct error *err);
 /*
- * Note types that record a restore from a backup of inconsistent HSMs. NOTE_MERGE means that the
- * backup merged the HSMs, and NOTE_LACKS means that it is missing objects. In these notes, 'name'
- * is the serialized struct backup_origin, and 'count' is an enum copy_kind.
+ * The command history uses these note types for a backup of HSMs that were out of sync. NOTE_MERGE
+ * means that the backup merged the contents of all HSMs. NOTE_LACKS means that it copied one HSM,
+ * which was missing some objects. The note's 'name' field is a serialized struct backup_origin, and
+ * its 'count' field is an enum copy_kind.
  */
 #define NOTE_MERGE 1001
 #define NOTE_LACKS 1002

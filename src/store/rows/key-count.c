@@ -1,12 +1,14 @@
 /*
- * Counts the keys in a partition, and caches the counts.
+ * Counts the keys in an HSM, and caches the counts.
  *
- * Every key creation checks the HSM's capacity, and counting takes linear time. The cached counts
- * are adjusted for this process's changes. They are discarded after a rollback, or when another
- * process changes anything other than logins and logs. The most recent unused handles are cached
- * too, because creating a key checks its handle three times.
+ * The cache is needed because counting takes linear time, and every key creation checks the HSM's
+ * capacity. This process updates the cached counts when it adds or removes a key. It discards them
+ * after a rollback, or when another process changes anything other than logins and logs.
  *
  * Most HSMs are far from full, so a cheap upper bound usually makes counting unnecessary.
+ *
+ * We also cache the last key handles that were found to be unused, because creating a key checks
+ * its handle three times.
  */
 #include "store/private.h"
 #include "store/rows/partition.h"
@@ -17,7 +19,10 @@ struct key_tally {
 	int64_t partition;
 	bool is_counted;
 	struct key_counts counts;
-	/* Handles that are known to be unused, or 0. A key pair needs two. */
+	/*
+	 * Key handles that are known to be unused. There are two, so that a key pair fits. An empty
+	 * entry is 0.
+	 */
 	uint64_t free_handles[2];
 };
 
@@ -30,12 +35,12 @@ struct key_tally {
 struct key_tallies {
 	struct key_tally list[TALLIES_MAX];
 	size_t count;
-	int64_t others; /* Value of db_changes().others_beyond_logs when the counts were valid */
+	int64_t others; /* Count of other connections' changes when the cache was last validated */
 	bool has_bound;
 	uint64_t bound; /* Upper bound on the number of keys in any partition */
 	/*
-	 * True once a caller has needed exact counts, which makes it likely that the upper bound
-	 * won't be enough next time.
+	 * True once a caller has asked for exact key counts. From then on, we skip the cheap
+	 * estimate, because it probably won't be sufficient.
 	 */
 	bool needs_counts;
 };
@@ -107,7 +112,8 @@ void key_tallies_note_free(struct store *store, int64_t partition, uint64_t hand
 void key_tallies_add(struct store *store, int64_t partition, const struct key_row *row, int change)
 {
 	struct key_tally *tally = tally_of(store, partition);
-	uint64_t more = (uint64_t)(int64_t)change; /* Unsigned wraparound makes -1 subtract one. */
+	/* If 'change' is -1, adding this value wraps around and subtracts one. */
+	uint64_t more = (uint64_t)(int64_t)change;
 
 	if (store->key_tallies && change > 0)
 		store->key_tallies->bound += more;

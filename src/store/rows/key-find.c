@@ -16,9 +16,9 @@ static bool uses_label_or_id(const struct key_query *query)
 }
 
 /*
- * Builds the SQL for a key search from the conditions that are set. Each condition has a fixed
- * parameter number. No-op expressions, such as "class + 0", stop the planner from choosing a less
- * selective index.
+ * Builds the SQL for a key search, with one clause for each condition in 'query'. Each condition
+ * has a fixed parameter number. Writing "class + 0" instead of "class" keeps the query planner from
+ * choosing a less selective index.
  */
 static void find_text(const struct key_query *query, char *text)
 {
@@ -60,8 +60,9 @@ static struct needle needle_of(const char *name)
 }
 
 /*
- * Starts a key search. Parameters are bound only up to the highest number that the SQL uses.
- * 'needles' must outlive the statement.
+ * Starts a key search. 'needles' receives the username patterns that the query uses, so it must
+ * outlive the statement. The format string is chosen to end at the last parameter that the SQL
+ * uses.
  */
 static int find_open(struct store *store, int64_t partition, const struct key_query *query,
     int64_t version, struct needle needles[2], struct db_rows **statement, struct error *err)

@@ -42,8 +42,8 @@ MUST_CHECK int store_kms_at(
 struct kms_query {
 	enum kms_kind kind;
 	/*
-	 * If 'name' is set, NULL matches any Region. Otherwise, this field is ignored when 'owner'
-	 * is set.
+	 * The Region to search. In a search by name, NULL matches any Region. A search by owner
+	 * alone ignores this field.
 	 */
 	const char *region;
 	const char *name; /* NULL matches any name. */

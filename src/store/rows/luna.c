@@ -200,7 +200,7 @@ int store_luna_count(
 	return rc;
 }
 
-/* Builds SQL that deletes the rows that the query 'roots' selects, and all of their descendants. */
+/* Builds an SQL statement that deletes whole trees of rows. 'roots' is a query for their roots. */
 #define DELETE_TREES(roots)                                                                        \
 	"WITH RECURSIVE gone (number) AS (" roots                                                  \
 	" UNION SELECT luna.number FROM luna JOIN gone ON luna.owner = gone.number)"               \

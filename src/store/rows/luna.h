@@ -1,7 +1,7 @@
 /*
  * Stores CloudHSM Classic (Luna) resources. The rows form trees, and deleting a row deletes its
- * descendants. Each record is encrypted, and authenticates the row's other columns. Reading a row
- * that was modified or moved returns ERR_ESTATE_ALTERED.
+ * descendants. Each row's contents are encrypted, and its other columns are authenticated. Reading
+ * a row that was tampered with returns ERR_ESTATE_ALTERED.
  */
 #ifndef LOCALHSM_STORE_ROWS_LUNA_H
 #define LOCALHSM_STORE_ROWS_LUNA_H

@@ -1,6 +1,6 @@
 /*
- * Stores the description of a backup's origin in a setting named "origin:<partition>", which avoids
- * a schema change.
+ * Records which HSMs a backup was made from. The record is stored as a setting named
+ * "origin:<partition>", so that no schema change is needed.
  */
 #include "store/rows/origin.h"
 

@@ -22,7 +22,7 @@ struct partition_row {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	unsigned char lineage[16];
-	/* Number of approvals that each service requires, or QUORUM_OFF. */
+	/* Number of approvals that each quorum service requires, or QUORUM_OFF if none. */
 	unsigned quorum[QUORUM_VALUES];
 	enum mtls_level mtls_level; /* MTLS_NONE or MTLS_CLUSTER */
 	uint64_t tokens_made;       /* Total number of quorum tokens ever generated */
@@ -34,7 +34,10 @@ MUST_CHECK int store_partition_add(
     struct store *store, struct partition_row *row, struct error *err);
 MUST_CHECK int store_partition_get(
     struct store *store, int64_t id, struct partition_row *row, struct error *err);
-/* Updates a partition's policies. The type, mode, and lineage can't be changed. */
+/*
+ * Saves a partition's quorum values, mutual TLS level, token counter, and write restriction. The
+ * other fields can't be changed.
+ */
 MUST_CHECK int store_partition_update(
     struct store *store, const struct partition_row *row, struct error *err);
 /*
@@ -61,8 +64,8 @@ struct password_verifier {
 };
 
 /*
- * Maximum size of a user's RSA-2048 SubjectPublicKeyInfo. It needs 292 bytes, plus a few more for a
- * long exponent.
+ * Maximum size of a user's DER-encoded RSA-2048 public key. Such a key needs about 292 bytes, and a
+ * few more if its exponent is long.
  */
 #define USER_PUBLIC_KEY_MAX 320
 
@@ -76,8 +79,8 @@ struct user_row {
 	unsigned char public_key[USER_PUBLIC_KEY_MAX]; /* DER-encoded SubjectPublicKeyInfo */
 	size_t public_key_len;                         /* 0 if no public key is registered */
 	/*
-	 * The user ID, which starts at 1 and never changes. store_user_add() uses this value if it
-	 * is available, and otherwise assigns the lowest unused ID.
+	 * The user ID. IDs start at 1, and a user's ID never changes. If this ID is 0 or already in
+	 * use, store_user_add() assigns the lowest unused ID instead.
 	 */
 	unsigned id;
 };
@@ -152,16 +155,18 @@ MUST_CHECK int store_key_load(struct store *store, int64_t partition, uint64_t h
  */
 void store_key_expect(
     struct store *store, int64_t partition, const uint64_t *handles, size_t count);
-/* A key as store_key_each() reports it, together with the lineage of its partition. */
+/*
+ * A key that store_key_each() passes to its callback. 'lineage' identifies the cluster that
+ * contains the key, and is shared by that cluster's clones.
+ */
 struct kept_key {
-	struct key_row row; /* Includes the list of shared users */
+	struct key_row row; /* Includes the users with whom the key is shared */
 	unsigned char lineage[16];
 	const struct secret *plain;
 };
 /*
- * Calls 'take' for every key in every partition. Rows that share a key version are reported
- * consecutively. Only the first of those rows includes the decrypted key, and the others have
- * 'plain' set to NULL.
+ * Calls 'take' for every key in every HSM and backup. Identical copies of a key are reported
+ * consecutively. Only the first copy is decrypted, and 'plain' is NULL for the other copies.
  */
 MUST_CHECK int store_key_each(struct store *store,
     int (*take)(void *context, const struct kept_key *stored, struct error *err), void *context,
@@ -172,8 +177,8 @@ MUST_CHECK int store_key_remove(
 /* The conditions for a key search. A key must match every condition that is set. */
 struct key_query {
 	/*
-	 * If not NULL, matches only public keys and keys that this user owns or that are shared
-	 * with this user.
+	 * If not NULL, matches only the keys that this user can see: public keys, the user's own
+	 * keys, and keys that are shared with the user.
 	 */
 	const char *viewer;
 	const char *shared_with;
@@ -249,15 +254,15 @@ MUST_CHECK int store_key_owned_by(
  * crashes.
  */
 /*
- * Acquires this process's liveness lock if necessary. This can be slow, so call it before beginning
- * the transaction.
+ * Acquires the lock that shows other processes that this process is running. Every HSM login
+ * requires this lock. Acquiring it can be slow, so call this before beginning the transaction.
  */
 MUST_CHECK int store_login_prepare(struct store *store, struct error *err);
 MUST_CHECK int store_login_add(struct store *store, int64_t partition, const char *username,
     enum user_role role, int64_t *login, struct error *err);
 /*
- * Forcibly ends a login. This invalidates the caches of other processes, so that the login's owner
- * notices.
+ * Forcibly ends a login. This invalidates the caches of other processes, so that the process that
+ * logged in detects the logout.
  */
 MUST_CHECK int store_login_remove(struct store *store, int64_t login, struct error *err);
 /*
@@ -298,8 +303,8 @@ MUST_CHECK int store_login_alive(
     struct store *store, int64_t partition, const char *username, bool *alive, struct error *err);
 
 /*
- * Lets the database server prepare for a login. Call this before hashing the password, so that the
- * two overlap.
+ * Lets the database server warm up its caches for a login. Call this before hashing the password,
+ * so that the server can work while the hash is computed.
  */
 void store_login_warm_up(struct store *store);
 /*

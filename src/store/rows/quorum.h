@@ -9,8 +9,8 @@
 #include "store/store.h"
 
 /*
- * Size of the record that an HSM writes to a token file for each token. The partition layer defines
- * the record's format.
+ * Size of one token's record in a quorum token file. The record's format is defined in
+ * src/partition.
  */
 #define TOKEN_RECORD_LEN 80
 
@@ -18,7 +18,7 @@
 struct token_row {
 	int64_t id, login;
 	enum quorum_service service;
-	uint64_t handle; /* Key handle, or 0 for admin services */
+	uint64_t handle; /* Handle of the key, or 0 if the token is for an admin operation */
 	char username[USERNAME_MAX + 1];
 	int64_t created; /* Creation time from store_monotonic_now() */
 	unsigned char record[TOKEN_RECORD_LEN];

@@ -14,14 +14,14 @@ MUST_CHECK int store_task_list(
     struct store *store, struct task_row **rows, size_t *count, struct error *err);
 
 /*
- * Lists up to 'most' recent audit events from all HSMs, newest first. Includes failed events, and
- * events whose opcode is in the bit mask 'opcodes'.
+ * Lists up to 'most' recent audit events from all HSMs, newest first. An event is included if it
+ * failed, or if its opcode is in the bit mask 'opcodes'.
  */
 MUST_CHECK int store_audit_latest(struct store *store, uint64_t opcodes, size_t most,
     struct audit_row **rows, size_t *count, struct error *err);
 /*
- * Gets a partition's last audit event before the event 'number'. If 'session' is not 0, only events
- * with that session and 'opcode' are considered.
+ * Gets the audit event that precedes event 'number' in an HSM's log. If 'session' is not 0, the
+ * search is limited to events that match both 'session' and 'opcode'.
  */
 MUST_CHECK int store_audit_before(struct store *store, int64_t partition, int64_t number,
     int64_t session, int opcode, struct audit_row *row, bool *found, struct error *err);

@@ -1,6 +1,8 @@
 /*
- * Stores key traces in the settings table, which avoids a schema change, so earlier releases can
- * still open the database. The setting "trace" contains "<on> <count>", and each setting
+ * Stores trace records, which track how keys are saved, exported, and used for wrapping.
+ *
+ * The records are kept in the settings table. A new table would require a schema change, which
+ * would lock out earlier releases. The setting "trace" contains "<on> <count>", and each setting
  * "trace:<index>" contains "<time> <base64>".
  */
 #include "store/rows/trace.h"
@@ -44,8 +46,8 @@ static void name_row(uint64_t index, char name[NAME_SIZE])
 }
 
 /*
- * Reads one trace into a string that the caller must free. On success, the string is guaranteed to
- * contain a space.
+ * Reads a record of key activity, in the form "<time> <base64>", into a string that the caller must
+ * free. Fails if the record is missing or contains no space.
  */
 static int read_row(struct store *store, uint64_t index, char **text, struct error *err)
 {

@@ -1,13 +1,14 @@
 /*
  * Detects commits by other connections without running an SQL statement.
  *
- * Every commit changes the header of the WAL index, which all connections map into memory. Commits
- * that change only logins and logs don't invalidate caches, so we group consecutive headers into
- * epochs. A new header starts a new epoch, unless a note in estate.lock says that it continues the
- * previous one.
+ * Every commit changes the header of the WAL index, which all connections map into memory.
+ * Normally, a new header invalidates all caches. To avoid that for commits that change only logins
+ * and logs, each header is assigned a number called its epoch, and caches remain valid until the
+ * epoch changes.
  *
- * Only db_commit_logs() writes such a note. Commits by earlier releases or by the sqlite3 shell
- * therefore start a new epoch, and so does any commit whose note is lost.
+ * A new header gets a new epoch by default. db_commit_logs() keeps the previous epoch, by writing a
+ * note to the file estate.lock. If the note is missing, as it is after a commit by an earlier
+ * release or the sqlite3 shell, the caches are simply invalidated.
  */
 #include "store/sqlite/private.h"
 
@@ -22,8 +23,8 @@
 struct note {
 	uint64_t epoch;
 	/*
-	 * A hash that binds the epoch to one WAL index header, and detects a partially written
-	 * note.
+	 * A hash of 'epoch' and the WAL index header. It detects a record that is outdated or only
+	 * partially written.
 	 */
 	uint64_t check;
 };
@@ -65,8 +66,9 @@ static uint64_t hash(const struct wal_header *header, uint64_t seed)
 static uint64_t epoch_of(struct sqlite_db *db, const struct wal_header *header)
 {
 	/*
-	 * If the application closed our files, its logins are gone. Ignore the note in that case,
-	 * so that the caches are invalidated and the loss is detected.
+	 * If the application has closed our file descriptors, its HSM logins have ended. In that
+	 * case, ignore the cache version (epoch) in the lock file. Ignoring it invalidates the
+	 * caches, so the caller finds out that the logins are gone.
 	 */
 	bool is_open = db->is_locked || (descriptor_verify(db->lock) && vfs_verify(&db->vfs));
 	struct note note;
@@ -100,9 +102,9 @@ void changes_observe(struct sqlite_db *db, const struct wal_header *before)
 }
 
 /*
- * Accepts the current WAL index header as the result of our own writes, provided that the commit
- * counter advanced by exactly 'commits'. The counter must be checked because the sqlite3 shell
- * doesn't take our write lock.
+ * Records the WAL index header after our own write, so that the write isn't mistaken for another
+ * connection's change. Does nothing unless the commit counter advanced by exactly 'commits',
+ * because the sqlite3 shell can commit without taking our write lock.
  */
 static void adopt_header(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 {
@@ -126,8 +128,8 @@ void changes_begin_write(struct sqlite_db *db)
 {
 	changes_observe(db, NULL);
 	/*
-	 * Recompute the epoch, because the lock file might have been updated or opened since we
-	 * first saw this header.
+	 * Reread the cache version (epoch) from the lock file. The earlier value might be outdated,
+	 * or might have been computed before the lock file was open.
 	 */
 	db->shared_epoch = db->epoch = epoch_of(db, &db->header);
 }
@@ -144,8 +146,8 @@ void changes_checkpointed(struct sqlite_db *db)
 }
 
 /*
- * One operation calls this many times, so a check is reused for 20 microseconds, which is about how
- * long truncating a file takes.
+ * This function is called many times per operation, so a successful check is reused for 20
+ * microseconds. Truncating a file takes about that long, so this adds little risk.
  */
 bool wal_index_is_truncated(struct sqlite_db *db, bool resumes)
 {

@@ -1,16 +1,16 @@
 /*
- * Checkpoints the write-ahead log (WAL), which copies committed changes into the main database
- * file.
+ * Runs checkpoints, which copy committed changes from the write-ahead log (WAL) into the main
+ * database file.
  *
- * We also truncate the WAL when it has no readers. Otherwise it would grow without limit when each
- * command is a separate process, because a new process can't tell how much of the WAL was
- * checkpointed and therefore appends to it.
+ * We also truncate the WAL when it has no readers. A new process can't tell how much of the WAL was
+ * checkpointed, so it always appends. Without truncation, a series of short-lived commands would
+ * make the WAL grow without limit.
  */
 #include "store/sqlite/private.h"
 
 /*
- * Number of WAL frames that triggers a checkpoint. This is about 40 logins, so only one login in 40
- * waits for the disk.
+ * Number of WAL frames that triggers a checkpoint. About 40 HSM logins write this many frames, so
+ * only one login in 40 has to wait for the disk.
  */
 #define FRAMES_MAX 256
 /*
@@ -89,8 +89,8 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 }
 
 /*
- * Returns true if this connection might have blocked another writer's checkpoint, which would have
- * left that writer's changes in the WAL.
+ * Returns true if the WAL contains changes and another connection has been writing. Our reads might
+ * have prevented that connection from running its checkpoint.
  */
 static bool may_have_blocked_checkpoint(struct sqlite_db *db)
 {

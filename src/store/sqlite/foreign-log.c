@@ -1,7 +1,8 @@
 /*
- * Detects a WAL that belongs to a different database, for example after estate.db was restored from
- * a copy. SQLite applies a WAL to any database without checking. We blame the WAL if the database
- * is intact without it but corrupt with it.
+ * Detects a write-ahead log (WAL) that belongs to a different database, for example after estate.db
+ * was restored from a copy. SQLite applies a WAL without checking where it came from. We therefore
+ * check the database's integrity both with and without the WAL, and reject a WAL that makes an
+ * intact database corrupt.
  */
 #include "store/sqlite/private.h"
 

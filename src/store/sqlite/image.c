@@ -51,8 +51,8 @@ static bool is_in_file(struct sqlite_db *db)
 }
 
 /*
- * Copies all pages into memory. This is necessary for an in-memory database, or if other
- * connections prevented us from emptying the WAL.
+ * Copies all database pages into memory for export. This is needed if there is no database file, or
+ * if some changes are still in the WAL.
  */
 static int copy_pages(struct sqlite_db *db, struct source *image, struct error *err)
 {

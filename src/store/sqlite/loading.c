@@ -131,8 +131,8 @@ static int make_pending(const struct db_loading *loading, const char *pending, s
 		return home_write_error(loading->outer, err);
 	number = home_sync(loading->outer);
 	/*
-	 * If the flush fails and the rename can't be undone, the new database is in effect, so
-	 * report success.
+	 * If the flush failed, try to undo the rename. If that fails too, report success, because
+	 * the new database will be used anyway.
 	 */
 	if (number == 0 || rename(pending, loading->dir) != 0)
 		return 0;

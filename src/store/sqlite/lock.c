@@ -56,8 +56,8 @@ int lock_wait_for_sqlite(void *context, int attempts)
 	struct sqlite_db *db = context;
 
 	/*
-	 * A writer uses a single deadline for our write lock and SQLite's lock, so start a new
-	 * deadline only for readers.
+	 * Start the timer only for a reader. A writer started its timer earlier, when it began
+	 * waiting for our own write lock.
 	 */
 	if (attempts == 0 && !db->is_locked)
 		begin_wait(db, DB_WAIT_MS);

@@ -76,9 +76,9 @@ static bool lacks_side_file(const struct sqlite_db *db, const char *suffix)
 }
 
 /*
- * Waits briefly if the directory appears to be in the process of being deleted. Scripts often stop
- * a program and delete its files without waiting for it to exit. If we re-created the WAL at that
- * moment, 'rm -r' would fail.
+ * Waits briefly if another process appears to be deleting the database directory. Scripts often
+ * stop a program, and then run 'rm -r' without waiting for it to exit. If we re-created the WAL at
+ * that moment, 'rm -r' would fail.
  */
 static void let_removal_finish(struct sqlite_db *db)
 {
@@ -159,7 +159,8 @@ static int identify(struct sqlite_db *db, struct error *err)
 }
 
 /*
- * Writes must check this first, because data that is written to a deleted or replaced file is lost.
+ * Checks that the database files were not deleted or replaced. Call this before writing, because
+ * data that is written to a deleted file is lost.
  */
 int sqlite_in_place(struct db *handle, struct error *err)
 {
@@ -332,8 +333,8 @@ int sqlite_open(struct db *handle, struct error *err)
 		return rc;
 	rc = open_identified(db, err);
 	/*
-	 * Mismatched files can cause any kind of error, so if the database was replaced, report
-	 * that instead.
+	 * If the database was replaced while we were opening it, report that instead of the
+	 * original error, which was probably just a side effect.
 	 */
 	if (!rc || db_in_place(&db->base, &replaced) == 0)
 		return rc;

@@ -1,9 +1,9 @@
 /*
  * Internal declarations for the SQLite driver.
  *
- * The database uses a write-ahead log (WAL). Writers and checkpoints hold an exclusive lock on the
- * file estate.lock, which we call the write lock. Users can delete or replace any of the files at
- * any time, so a writer first checks that the files that it has open are still in place.
+ * The database uses a write-ahead log (WAL). Writers and checkpoints hold the write lock, which is
+ * an exclusive lock on the file estate.lock. Users can delete or replace the database files at any
+ * time, so a writer first checks that its open files are still in place.
  */
 #ifndef LOCALHSM_STORE_SQLITE_PRIVATE_H
 #define LOCALHSM_STORE_SQLITE_PRIVATE_H
@@ -61,19 +61,21 @@ struct sqlite_db {
 	bool has_owner;
 	struct file_owner owner;
 	struct file_id file; /* Identity of the open database file, for detecting replacement */
-	/* A hash of the directory's status at the last successful sqlite_is_in_place() check. */
+	/*
+	 * A hash of the database directory's stat() data when sqlite_is_in_place() last succeeded.
+	 */
 	_Atomic uint64_t checked_home;
 	struct descriptor *lock; /* The lock file, estate.lock */
 	bool is_locked;
 	struct deadline wait; /* Deadline of the current wait for a lock */
-	/* After a lock timeout, no new wait starts until this deadline. */
+	/* After a lock timeout, we don't wait for a lock again until this time. */
 	struct deadline after_timeout;
 	bool is_in_memory;
 	bool is_writing;
 	bool flushes;      /* True if PRAGMA synchronous is FULL */
 	bool has_flushed;  /* True if this connection has committed a durable transaction */
 	int commits;       /* Number of commits by this connection, capped at COMMITS_FEW */
-	bool has_long_log; /* True if the WAL was restarted, and has not been truncated since */
+	bool has_long_log; /* True if the last checkpoint didn't truncate the WAL file */
 	int frames;        /* Number of WAL frames after our last commit */
 	/* The database image for db_image_open(). Free it with sqlite3_free(). */
 	unsigned char *copy;
@@ -85,8 +87,8 @@ struct sqlite_db {
 	struct db_rows *snapshot; /* The open cursor that keeps a read transaction active */
 	/* The remaining fields track commits by other connections. See changes.c. */
 	struct wal_header header; /* The most recently observed WAL index header */
-	uint64_t epoch;           /* The cache epoch that 'header' belongs to */
-	/* The cache epoch that was current when this connection began writing */
+	uint64_t epoch;           /* Cache version for 'header'. See changes.c. */
+	/* Value of 'epoch' (the cache version) when this connection began writing */
 	uint64_t shared_epoch;
 	/* True if another connection has changed anything other than logins and logs. */
 	bool has_seen_change;
@@ -132,8 +134,8 @@ MUST_CHECK int sqlite_word(
 void statements_free(struct sqlite_db *db);
 
 /*
- * Returns the cached result of a query, or an empty cache slot if there is none. Returns NULL if
- * every slot is in use.
+ * Looks up a query in the result cache. On a cache miss, returns an empty slot for the caller to
+ * fill, or NULL if every slot is in use.
  */
 struct result *result_find(
     struct sqlite_db *db, int64_t version, const char *text, const struct bytes *parameters);
@@ -152,13 +154,15 @@ void wal_header_read(const struct sqlite_db *db, struct wal_header *header);
 /* Like vfs_index_is_truncated(), but may reuse a very recent check if 'resumes' is true. */
 bool wal_index_is_truncated(struct sqlite_db *db, bool resumes);
 /*
- * Updates the change counters for commits by other connections. 'before' is the WAL index header
- * from just before the read transaction began, or NULL.
+ * Checks whether another connection has committed, and updates the change counters if so. When
+ * beginning a read transaction, pass the WAL index header that was read just beforehand as
+ * 'before'. Otherwise pass NULL.
  */
 void changes_observe(struct sqlite_db *db, const struct wal_header *before);
 /*
- * Call changes_begin_write() before a transaction's first write or before a checkpoint. Call one of
- * the other two functions afterward. All three require the write lock.
+ * These functions track this connection's own writes, and require the write lock. Call
+ * changes_begin_write() before a write transaction or a checkpoint. Afterward, call
+ * changes_committed() or changes_checkpointed(), respectively.
  */
 void changes_begin_write(struct sqlite_db *db);
 void changes_committed(struct sqlite_db *db);
@@ -211,8 +215,9 @@ bool replacement_is_pending(const struct sqlite_db *db);
  */
 MUST_CHECK int replacement_finish(struct sqlite_db *db, struct error *err);
 /*
- * Like replacement_finish(), but acquires the write lock itself. It waits for the lock only if a
- * snapshot is pending. Call this before opening the database.
+ * Finishes or cleans up an interrupted snapshot load. Call this before opening the database. This
+ * function acquires the write lock, but waits for the lock only if a complete snapshot is ready to
+ * be installed.
  */
 MUST_CHECK int replacement_recover(struct sqlite_db *db, struct error *err);
 
@@ -239,7 +244,7 @@ MUST_CHECK int home_remove_directory(
 /* Flushes the database directory, so that renames survive a crash. Returns 0 or an errno value. */
 int home_sync(const struct sqlite_db *db);
 
-/* Like db_lock(), but for optional work. Returns true if the write lock was acquired. */
+/* Waits up to 'wait_ms' milliseconds for the write lock. Returns true if it was acquired. */
 bool lock_try(struct sqlite_db *db, int wait_ms);
 /* SQLite's busy handler. Returns nonzero to retry, until the deadline passes. */
 int lock_wait_for_sqlite(void *context, int attempts);

@@ -108,25 +108,29 @@ static int flush_home(const struct sqlite_db *db, struct error *err)
 }
 
 /*
- * Moves the pending snapshot's files into place, or completes a move that was interrupted.
+ * Moves a loaded snapshot's files into the database directory, or completes an interrupted move.
  *
- * After a power failure, a file system can keep a later rename and lose an earlier one. The flush
- * after each move ensures that the new database never appears with the old key or the old WAL, and
- * that the pending directory is removed only after both of its files are safely in place.
+ * The directory is flushed after each rename, because a power failure could otherwise reorder the
+ * renames. The flushes ensure that the new database is never paired with the old key or the old
+ * WAL. They also ensure that both files are in place before the snapshot's directory is removed.
  */
 static int move_all_in(const struct sqlite_db *db, struct error *err)
 {
 	int rc = 0;
 
 	/*
-	 * Until the new database has been moved, the WAL and WAL index belong to the old database.
+	 * Remove the old database's WAL and WAL index. Skip this if the new database is already in
+	 * place, because those files would then belong to the new database.
 	 */
 	if (is_there(db, PENDING_NAME "/estate.db")) {
 		rc = home_remove_file(db, "", "estate.db-wal", err);
 		if (!rc)
 			rc = home_remove_file(db, "", "estate.db-shm", err);
 	}
-	/* Move the key even if the database has already moved, because no other key opens it. */
+	/*
+	 * Move the key file even if the new database is already in place, because that database
+	 * can't be opened without its key.
+	 */
 	if (!rc)
 		rc = move_in(db, "estate.key", err);
 	if (!rc)
@@ -190,8 +194,8 @@ static int remove_all(struct sqlite_db *db, struct error *err)
 	static const char *const names[] = {
 	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"};
 	/*
-	 * Install any pending snapshot first, so that an interruption can't bring back the database
-	 * that the snapshot replaced.
+	 * Finish any interrupted snapshot load first. Otherwise, an interruption here could restore
+	 * the old database that the snapshot was meant to replace.
 	 */
 	int rc = replacement_finish(db, err);
 

@@ -35,8 +35,8 @@ static int copy(int fd, const char *path, const struct stat *database, struct er
 }
 
 /*
- * Copies the WAL from our open descriptor back to its path, if that is safe. Returns false if the
- * attempt should be repeated later.
+ * Re-creates a deleted WAL file from our open descriptor, if that is safe. Returns false if the
+ * caller should retry later.
  */
 static bool restore(struct sqlite_db *db)
 {

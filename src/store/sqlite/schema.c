@@ -126,8 +126,8 @@ static const char version_4[] =
     "CREATE INDEX task_due ON task (due, id);"
     "CREATE INDEX task_resource ON task (resource_id);"
     /*
-     * Schedule the recurring backup (5) and key synchronization (7) tasks for each active (4)
-     * cluster.
+     * Schedule a backup task (kind 5) and a key synchronization task (kind 7) for each active
+     * cluster (state 4).
      */
     "INSERT INTO task (due, kind, resource_id)"
     " SELECT coalesce(max(backup.created), cluster.created) + kinds.column2, kinds.column1,"
@@ -171,8 +171,8 @@ static const char version_7[] =
 
 /*
  * Version 8 adds user IDs, and quorum tokens that outlive a login. Existing users are numbered in
- * creation order, and a username gets the same ID in all clones and backups. A user's MAC includes
- * the ID after that user's next update.
+ * creation order, and a user has the same ID in all clones and backups of a cluster. The MAC of an
+ * existing user doesn't cover the ID until that user is next updated.
  */
 static const char version_8[] =
     "ALTER TABLE user ADD COLUMN id INTEGER NOT NULL DEFAULT 0;"
@@ -198,9 +198,9 @@ static const char version_9[] =
     "CREATE INDEX luna_owner ON luna (owner, kind, number, size);";
 
 /*
- * Version 10 adds an index for looking up KMS multi-Region keys across Regions. The new version
- * number also locks out earlier releases, which would rotate or delete one replica without the
- * others.
+ * Version 10 adds an index for finding the replicas of a KMS multi-Region key. The new version
+ * number also keeps earlier releases from opening the database, because they would rotate or delete
+ * each replica independently.
  */
 static const char version_10[] = "CREATE INDEX kms_name ON kms (kind, name);";
 

@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * The liveness locks start beyond the largest possible SQLite database, and beyond the bytes that
- * SQLite locks.
+ * Each running process locks one byte of the database file, at or above this offset. The offset is
+ * beyond the largest possible database, and beyond the bytes that SQLite locks.
  */
 #define SLOT_BASE (INT64_C(1) << 50)
 

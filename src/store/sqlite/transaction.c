@@ -24,8 +24,9 @@ int sqlite_begin(struct db *handle, enum db_write kind, struct error *err)
 	if (rc)
 		return rc;
 	/*
-	 * Drop SQLite's page cache if the WAL index was rebuilt for an empty WAL. Such an index
-	 * always looks the same, so SQLite can't tell whether the database has changed.
+	 * Drop SQLite's page cache if the WAL index was just rebuilt from an empty WAL. Every such
+	 * index has the same header, so SQLite can't use it to detect that the cached pages are
+	 * stale.
 	 */
 	if (db->header.is_known && wal_page_size(db->header.words) == 0)
 		sqlite3_db_release_memory(db->sqlite);
@@ -39,8 +40,8 @@ int sqlite_begin(struct db *handle, enum db_write kind, struct error *err)
 }
 
 /*
- * A statement that has returned a row keeps its read snapshot until it is reset, so we leave one
- * open instead of running BEGIN.
+ * Instead of running BEGIN, we start a query and leave it open. SQLite keeps a consistent view of
+ * the database for as long as a query is open.
  */
 int sqlite_begin_read(struct db *handle, struct error *err)
 {

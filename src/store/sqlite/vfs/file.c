@@ -69,8 +69,8 @@ static int vfs_sync(sqlite3_file *base, int flags UNUSED)
 	struct vfs_file *file = (struct vfs_file *)base;
 
 	/*
-	 * Skip the flush during a fault-injection test (drill), because its temporary database
-	 * doesn't need to survive a crash.
+	 * Skip the flush during a fault-injection test (drill). The test uses a temporary database,
+	 * which doesn't need to survive a crash.
 	 */
 	if (sandbox_variable(TRIAL_DIRECTORY))
 		return SQLITE_OK;
@@ -102,15 +102,18 @@ static int vfs_sector_size(sqlite3_file *file UNUSED)
 	return SECTOR_SIZE;
 }
 
-/* SQLite's default VFS reports the same capability. */
+/*
+ * Like SQLite's default VFS, we assume that a power failure during a write can't damage neighboring
+ * bytes.
+ */
 static int vfs_characteristics(sqlite3_file *file UNUSED)
 {
 	return SQLITE_IOCAP_POWERSAFE_OVERWRITE;
 }
 
 /*
- * Version 2 of the methods disables memory-mapped I/O. A mapping would keep the file's locks alive
- * in a forked child.
+ * We declare version 2 of sqlite3_io_methods, so that SQLite doesn't use memory-mapped I/O. A
+ * forked child would inherit the mapping, which would keep the file's locks from being released.
  */
 const sqlite3_io_methods vfs_file_methods = {
     .iVersion = 2,

@@ -32,8 +32,8 @@ static int set(struct vfs *vfs, short type, off_t start, off_t len)
 }
 
 /*
- * Acquires a shared lock. A writer that is waiting for readers holds the pending byte, which blocks
- * new readers here.
+ * Acquires SQLite's SHARED lock. We briefly lock PENDING_BYTE first, which fails if a writer is
+ * waiting for the existing readers to finish.
  */
 static int lock_shared(struct vfs *vfs)
 {
@@ -78,8 +78,8 @@ int vfs_lock(sqlite3_file *file, int level)
 }
 
 /*
- * Unlock only SQLite's byte ranges, because our liveness lock (see slot.c) is on the same open
- * file.
+ * Unlock only SQLite's byte ranges. The same file also has a lock that shows that this process is
+ * running (see slot.c), and that lock must remain.
  */
 int vfs_unlock(sqlite3_file *file, int level)
 {

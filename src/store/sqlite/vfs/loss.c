@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 /*
- * These lock bytes are beyond the largest possible database, and below the liveness locks in
- * slot.c.
+ * File offsets of the bytes that vfs_guard() and vfs_claim() lock. They are beyond the largest
+ * possible database, and below the per-process locks in slot.c.
  */
 #define GUARD_BYTE (INT64_C(1) << 49)
 #define CLAIM_BYTE (GUARD_BYTE + 1)
@@ -82,8 +82,8 @@ static bool has_frames_of(const struct vfs *vfs, const uint32_t *header)
 }
 
 /*
- * No lock is needed, because a writer updates the header after adding WAL frames and before
- * removing them.
+ * It is safe to compare the WAL with its index without a lock. A writer updates the index header
+ * after it adds frames and before it removes them, so the header never lists a missing frame.
  */
 enum vfs_log vfs_log_state(const struct vfs *vfs)
 {

@@ -42,8 +42,8 @@ int vfs_check_reserved(sqlite3_file *file, int *is_reserved);
 /* Returns true if another connection holds the lock that vfs_guard() acquires. */
 bool vfs_is_guarded_by_other(const struct vfs *vfs);
 /*
- * Returns true if another connection has committed changes in a WAL file that this connection
- * doesn't have open. Also stores the result in vfs->is_log_missing.
+ * Returns true if another connection is using a different WAL file that still contains committed
+ * changes. This can happen if the WAL was deleted. Also stores the result in vfs->is_log_missing.
  */
 bool vfs_find_claim(struct vfs *vfs);
 

@@ -39,8 +39,8 @@ static int open_files(struct vfs *vfs)
 	(void)snprintf(path, sizeof(path), "%s-shm", vfs->path);
 	shm->locks = vfs_open_beside(vfs, path, &shm->is_read_only);
 	/*
-	 * Open the file again with different flags, so that descriptor_open() never reuses one
-	 * descriptor for both purposes.
+	 * Open a second descriptor for mmap(), separate from the one for locks. The flags must
+	 * differ, or descriptor_open() could return the same descriptor again.
 	 */
 	if (shm->locks)
 		shm->mapped = descriptor_open(path, shm->is_read_only ? O_RDONLY : O_RDWR, 0);
@@ -98,8 +98,9 @@ static int attach(struct vfs *vfs)
 	if (other < 0)
 		return SQLITE_IOERR_LOCK;
 	/*
-	 * Trust the index only if another connection holds a read lock. A process that holds the
-	 * write lock could crash before it finishes resetting the index.
+	 * Reset the WAL index unless another connection holds a read lock on it, which shows that
+	 * the index is initialized. A write lock doesn't show that, because its holder could crash
+	 * in the middle of its own reset.
 	 */
 	if (other != F_RDLCK)
 		result = reset(vfs);

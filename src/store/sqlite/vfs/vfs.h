@@ -101,8 +101,9 @@ enum vfs_log vfs_log_state(const struct vfs *vfs);
  */
 bool vfs_guard(struct vfs *vfs, bool is_on);
 /*
- * Acquires or releases a lock that signals that the WAL contains our committed changes. If the WAL
- * is deleted while we hold this lock, other connections refuse to continue without it.
+ * Acquires or releases a lock that tells other connections that the WAL contains our committed
+ * changes. If the WAL is deleted while we hold this lock, those connections fail instead of
+ * silently losing the changes.
  */
 void vfs_claim(struct vfs *vfs, bool is_on);
 
