@@ -13,7 +13,7 @@ project('localhsm', 'c',
 cc = meson.get_compiler('c')
 
 add_project_arguments('-D_GNU_SOURCE', '-D_FILE_OFFSET_BITS=64', language: 'c')
-# A shared library that is made of the layers exports only what it marks EXPORTED.
+# Hide symbols by default, so that our shared libraries export only the functions that are marked EXPORTED.
 add_project_arguments('-fvisibility=hidden', language: 'c')
 add_project_arguments(cc.get_supported_arguments(
     '-Wshadow', '-Wconversion', '-Wsign-conversion', '-Wcast-qual', '-Wstrict-prototypes',
@@ -24,7 +24,8 @@ add_project_arguments(cc.get_supported_arguments(
     '-ftrivial-auto-var-init=zero', '-fno-strict-aliasing'),
   language: 'c')
 
-# The C library warns of _FORTIFY_SOURCE where nothing is optimised. A value that the packager brings stays.
+# Enable _FORTIFY_SOURCE only in optimized builds, because the C library warns about it otherwise. If the packager
+# already defines a value, keep that value.
 optimises = get_option('optimization') not in ['plain', '0', 'g']
 foreach argument : get_option('c_args')
   if argument.startswith('-O')
@@ -39,13 +40,15 @@ add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,
     '-Wl,-z,noexecstack'),
   language: 'c')
 
-# With clang's AddressSanitizer, the programs of tests/fuzz are fuzzers, and need the coverage of every layer.
+# With Clang's AddressSanitizer, the programs in tests/fuzz are built with libFuzzer, which needs coverage
+# instrumentation in every layer.
 has_libfuzzer = cc.get_id() == 'clang' and get_option('b_sanitize').contains('address')
 coverage = has_libfuzzer ? ['-fsanitize-coverage=inline-8bit-counters,pc-table,trace-cmp'] : []
 
 openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
-# Only the headers: these libraries are loaded when an estate is shared, and when a server starts.
+# Use only the headers of these libraries. libpq is loaded at run time for a PostgreSQL estate, and libmicrohttpd is
+# loaded when the HTTP server starts.
 libpq = dependency('libpq').partial_dependency(compile_args: true, includes: true)
 microhttpd = dependency('libmicrohttpd', version: '>=0.9.73').partial_dependency(compile_args: true, includes: true)
 cjson = dependency('libcjson')
@@ -58,7 +61,7 @@ threads = dependency('threads')
 root = meson.current_source_dir()
 add_project_arguments('-iquote' + root / 'include', '-iquote' + root / 'src', '-iquote' + root, language: 'c')
 
-# Each program and its folder in commands/. A program comes after those whose tables it uses.
+# Lists each program with its folder in commands/. A program must come after any program whose command table it uses.
 program_folders = [
   ['ckdemo', 'classic/ckdemo'],
   ['cloudhsm', 'classic/cloudhsm'],
@@ -83,10 +86,11 @@ endforeach
 
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
 version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
-# What every layer is built with. An implicit directory would let our time.h hide the system's.
+# Build options for every layer. Implicit include directories are off because our time.h would hide the system's.
 layer = {'c_args': coverage + version + client_prefix, 'implicit_include_directories': false}
 
-# The options that scripts/test sets. Meson takes link arguments only before the first target.
+# Handle the options that scripts/test sets. This must come first, because Meson accepts project link arguments only
+# before the first target is declared.
 if get_option('share-crypto')
   add_project_link_arguments('-Wl,--wrap=crypto_find_primes,--wrap=crypto_generate,--wrap=known_hash_find', language: 'c')
 endif
@@ -99,7 +103,7 @@ endif
 crypto_sharer = not get_option('share-crypto') ? [] : static_library('share-crypto', 'tests/runner/share-crypto.c',
   dependencies: openssl)
 
-# embed.process(FILE, extra_args: NAME) is a source that defines the text of the file as a string.
+# embed.process(FILE, extra_args: NAME) generates a C source file that defines the string NAME with the text of FILE.
 embed_program = find_program('scripts/embed.sh')
 embed = generator(embed_program,
   arguments: ['@INPUT@', '@EXTRA_ARGS@'], output: '@PLAINNAME@.c', capture: true)
@@ -110,7 +114,8 @@ subdir('src')
 subdir('cli')
 subdir('commands')
 
-# At the top of the build directory: under commands/, folders have these names.
+# Declare the executables here, so that they are built at the top of the build directory. Under commands/, their names
+# would collide with folders.
 programs = []
 foreach name : program_names
   programs += executable(name, mains[name], c_args: version + ['-DPROGRAM=' + name.underscorify()],

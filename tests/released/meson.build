@@ -1,4 +1,4 @@
-# Estates of earlier releases. faketime sets back the programs' clock.
+# Tests estates that earlier releases created. faketime sets the programs' clock back to the release date.
 unsanitized += [[beside_faketime, ['released', 'released-further', 'postgres-released']]]
 if is_sanitized
   subdir_done()
@@ -12,7 +12,8 @@ if has_java
   released_env += {'LOCALHSM_TEST_JAR': jce[0].full_path()}
 endif
 
-# README's command opens the files of each release. Their snapshots, and new work on them, are thorough.
+# The default test run only opens the files from each release. The 'thorough' suite also loads their snapshots and makes
+# new changes.
 foreach name, option : {'released': '-k', 'released-further': '--except'}
   test(name, python, args: [files('released.py'), option, 'test_files_answer'],
     depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],

@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
-"""Estates and snapshots that earlier releases wrote open whole, and give the answers that they gave then.
+"""Checks that estates and snapshots from earlier releases still open, and produce the same output as before.
 
-An archive has a directory for each estate: its files, the same as estate.snapshot, the client's etc as client-etc, the
-operator's files as work, and answers.json with command lines and what the release answered. CLIENT and ESTATE stand for
-directories. The questions are asked in order, on a fresh copy, because some of them change the estate.
-Since schema 10 each estate is also there as a shared one, which shared.py opens.
+Each archive has one directory per estate, which contains:
+- the estate's files, and a snapshot of them in estate.snapshot;
+- client-etc, the client's configuration directory;
+- work, the operator's working directory;
+- answers.json, a list of commands and the output that the release produced.
+
+CLIENT and ESTATE are placeholders for directories. The commands run in order on a fresh copy, because some of them
+change the estate. From schema 10 on, an archive also has a PostgreSQL dump of each estate, which shared.py tests.
 """
 
 import glob
@@ -24,9 +28,10 @@ from signing import KeyPair, Member
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FILES = ("estate.db", "estate.db-wal", "estate.key")
-# For answers that name no time: half an hour after schema-4 was written. Backups and tokens come and go with time.
+# The default time if answers.json doesn't specify one: 30 minutes after the schema-4 archive was written. The time
+# matters because backups and tokens are created and expire automatically.
 THEN = 1797543000
-# The libraries that Meson built. A build may lack the engine and the JCE provider.
+# Paths of the libraries that Meson built. The OpenSSL engine and the JCE provider are optional.
 PKCS11, ENGINE, PROVIDER, JAR = (os.environ.get(f"LOCALHSM_TEST_{name}")
                                  for name in ("PKCS11", "ENGINE", "PROVIDER", "JAR"))
 LIBRARY_BY_WORD = {"$MODULE": PKCS11, "templates.py": PKCS11, "-engine": ENGINE, "-provider": PROVIDER, "$JAR": JAR}
@@ -34,7 +39,7 @@ HASHED = ("--data-type", "raw", "--hash-function", "sha256")
 
 
 class StoredPair(KeyPair):
-    """A key pair whose files are there."""
+    """A key pair that is read from existing files instead of being generated."""
 
     def __init__(self, folder, name):
         self.private = os.path.join(folder, f"{name}.key")
@@ -42,7 +47,7 @@ class StoredPair(KeyPair):
 
 
 class ReleasedEstate(Estate):
-    """An estate out of an archive, at the time at which it was written."""
+    """An estate from a release archive. Its programs run with the clock set back to when the archive was written."""
 
     def __init__(self, laboratory, stored, name):
         super().__init__(laboratory, name)
@@ -52,8 +57,8 @@ class ReleasedEstate(Estate):
         seconds = released.get("time", THEN) - int(time.time())
         self.clock = {"LD_PRELOAD": clock.library(), "FAKETIME": f"{seconds:+d}", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
                       "FAKETIME_SHARED": clock.shared_state()}
-        # A JVM spins unless its timers are left alone. But then libfaketime 0.9.10 adds the offset to the pause of a
-        # client that retries.
+        # A JVM busy-loops if its monotonic clock is faked, so exempt that clock only for Java. With the exemption,
+        # libfaketime 0.9.10 adds the clock offset to a client's retry delay.
         self.variables = {**self.clock, "FAKETIME_DONT_FAKE_MONOTONIC": "1" if "$JAR" in str(self.answers) else None,
                           "FAKETIME_FORCE_MONOTONIC_FIX": "0", "FAKETIME_CACHE_DURATION": "3600",
                           "TZ": "UTC", "MODULE": PKCS11, "JAR": JAR,
@@ -69,7 +74,7 @@ class ReleasedEstate(Estate):
                 file.write(text)
 
     def link(self, library, name):
-        """A new directory in which OpenSSL finds the library."""
+        """Creates and returns a directory that contains 'library' as cloudhsm.so, for OpenSSL to load."""
         folder = os.path.join(self.dir, name)
         os.mkdir(folder)
         if library:
@@ -81,21 +86,21 @@ class ReleasedEstate(Estate):
 
 
 def corrected(words, text):
-    """An answer of a release as it is given today. Each correction of a wrong answer stands here."""
+    """Updates an earlier release's recorded output to reflect the bugs that have been fixed since that release."""
     if words[:2] == ["cloudhsmv2", "describe-clusters"]:
-        # An initialised cluster shows its own certificate alone.
+        # An initialized cluster now reports only the cluster certificate.
         answer = json.loads(text)
         for cluster in answer["Clusters"]:
             cluster["Certificates"] = {"ClusterCertificate": cluster["Certificates"]["ClusterCertificate"]}
         return json.dumps(answer, indent=4) + text[len(text.rstrip()):]
     if "localhsm report" in words[-1]:
-        # Wrapping a key changes no HSM.
+        # The report no longer counts key wrapping as a change to an HSM.
         return re.sub(r'("what": "key wrapped"[^}]*?),\s*"hsms": 1', r"\1", text)
     return text
 
 
 class Archive:
-    """The tests that every archive must pass."""
+    """A mixin with the tests that every release archive must pass."""
 
     ARCHIVE = None
     ANSWERS = 0
@@ -151,10 +156,11 @@ class Archive:
 
 
 class Version040Test(Archive, LabTest):
-    """A key with a 128-byte ID, and two killed runs of the bash runbook: after an unwrap, and after initialize-cluster.
+    """Covers a key with a 128-byte ID, and two migrations whose Bash runbook was killed.
 
-    The answers plan again into those directories. Today's runbook must then finish each migration without a
-    duplicate key, a leftover temporary key, or a second new cluster.
+    One was killed after an unwrap, and the other after initialize-cluster. The recorded commands regenerate the plans
+    in the same directories. The current runbook must then finish each migration without a duplicate key, a leftover
+    temporary key, or a second new cluster.
     """
 
     ARCHIVE = "version-0.4.0.tar.xz"
@@ -162,13 +168,15 @@ class Version040Test(Archive, LabTest):
 
 
 class Version030Test(Archive, LabTest):
-    """Quorum, MFA and a network that apply made; and lists, plans, runbooks and a recording of the probe."""
+    """Covers quorum, MFA, and a network from `localhsm apply`, plus inventories, plans, runbooks, and a probe
+    recording.
+    """
 
     ARCHIVE = "version-0.3.0.tar.xz"
     ANSWERS = 13
 
     def test_its_runbook_makes_a_clone(self):
-        """That release left a clone UNINITIALIZED until its first HSM. It also made the plan, from the lists."""
+        """The 0.3.0 runbook and plan must still work, although a clone was then UNINITIALIZED until it had an HSM."""
         estate = self.of_files("migration")
         os.mkdir(estate.path("clone"))
         for name in "migrate.sh", "collect":
@@ -180,7 +188,7 @@ class Version030Test(Archive, LabTest):
 
 
 class Schema10Test(Archive, LabTest):
-    """KMS in several regions, and a migration that is half done, with the lists and scripts of then."""
+    """Covers KMS in several Regions, and a half-finished migration with that release's inventories and scripts."""
 
     ARCHIVE = "schema-10.tar.xz"
     ANSWERS = 22
@@ -192,14 +200,14 @@ class Schema10Test(Archive, LabTest):
             return sorted((key["attributes"]["label"], key["attributes"]["check-value"]) for key in keys)
 
         estate = self.of_files("migration")
-        # "first" has run already, and finds the progress that it saved.
+        # The runbook in "first" has already run, so it must resume from its saved progress.
         for runbook in "rest", "first":
             estate.lab_command("run", "--", "bash", f"{runbook}/migrate.sh", "--rehearsal", "--credentials", "people")
         self.assertEqual(material("green"), [key for key in material("blue") if key[0] != "root"])
 
 
 class Schema9Test(Archive, LabTest):
-    """KMS, keys and files of the libraries, a twin, Client SDK 3 and Luna appliances."""
+    """Covers KMS, the libraries' keys and files, a cluster replica (twin), Client SDK 3, and Luna appliances."""
 
     ARCHIVE = "schema-9.tar.xz"
     ANSWERS = 132
@@ -218,12 +226,12 @@ class Schema9Test(Archive, LabTest):
         estate.lab_command("kms", "replicate-key", "--key-id", key, "--replica-region", "eu-west-1")
         old = estate.lab_command("kms", "describe-key", "--key-id", "alias/rotated").answer["KeyMetadata"]
         self.assertEqual((old["MultiRegion"], old["KeyManager"]), (False, "CUSTOMER"))
-        # It checks the MAC of every row.
+        # Saving a snapshot verifies the MAC of every row.
         estate.lab_command("snapshot", "save", "both")
 
 
 class Schema4Test(Archive, LabTest):
-    """Users, keys, quorum, MFA, mutual TLS and backups."""
+    """Covers users, keys, quorum, MFA, mutual TLS, and backups."""
 
     ARCHIVE = "schema-4.tar.xz"
     ANSWERS = 46
@@ -241,7 +249,7 @@ class Schema4Test(Archive, LabTest):
                                        "deleteUser CU bob"), ["1 admin", "2 app_user", "3 alice", "5 carol"] * 2)
 
     def test_keys_are_whole(self):
-        """What was signed and wrapped then is verified and unwrapped with the stored keys."""
+        """The stored keys must still verify the signatures and unwrap the keys that the earlier release produced."""
         estate = self.of_files("nonfips_registered")
         for mechanism, key, signature, *more in (
                 ("rsa-pkcs", "rsa-pub", "message.rsa", *HASHED),
@@ -258,7 +266,7 @@ class Schema4Test(Archive, LabTest):
                 answer = estate.ask("key", "unwrap", mechanism, "--filter", f"attr.label={key}", "--data-path", data,
                                     "--key-type-class", "aes", "--label", f"by-{mechanism}", *more, as_user=ALICE)
                 self.assertEqual(answer["key"]["attributes"]["key-type"], "aes")
-        # The same key gives the same check value.
+        # The unwrapped key must have the same key check value as the original key.
         keys = estate.ask("key", "list", "--verbose", "--max-items", "1000", as_user=ALICE)["matched_keys"]
         values = {key["attributes"]["label"]: key["attributes"]["check-value"] for key in keys}
         self.assertEqual(values["by-rsa-oaep"], values["data"])
@@ -284,7 +292,7 @@ class Schema4Test(Archive, LabTest):
             self.assertEqual(admin.data(*create, "--approval", token)["username"], "dora")
 
     def test_audit_logs_go_on(self):
-        """What an HSM wrote then is read and verified, and what it writes today stands behind it."""
+        """Audit log entries from the earlier release must still verify, and new entries must be appended after them."""
         for name in self.names:
             estate = self.of_files(name)
             for cluster in estate.clusters:
@@ -301,7 +309,7 @@ class Schema4Test(Archive, LabTest):
                               if event.opcode == "CN_SET_M_VALUE"], ["2"])
 
     def test_backups_are_whole(self):
-        """A cluster out of each backup has the users of the cluster that it was taken from."""
+        """Every stored backup must restore to a cluster that contains the admin user."""
         estate = self.of_files("hsm1_clones")
         backups = estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"]
         self.assertEqual(len(backups), 6)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Each estate of an earlier release goes to PostgreSQL and back, and gives its recorded answers in both places.
+"""Moves each estate from an earlier release to PostgreSQL and back, and checks its recorded output in both places.
 
-Those that were shared already are restored from estate.sql, a dump, and opened with their invitation.json."""
+It also restores the archived PostgreSQL dumps (estate.sql), and connects to them with their invitation.json files.
+"""
 
 import os
 
@@ -19,7 +20,7 @@ class Shared(released.Archive):
         cls.addClassCleanup(cls.server.close)
 
     def set_server_clock(self, estate):
-        """A shared estate has the server's time, so the server goes back to the day of the release, too."""
+        """Sets the server's clock back to the release date, because a shared estate uses the database server's time."""
         self.server.stop()
         self.server.variables = estate.clock
         self.server.start()
@@ -62,10 +63,10 @@ class Shared(released.Archive):
 
 
 class Dumped(Shared):
-    """An archive that has each estate as a shared one, too."""
+    """Tests an archive that also contains a PostgreSQL dump of each estate."""
 
     def of_dump(self, name):
-        """The invitation names the user lab, a database with the estate's name, and no host."""
+        """Restores a dump and joins it. The connection file has user 'lab', a database named 'name', and no host."""
         estate = self.without_estate(name, "dump")
         self.set_server_clock(estate)
         self.server.sql(f"CREATE DATABASE {name} OWNER lab")
