@@ -24,7 +24,7 @@ static const struct option_choice thresholds[] = {
     [SEVERITY_ADVICE] = {"advice", "Fail on any finding"},
     [SEVERITY_WARNING] = {"warning", "Fail on warnings and critical findings"},
     [SEVERITY_CRITICAL] = {"critical",
-	"Fail only if a resource is already unusable or users are locked out"},
+	"Fail only on critical findings, such as an unusable key or a lockout"},
     [SEVERITIES] = {"never", "Report the findings, but never fail"},
 };
 
@@ -32,7 +32,8 @@ static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_
 
 static const struct option_spec options[] = {
     INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Check real clusters, using the inventory directory that the 'collect' script created"),
+	"Check real clusters by reading the inventory that the 'collect' script saved in this "
+	"directory"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
@@ -44,7 +45,7 @@ static const struct option_spec options[] = {
 	CHOICES(thresholds),
 	.metavar = "SEVERITY",
 	.default_text = "critical",
-	.help = "Exit with status 1 if a finding has this severity or a higher one"},
+	.help = "Exit with status 1 if any finding is at least this severe"},
     [OPT_IGNORE] = {.name = "ignore",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -151,16 +152,17 @@ const struct command command_check = {
 	"findings, use --fail-on. On a terminal, the most severe findings are printed last, just "
 	"above the summary. Text output shows only the first few affected resources for each rule, "
 	"and the other formats show all of them.\n\nA finding includes a repair command only if "
-	"that command is safe. You can run any of the repair commands, in any order. If there is "
-	"no safe command, the finding explains why or tells you what to fix first. Run the check "
-	"again after each round of repairs. If a repair can't be undone, its command is shown only "
-	"after you fix the resource's other problems.\n\nFor a simulated cluster, run the repair "
-	"commands in a shell on this host. For a real cluster, run them on the host where you "
-	"collected the inventory. In JSON output, the 'run-as' field names the HSM user who must "
-	"run the repair command. Export that user's credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN "
-	"first. If a repair requires 'cloudhsm-cli interactive', the 'session-command' field "
-	"contains the line to enter in the session. If a repair requires quorum approval, the "
-	"'approval' field contains the --service value for 'quorum token-sign generate'.\n\nA "
+	"that command is safe. The repair commands are independent, so you can skip some or run "
+	"them in any order. If there is no safe command, the finding explains why or tells you "
+	"what to fix first. Run the check again after each round of repairs. The command for an "
+	"irreversible repair is shown only after you have fixed all other problems with the same "
+	"resource.\n\nFor a simulated cluster, run the repair commands in a shell on this host. "
+	"For a real cluster, run them on the host where you collected the inventory. In JSON "
+	"output, the 'run-as' field names the HSM user who must run the repair command. Export "
+	"that user's credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN first. If a repair requires "
+	"'cloudhsm-cli interactive', the 'session-command' field contains the line to enter in the "
+	"session. If a repair requires quorum approval, the 'approval' field names the quorum "
+	"service. Pass that name to the --service option of 'quorum token-sign generate'.\n\nA "
 	"damaged inventory is reported as a warning, and so is an inventory that is more than 30 "
 	"days old. An incomplete inventory produces a finding with the severity 'advice'. In JSON "
 	"output, the 'not-checked' field lists the rules that were skipped because data is "
@@ -168,16 +170,16 @@ const struct command command_check = {
 	"a real cluster. The 'limits' field lists those rules. A skipped rule doesn't cause the "
 	"check to fail.\n\nTo accept a finding, list it in a file and pass that file to --ignore. "
 	"Each line of the file contains a rule name, a resource, and your reason for accepting the "
-	"finding. Lines that begin with # are comments. To ignore a rule's findings only up to a "
-	"certain severity, write the rule as RULE:SEVERITY. Write the resource name as it appears "
-	"in the finding. For a key, you can also use just the key reference or the label. Use * to "
-	"match all resources. Other wildcards aren't supported. Put the resource in quotes if it "
-	"contains spaces. To limit an entry to one cluster, write the resource as "
+	"finding. Lines that begin with # are comments. To ignore only the findings at or below a "
+	"given severity, write the rule name as RULE:SEVERITY. Write the resource name as it "
+	"appears in the finding. For a key, you can also use just the key reference or the label. "
+	"Use * to match all resources. Other wildcards aren't supported. Put the resource in "
+	"quotes if it contains spaces. To limit an entry to one cluster, write the resource as "
 	"CLUSTER-ID/RESOURCE. Ignored findings are still shown in the output, together with your "
 	"reasons. Entries that don't match any finding are reported, but they don't cause the "
-	"check to fail. If such an entry might match a resource that wasn't checked, the output "
-	"tells you to keep it. You can safely remove the other unused entries, which JSON output "
-	"marks as 'stale'.",
+	"check to fail. The output tells you to keep an unused entry if that entry might apply to "
+	"a resource that wasn't checked. All other unused entries are safe to remove, and are "
+	"marked as 'stale' in JSON output.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

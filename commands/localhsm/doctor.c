@@ -261,17 +261,17 @@ const struct command command_doctor = {
 	"check failed. The results include the critical findings and warnings that 'localhsm "
 	"check' reports for each configured cluster. Each critical finding counts as a failed "
 	"check. If there are more than three findings of the same type, they are combined into one "
-	"line. On a terminal, failed checks are printed last. Long paths in successful checks are "
-	"shortened to fit the terminal. The exit status is 1 if any check fails, and 0 "
-	"otherwise.\n\nFor each warning or failure, the output includes a repair command that you "
-	"can paste into bash or zsh. Read the command before you run it, and replace placeholders "
-	"such as <FILE>. Several checks can fail for the same reason, so fix the first problem and "
-	"then run 'localhsm doctor' again.\n\n'localhsm doctor' doesn't create a simulated "
-	"account, write logs, log in, or print secrets. It uses the network only if your simulated "
-	"account is stored in a PostgreSQL database. Like every localhsm command, it first "
-	"finishes any simulated operations that are due, such as creating an HSM. If an older "
-	"version of localhsm created your local data files, the command upgrades them to the "
-	"current format.",
+	"line. On a terminal, failed checks are printed last. In the results of checks that "
+	"passed, long paths are shortened to fit the terminal. The exit status is 1 if any check "
+	"fails, and 0 otherwise.\n\nFor each warning or failure, the output includes a repair "
+	"command that you can paste into bash or zsh. Read the command before you run it, and "
+	"replace placeholders such as <FILE>. Several checks can fail for the same reason, so fix "
+	"the first problem and then run 'localhsm doctor' again.\n\n'localhsm doctor' doesn't "
+	"create a simulated account, write logs, log in, or print secrets. It uses the network "
+	"only if your simulated account is stored in a PostgreSQL database. Like every localhsm "
+	"command, it first completes any pending simulated operations, such as creating an HSM, "
+	"whose scheduled time has passed. If an older version of localhsm created your local data "
+	"files, the command upgrades them to the current format.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

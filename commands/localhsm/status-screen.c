@@ -286,7 +286,7 @@ static void put_cluster(
 		bytes_append_text(out, "\n  This is a local replica (twin) of a real cluster, and "
 				       "has only dummy keys");
 	if (*cluster->source_backup_id)
-		bytes_append_format(out, "\n  Clone of %s, restored from %s",
+		bytes_append_format(out, "\n  This clone of %s was restored from %s",
 		    *cluster->source_cluster_id ? cluster->source_cluster_id : "an unknown cluster",
 		    cluster->source_backup_id);
 	if (!output_is_terminal())
@@ -360,15 +360,16 @@ static void put_summary(const struct screen *screen, size_t critical, size_t war
 	struct bytes *out = screen->out;
 
 	if (critical > 0)
-		bytes_append_format(out, "\n\n%s%s has %zu critical %s and %zu %s " SEE_CHECK,
+		bytes_append_format(out,
+		    "\n\n%sRegion %s has %zu critical %s and %zu %s " SEE_CHECK,
 		    screen_colour(PAGE_BAD), screen->view->region, COUNTED(critical, "finding"),
 		    COUNTED(warnings, "warning"));
 	else if (warnings > 0)
-		bytes_append_format(out, "\n\n%s%s has %zu %s " SEE_CHECK,
+		bytes_append_format(out, "\n\n%sRegion %s has %zu %s " SEE_CHECK,
 		    screen_colour(PAGE_WARNING), screen->view->region,
 		    COUNTED(warnings, "warning"));
 	else
-		bytes_append_format(out, "\n\n%s%s has no critical findings or warnings",
+		bytes_append_format(out, "\n\n%sRegion %s has no critical findings or warnings",
 		    screen_colour(PAGE_GOOD), screen->view->region);
 	bytes_append_text(out, "." SCREEN_PLAIN);
 }

@@ -132,33 +132,7 @@ const struct command command_status = {
     .path = "status",
     .summary = "Show your simulated clusters and HSMs",
     .description =
-	"Shows your simulated AWS resources in one Region. The output is text on a terminal, and "
-	"JSON otherwise. The output begins with a list of clusters. If a cluster was restored from "
-	"a backup, the output also names the cluster that the backup came from. Each HSM is listed "
-	"with its user count, its key count, and any injected faults. The output also lists "
-	"backups, operations in progress, quorum tokens, KMS resources, subnets, and CloudHSM "
-	"Classic (Luna) appliances. Other Regions are shown as a summary. The output includes the "
-	"simulated time and any settings that you have changed. If your simulated account is "
-	"stored in PostgreSQL, the output includes the account's name and the database address. "
-	"The database password is never shown.\n\n"
-	"A cluster's 'state' is the state that AWS would report. Its 'health' tells you whether "
-	"clients can actually use the cluster, and is one of ok, inconsistent, impaired, "
-	"locked-out, one-hsm, unreachable, no-hsm, or not-ready. Text output lists the critical "
-	"findings and warnings from 'localhsm check', and JSON output contains only their counts. "
-	"On a terminal, the findings are printed last, in color unless NO_COLOR is set. If you "
-	"specify --output text and redirect the output, each finding is printed below the cluster "
-	"that it applies to. A cluster's name is the value of its Name tag, which you can set with "
-	"'localhsm apply' or 'localhsm up --name'.\n\n"
-	"If a user or key is not the same on all HSMs in a cluster, the output explains how to "
-	"repair it, and includes a repair command if a safe one exists. By default, text output "
-	"shows the first 3 entries of each list, and JSON output shows the first 100 inconsistent "
-	"users and keys. To see all entries, use --all.\n\n"
-	"With --output html, the command prints a self-contained web page with a diagram of all "
-	"Regions and a list of recent events. Unless you use --all, the page lists at most 200 "
-	"users, 200 keys, and 200 inconsistencies. Users are sorted by name, and keys are sorted "
-	"by label. In the list of events, a change that was applied to several HSMs appears only "
-	"once. An event for a key includes the key's label if the key still exists. To view a "
-	"version of the page that updates automatically, run 'localhsm serve'.",
+	"Shows your simulated AWS resources in one Region. The output is text on a terminal, and JSON otherwise. The output begins with a list of clusters. If a cluster was restored from a backup, the output also names the cluster that the backup came from. Each HSM is listed with its user count, its key count, and any injected faults. The output also lists backups, operations in progress, quorum tokens, KMS resources, subnets, and CloudHSM Classic (Luna) appliances. Other Regions are shown as a summary. The output includes the simulated time and any settings that you have changed. If your simulated account is stored in PostgreSQL, the output includes the account's name and the database address. The database password is never shown.\n\nA cluster's 'state' is the state that AWS would report. A cluster's 'health' tells you whether clients can actually use the cluster. The possible health values are ok, inconsistent, impaired, locked-out, one-hsm, unreachable, no-hsm, or not-ready. Text output lists the critical findings and warnings from 'localhsm check', and JSON output contains only their counts. On a terminal, the findings are printed last and in color. To turn off color, set the NO_COLOR environment variable. If you specify --output text and redirect the output, each finding is printed below the cluster that it applies to. A cluster's name is the value of its Name tag, which you can set with 'localhsm apply' or 'localhsm up --name'.\n\nIf a user or key is not the same on all HSMs in a cluster, the output explains how to fix the inconsistency. The output also includes a repair command if a safe one exists. By default, text output shows the first 3 entries of each list, and JSON output shows the first 100 inconsistent users and keys. To see all entries, use --all.\n\nWith --output html, the command prints a self-contained web page with a diagram of all Regions and a list of recent events. Unless you use --all, the page lists at most 200 users, 200 keys, and 200 inconsistencies. Users are sorted by name, and keys are sorted by label. In the list of events, a change that was applied to several HSMs appears only once. An event for a key includes the key's label if the key still exists. To view a version of the page that updates automatically, run 'localhsm serve'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -255,7 +255,7 @@ class SurroundingsTest(SharedTest):
         self.team.join(self.address("guest")).lab_command("status")
         self.assertEqual(self.sql(f"SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = '{schema}'"), "lab")
         self.sql(f"ALTER TABLE {schema}.key OWNER TO ann")
-        self.assertIn("a different owner than the schema", self.findings(bob))
+        self.assertIn("aren't owned by the PostgreSQL role", self.findings(bob))
         ann.lab_command("upgrade")
         self.assertEqual(len(keys_of(bob)), 1)
         bob.lab_command("destroy", "--yes", "--name", self.team.name)

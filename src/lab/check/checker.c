@@ -287,8 +287,8 @@ static void note_scope(struct checker *checker)
 		checker_note_missing(checker, cluster->cluster_id,
 		    cluster->is_from_lists
 			? "The inventory doesn't include this cluster's users, keys, or policies."
-			: "The users, keys, and policies can't be read, because the cluster isn't "
-			  "ready or has no active HSM.");
+			: "localhsm can't read the cluster's users, keys, or policies, because the "
+			  "cluster isn't ready or has no active HSM.");
 	else if (inventory_is_partly_listed(cluster))
 		check_omit(checker->report, RULE_COUNT, cluster->cluster_id, false,
 		    "Some HSMs didn't respond when the inventory was collected, so their users and "

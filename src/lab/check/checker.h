@@ -159,11 +159,16 @@ void checker_for_each_key(struct checker *checker, uint64_t attributes,
  * admin.
  */
 bool checker_require_admins(struct checker *checker, unsigned facts);
+/* Complete sentences that report the expiration status of one type of certificate. */
+struct expiry_messages {
+	const char *unknown, *expired, *expiring;
+};
 /*
- * If a certificate has expired or expires within 90 days, starts a finding and returns true. 'what'
- * describes the certificate, and is used as the subject of a sentence.
+ * If a certificate has expired or expires within 90 days, starts a finding and returns true. If
+ * 'expires' is 0, records that the expiration date is unknown.
  */
-bool finding_begin_if_expiring(struct checker *checker, const char *what, int64_t expires);
+bool finding_begin_if_expiring(
+    struct checker *checker, const struct expiry_messages *messages, int64_t expires);
 /*
  * Returns a mask of the HSMs that reject all clients because they enforce mutual TLS without a
  * valid trust anchor.

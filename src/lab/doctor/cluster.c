@@ -198,7 +198,7 @@ static void use_connection(struct doctor *doctor, const struct doctor_entry *ent
 
 	if (!check_find(&known->report, RULE_KEY_AVAILABILITY, NULL))
 		doctor_report(doctor, entry->component->name, DOCTOR_OK,
-		    "Connected to %zu of %zu HSMs in %s using %s", summary.reachable,
+		    "Connected to %zu of %zu HSMs in %s with the settings in %s", summary.reachable,
 		    target->view.n_hsms, target->view.cluster_id, config_path(entry->config));
 	if (!known->users && !summary.is_slow &&
 	    user_list(connection, &known->users, &known->n_users, &error) != 0)

@@ -182,8 +182,9 @@ static void check_library_without_file(
 
 	if (!cli_works) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
-		    "This library uses the cloudhsm-cli configuration. Fix the problem that is "
-		    "reported for cloudhsm-cli, and then run 'localhsm doctor' again");
+		    "This library wasn't checked, because it uses the same configuration file as "
+		    "cloudhsm-cli. Fix the problem that is reported for cloudhsm-cli, and then run "
+		    "'localhsm doctor' again");
 	} else if (rc != 0) {
 		doctor_report(doctor, library->name, DOCTOR_WARNING,
 		    "This library has no configuration file. When localhsm is in strict mode, each "
@@ -196,7 +197,7 @@ static void check_library_without_file(
 		    library->tool);
 	} else {
 		doctor_report(doctor, library->name, DOCTOR_OK,
-		    "This library uses the cloudhsm-cli configuration");
+		    "This library uses the same settings as cloudhsm-cli");
 	}
 	config_free(config);
 }
@@ -228,8 +229,8 @@ void doctor_check_components(struct doctor *doctor)
 		if (!cli_reads_it)
 			check_file(doctor, &cli, NULL);
 		skip_all(doctor, cli_reads_it,
-		    "This component uses the configuration file that " CONFIG_VARIABLE
-		    " specifies");
+		    "This component uses the configuration file that is specified in the "
+		    "environment variable " CONFIG_VARIABLE);
 	} else {
 		cli_works = check_file(doctor, &cli, NULL);
 		for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++) {

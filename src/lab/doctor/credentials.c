@@ -82,22 +82,24 @@ static void check_login(struct doctor *doctor, const struct login_variables *log
 	}
 	if (best == LOGIN_UNKNOWN_USER) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "The username in %s doesn't exist in any configured cluster", login->variable);
+		    "The environment variable %s specifies a user who doesn't exist in any "
+		    "configured cluster",
+		    login->variable);
 	} else if (characters < HSM_PASSWORD_MIN || characters > PASSWORD_MAX) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "The password for the user in %s has an invalid length. A password must be %d "
-		    "to %d characters long",
+		    "The environment variable %s specifies a user whose password is too short or "
+		    "too long. A password must be %d to %d characters long",
 		    login->variable, HSM_PASSWORD_MIN, PASSWORD_MAX);
 	} else if (user && causes[best]) {
 		doctor_report(doctor, CHECK,
 		    best == LOGIN_UNRELIABLE ? DOCTOR_WARNING : DOCTOR_BROKEN,
-		    "%s specifies the %s %s. %s", login->variable, user_role_name(user->role),
-		    user->username, causes[best]);
+		    "The environment variable %s specifies the %s %s. %s", login->variable,
+		    user_role_name(user->role), user->username, causes[best]);
 	} else {
 		if (best == LOGIN_NOT_CHECKED)
 			doctor_report(doctor, CHECK, DOCTOR_SKIPPED,
-			    "The username in %s wasn't verified, because localhsm couldn't "
-			    "retrieve the list of HSM users",
+			    "The username in the environment variable %s wasn't verified, because "
+			    "localhsm couldn't retrieve the list of HSM users",
 			    login->variable);
 		return;
 	}

@@ -50,9 +50,10 @@ void doctor_check_database(struct doctor *doctor, const struct share_view *view)
 	}
 	if (has_other_owner) {
 		doctor_report(doctor, "database-tables", DOCTOR_WARNING,
-		    "Some of localhsm's database tables have a different owner than the schema. "
-		    "Membership in the schema owner's role doesn't give users access to those "
-		    "tables. Run the repair command as the tables' current owner");
+		    "Some of localhsm's database tables aren't owned by the PostgreSQL role that "
+		    "owns the schema. Members of that role therefore don't automatically have "
+		    "access to those tables. Run the repair command as the database user who "
+		    "currently owns the tables");
 		doctor_localhsm(doctor, "upgrade");
 	}
 }

@@ -144,7 +144,8 @@ static void report_lost(
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "%s. If you have a copy or a snapshot of your simulated AWS account, restore "
 		    "it. Otherwise, run the repair command to create a new account. That command "
-		    "keeps the old directory, and adds '.broken' to its name",
+		    "preserves the old account's directory by renaming it with the suffix "
+		    "'.broken'",
 		    error_fact(error).text);
 	if (needs_snapshot) {
 		doctor_localhsm(doctor, "snapshot", "load", "--replace");
@@ -224,8 +225,8 @@ static bool report_removed_files(struct doctor *doctor)
 		return false;
 	doctor_report(doctor, "estate", DOCTOR_WARNING,
 	    "The database file estate.db-shm or estate.db-wal was deleted while process %ld had it "
-	    "open. Restart that process. If it runs an old release of localhsm, it could corrupt "
-	    "the database",
+	    "open. Restart that process. Otherwise, the process could corrupt the database if it "
+	    "is running an old version of localhsm",
 	    process);
 	bytes_append_format(doctor_command(doctor), "kill %ld", process);
 	return true;
@@ -251,8 +252,8 @@ static void open_estate(struct doctor *doctor, const struct share_view *view, st
 		    "database schema is up to date",
 		    view->name, view->server);
 	} else if (!report_removed_files(doctor)) {
-		doctor_report(
-		    doctor, "estate", DOCTOR_OK, "%s is readable and writable", host->home.estate);
+		doctor_report(doctor, "estate", DOCTOR_OK,
+		    "The directory %s is readable and writable", host->home.estate);
 	}
 }
 

@@ -123,9 +123,9 @@ static void check_module(void *context, const struct openssl_module *module)
 
 	if (module->is_ignored && is_ours) {
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_BROKEN,
-		    "The configuration file %s lists the cloudhsm provider in [provider_sect], but "
-		    "OpenSSL ignores that section because the line 'providers = provider_sect' is "
-		    "missing",
+		    "The configuration file %s lists the cloudhsm provider in [provider_sect]. "
+		    "However, OpenSSL ignores that section, because the line 'providers = "
+		    "provider_sect' is missing",
 		    reading->path);
 		doctor_step(doctor, "printf", "%s\\n", "", "[default]",
 		    "openssl_conf = openssl_init", "[openssl_init]", "providers = provider_sect");
@@ -138,13 +138,13 @@ static void check_module(void *context, const struct openssl_module *module)
 		return;
 	if (file[0] == '/')
 		doctor_report(doctor, CONFIG_CHECK, result,
-		    "The configuration file %s tells OpenSSL to load the %s named %s, but the "
-		    "module file %s doesn't exist",
+		    "The OpenSSL configuration file %s loads the %s '%s'. However, the module file "
+		    "%s doesn't exist",
 		    reading->path, kind->noun, module->name, file);
 	else
 		doctor_report(doctor, CONFIG_CHECK, result,
-		    "The configuration file %s tells OpenSSL to load the %s named %s, but the "
-		    "module %s isn't in the directory %s",
+		    "The OpenSSL configuration file %s loads the %s '%s'. However, OpenSSL can't "
+		    "find the module '%s' in the directory %s",
 		    reading->path, kind->noun, module->name, file, dir);
 	is_installed = is_ours && find_installed(doctor, module->kind, installed);
 	if (is_installed && module->kind == OPENSSL_KIND_PROVIDER)
@@ -193,7 +193,7 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 
 	if (has_module(dir, OUR_MODULE)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
-		    "OpenSSL can find the CloudHSM %s in %s", kind->noun, dir);
+		    "OpenSSL can find the CloudHSM %s module in %s", kind->noun, dir);
 	} else if (doctor_variable(doctor, kind->variable) &&
 		   !(reading->has_module_path[id] && file_exists(dir))) {
 		if (file_exists(dir))
@@ -209,7 +209,7 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 		doctor_step(doctor, "unset", kind->variable);
 	} else if (reading->has_module_path[id]) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
-		    "The configuration file %s specifies the path to the CloudHSM %s",
+		    "The configuration file %s specifies the path to the CloudHSM %s module",
 		    reading->path, kind->noun);
 	} else if (find_installed(doctor, id, installed)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,

@@ -76,8 +76,8 @@ static bool check_server(
 	doctor_target_find(doctor, entry, &target);
 	if (rc == ERR_CERTIFICATE)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "The file %s specifies the CA certificate in %s, but that certificate can't be "
-		    "used to verify the HSM at %s",
+		    "The configuration file %s specifies the CA file %s. However, the client can't "
+		    "verify the certificate of the HSM at %s with that CA file",
 		    path, ca_file, address);
 	else if (rc == ERR_HSM_DISCONNECTED && target.estate)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,

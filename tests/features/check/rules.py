@@ -214,7 +214,7 @@ class Rules(Case):
         with Away(self.estate, *others):
             lock(self.estate, "dave")
         self.localhsm(f"fault set --hsm-id {hsm} --kind unreachable")
-        self.finds("hsm-fault", "warning", hsm, says=f"({hsm}) has locked the account of user dave")
+        self.finds("hsm-fault", "warning", hsm, says=f"dave is locked on the following HSMs: {hsm}")
         self.assertEqual([each for each in check(self.estate)["findings"] if "fault" in each.get("command", "")], [])
 
     def test_degraded(self):
@@ -275,7 +275,7 @@ class Rules(Case):
         with Away(self.estate, first):
             lock(self.estate, "admin")
         self.listed("admins-locked")
-        self.repair(self.finds("admins-locked", "critical", says=f"every HSM except {second}"))
+        self.repair(self.finds("admins-locked", "critical", says=f"locked or missing on {second}, but"))
         self.do("admin", create("carol"))
         self.assertEqual(len(hsms(self.estate)), 2)
 
@@ -291,7 +291,7 @@ class Rules(Case):
         listed, = self.of("admins-locked", report=check(self.estate, "--lists", "lists"))
         self.assertRegex(listed["message"], "First try AWS's procedure.*No repair command is shown")
         self.repair(self.finds("inconsistent-key", "warning", "payroll"))
-        self.repair(self.finds("admins-locked", "critical", says=f"({first}), and create replacements"))
+        self.repair(self.finds("admins-locked", "critical", says=f"({first}). Wait for the deletion"))
         self.do("alice", "key set-attribute --filter attr.label=payroll --name encrypt --value true")
 
     def test_admins_locked_on_different_hsms(self):
@@ -447,7 +447,7 @@ class Rules(Case):
         self.localhsm("clock advance --by 3550d")
         self.quiet("mtls-anchor")
         self.localhsm("clock advance --by 20d")
-        self.finds("mtls-anchor", "warning", says="expires")
+        self.finds("mtls-anchor", "warning", says="about to expire")
         self.localhsm("clock advance --by 81d")
         self.finds("mtls-anchor", "critical", says="no client can connect")
         self.assertEqual(self.estate.cli("user", "list").status, 1)
@@ -459,7 +459,7 @@ class Rules(Case):
         with Away(self.estate, away):
             self.estate.session(login("admin"), SECOND_ANCHOR)
         self.localhsm("clock advance --by 3651d")
-        self.finds("mtls-anchor", "critical", says=f"the following HSMs: {away}. The other HSMs still work")
+        self.finds("mtls-anchor", "critical", says=f"the following HSMs: {away}. The problem affects only some")
         self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {away}")
         self.finds("mtls-anchor", "warning", says="deregister the old trust anchor")
 
@@ -501,7 +501,7 @@ class Rules(Case):
         self.estate.shell("""cd "$LOCALHSM_CLIENT/etc"
             jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' cloudhsm-cli.cfg >new
             mv new cloudhsm-cli.cfg""")
-        self.finds("mtls-client", "critical", says=f"is locked on an HSM ({hsm})")
+        self.finds("mtls-client", "critical", says=f"is locked on the following HSMs: {hsm}")
 
     # Consistency
 
@@ -727,8 +727,8 @@ class Rules(Case):
         self.on("none")
         public = {"key-type": "ec", "class": "public-key", "curve": "secp256r1"}
         for hsm_type, kind, count, says in (
-                ("hsm1.medium", {}, 2969, []), ("hsm1.medium", {}, 2970, ["2970 keys, and the limit is 3300"]),
-                ("hsm2m.medium", public, 3000, ["3000 asymmetric keys, and the limit is 3333"])):
+                ("hsm1.medium", {}, 2969, []), ("hsm1.medium", {}, 2970, ["2970 keys, out of a maximum of 3300"]),
+                ("hsm2m.medium", public, 3000, ["3000 asymmetric keys, out of a maximum of 3333"])):
             report = self.saved(lists.collected(lists.CLUSTER, PEOPLE, many_keys(count, **kind), HsmType=hsm_type))
             self.assertEqual([re.search(r"has (.*?)\.", each["message"])[1]
                               for each in self.of("key-capacity", report=report)], says)
@@ -738,7 +738,7 @@ class Rules(Case):
         self.do("admin", *(create(f"user{number}") for number in range(220)))
         self.quiet("user-capacity")
         self.do("admin", create("last"))
-        self.finds("user-capacity", "warning", says="225 users, and the limit is 250")
+        self.finds("user-capacity", "warning", says="225 users, out of a maximum of 250")
         self.listed("user-capacity")
 
     # Protection
@@ -752,7 +752,7 @@ class Rules(Case):
         self.assertEqual(check(self.estate)["counts"]["warning"], 0)
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))
-        self.repair(self.finds("no-quorum", "advice", says="too small to manage users"))
+        self.repair(self.finds("no-quorum", "advice", says="bypass the quorum for user management"))
 
     def test_no_mtls_quorum(self):
         self.on("three")
@@ -786,7 +786,7 @@ class Rules(Case):
                     "key generate-asymmetric-pair ec --curve secp256r1 --public-label pub --private-label priv")
             self.assertEqual({each["label"] for each in self.of("extractable-key")}, {"open", "priv"})
             self.listed("extractable-key", "alice")
-            self.waits("extractable-key", "advice", "open", says="no trusted AES key")
+            self.waits("extractable-key", "advice", "open", says="a trusted AES wrapping key")
             self.make_trusted_key()
             for label in "open", "priv":
                 self.repair(self.finds("extractable-key", "advice", label))
@@ -949,7 +949,7 @@ class Rules(Case):
                 --trust-anchor file://chain.crt
             localhsm join
             cloudhsm-cli cluster activate --password {PASSWORD}""")
-        self.finds("certificate-expiry", "warning", says="intermediate")
+        self.finds("certificate-expiry", "warning", says="CA chain")
 
     # Applications
 
@@ -1209,7 +1209,7 @@ class Whole(Case):
         with recipes.Registering(self.estate) as users:
             recipes.make_user_keys(self.estate, "admin")
             users.mfa("admin", "admin")
-        finding = self.finds("one-admin", "warning", says="requires MFA, so enter the command in")
+        finding = self.finds("one-admin", "warning", says="with MFA, so enter the command in")
         line = "user create --username admin2 --role admin"
         self.assertEqual((finding["session-command"], finding["command"]), (line, f"cloudhsm-cli {line}"))
         self.assertIn(f"cloudhsm-cli {line}", self.estate.run("localhsm", "check", "--output", "csv").stdout)
@@ -1222,7 +1222,7 @@ class Whole(Case):
         self.estate.lab_command("fault", "set", "--hsm-id", hsms(self.estate)[1], "--kind", "lost-write")
         self.do("alice", "key delete --filter attr.label=old")
         os.remove(self.estate.config_path())
-        self.waits("inconsistent-key", "warning", says="configured for only this cluster")
+        self.waits("inconsistent-key", "warning", says="no other clusters configured")
 
     def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
         away = hsms(self.on("sdk3"))[1]

@@ -266,7 +266,7 @@ class DoctorTest(LabTest):
                   " -extfile <(echo basicConstraints=CA:FALSE);"
                   'configure-pkcs11 --cluster-id "$ID" --client-cert-hsm-tls-file app.crt'
                   " --client-key-hsm-tls-file app.key")
-        self.assertEqual([each["check"] for each in self.findings("warning") if "expires" in each["message"]],
+        self.assertEqual([each["check"] for each in self.findings("warning") if "to expire" in each["message"]],
                          ["pkcs11"])
 
     def test_a_missing_http_library_is_a_warning(self):
@@ -302,7 +302,7 @@ class DoctorTest(LabTest):
         self.type(PROVIDER + " | sed '/^providers/d; s/\\[p]/[provider_sect]/' >a.cnf;"
                   "export OPENSSL_CONF=$PWD/a.cnf OPENSSL_MODULES=$PWD")
         self.repair("openssl-config", "providers = provider_sect")
-        self.repair("openssl-config", "load the provider named cloudhsm")
+        self.repair("openssl-config", "loads the provider 'cloudhsm'")
         self.assertEqual(self.findings(), [])
         self.assertEqual(self.type("tail -n 2 a.cnf").stdout, f"[c]\nmodule = {modules}/cloudhsm.so\n")
         # That variable would hide OpenSSL's own providers.

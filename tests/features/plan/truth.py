@@ -102,7 +102,7 @@ class Runs(ChangeCase):
     def test_in_place(self):
         self.make_neglected_source("--hsm-type", "hsm1.medium")
         plan = self.assertComesTrue("in-place", "cluster")
-        self.assertRegex(said(plan, "remains"), r"certificate expires on \d{4}-.*again with --unrelated")
+        self.assertRegex(said(plan, "remains"), r"The expiration date is \d{4}-.*again with --unrelated")
         self.assertEqual({finding["rule"]: finding["ended-by"] for finding in plan["findings"]}["certificate-expiry"],
                          ["cluster", "new-cluster", "kms"])
 

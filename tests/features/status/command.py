@@ -277,7 +277,7 @@ class StatusTest(LabTest):
                          [("eu-west-1", 1)])
         self.assertEqual(status["settings"], {"password-cost": "fast", "lag": "realistic"})
         self.assertEqual(status["clock"]["seconds-ahead"], 25 * 3600)
-        for text in (f"Clone of {self.cluster}, restored from {backup}", "HSM is being created", "1d1h ahead",
+        for text in (f"clone of {self.cluster} was restored from {backup}", "HSM is being created", "1d1h ahead",
                      "eu-west-1"):
             self.assertIn(text, screen)
         self.assertRegex(self.page(), rf"CreateHsm</td>\s*<td><code>{hsm}<")

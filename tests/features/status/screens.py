@@ -57,7 +57,7 @@ class ScreenTest(LabTest):
     def test_trouble_fits_and_comes_last(self):
         self.make_trouble()
         status = self.screen("status")
-        self.assertRegex(status, r"(?s)SUBNET-ID.*is missing on.*! Critical: .*\nus-east-1 has [1-9] critical")
+        self.assertRegex(status, r"(?s)SUBNET-ID.*is missing on.*! Critical: .*\nRegion us-east-1 has [1-9] critical")
         self.assertIn("x" * 60, re.sub(r"\n +", "", status))
         self.assertIn("\nHint: These clusters aren't ready to use yet", status)
         self.assertIn(self.estate.lab_command("status").data["inconsistent"]["items"][0]["command"] + "\n", status)

@@ -85,9 +85,10 @@ static int read_subject(char *at, struct check_ignore *entry, struct error *err)
 	entry->subject = read_cluster(subject + is_quoted, entry);
 	if (*entry->subject == '\0' || *entry->reason == '\0')
 		return error_raisef(err, ERR_LAB,
-		    "The entry has no %s. Use the format RULE RESOURCE REASON, where RESOURCE can "
-		    "be * to match all resources",
-		    *entry->subject == '\0' ? "resource" : "reason");
+		    "%s. Use the format RULE RESOURCE REASON, where RESOURCE can be * to match all "
+		    "resources",
+		    *entry->subject == '\0' ? "The entry has no resource"
+					    : "The entry has no reason");
 	number =
 	    strtoull(entry->subject, &end, strncasecmp(entry->subject, "0x", 2) == 0 ? 16 : 10);
 	if (isdigit((unsigned char)*entry->subject) && *end == '\0')
@@ -130,8 +131,8 @@ static int read_text(const char *path, struct pool *pool, char **text, struct er
 	if (rc == 0)
 		rc = pool_check(pool, err);
 	if (rc == 0 && *text && strlen(memcpy(*text, decoded.start, decoded.len)) != decoded.len)
-		rc = error_raisef(
-		    err, ERR_LAB, "%s contains a NUL byte. Save the file as UTF-8 text", path);
+		rc = error_raisef(err, ERR_LAB,
+		    "The file %s contains a NUL byte. Save the file as UTF-8 text", path);
 	decoded_done(&decoded);
 	bytes_done(&file);
 	return rc;

@@ -98,7 +98,7 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 	page_say(page, "%s%s", row->rule ? row->rule : "all rules", row->subject ? " " : "");
 	say_subject(page, row, has_one_cluster && row->line == 0);
 	if (row->line > 0 && !row->is_stale)
-		page_say(page, " (keep this entry in the ignore file, because it might match a "
+		page_say(page, " (keep this entry in the ignore file, because it might apply to a "
 			       "resource that wasn't checked)");
 	page_say(page, ": ");
 	page_say_visible(page, row->reason ? row->reason : "");

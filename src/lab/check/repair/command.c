@@ -14,7 +14,8 @@
 	" This operation requires quorum approval. Enter the command in a 'cloudhsm-cli "          \
 	"interactive' session, and pass the signed quorum token file with --approval."
 #define NEEDS_MFA                                                                                  \
-	" Logging in requires MFA, so enter the command in a 'cloudhsm-cli interactive' session."
+	" This user must log in with MFA, so enter the command in a 'cloudhsm-cli interactive' "   \
+	"session."
 
 static bool has_blocking_fault(const struct inventory_hsm *hsm)
 {
@@ -53,8 +54,8 @@ static const char *find_obstacle(const struct checker *checker)
 		return "An HSM is rejecting mutual TLS connections from this host. Fix that "
 		       "problem first.";
 	if (must_join(cluster) && cluster->mtls_level != MTLS_NONE)
-		return "First configure the client on this host with the cluster and a mutual TLS "
-		       "certificate.";
+		return "First configure this host's client to connect to the cluster with a mutual "
+		       "TLS certificate.";
 	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
 				      has_expired(cluster, cluster->ca_expires)))
 		return "Clients can't connect, because a certificate has expired. To make localhsm "
@@ -216,11 +217,13 @@ bool repair_run_as_owner(struct checker *checker, const struct key_record *key, 
 	const struct approvers managers = approvers_for_key_management(cluster, key);
 
 	if (check_is_kms_user(cluster, key->owner)) {
-		advise(checker, " No repair command is shown, because the key belongs to kmsuser "
-				"and only KMS knows that user's password. Disconnect the key "
-				"store, and set a new password for kmsuser. Log in as kmsuser with "
-				"the new password, and update the key. Then pass the new password "
-				"to 'kms update-custom-key-store', and reconnect the key store.");
+		advise(checker,
+		    " No repair command is shown, because the repair requires logging in "
+		    "as the key's owner, kmsuser. Only KMS knows that user's password. "
+		    "Disconnect the key store, and set a new password for kmsuser. Log in "
+		    "as kmsuser with the new password, and change the key's attributes or "
+		    "sharing settings as needed. Then pass the new password to 'kms "
+		    "update-custom-key-store', and reconnect the key store.");
 		return false;
 	}
 	if (obstacle)

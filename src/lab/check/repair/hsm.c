@@ -79,8 +79,8 @@ static const char *find_blocker(const struct inventory *cluster)
 	if (cluster_state_is_migrating(cluster->state))
 		return AWAIT_MIGRATION;
 	if (needs_backup && backups->deleted.created > backups->own.created)
-		return "A new HSM gets its keys from a backup, but it can't use the newest backup, "
-		       "which is scheduled for deletion. First cancel the deletion by calling "
+		return "A new HSM gets its keys from a backup. The newest backup can't be used, "
+		       "because it is scheduled for deletion. First cancel the deletion by calling "
 		       "restore-backup. " NEXT_CHECK;
 	if (needs_backup && backups->own.backup_id[0] == '\0' &&
 	    backups->source.backup_id[0] == '\0')
@@ -132,9 +132,9 @@ static bool has_quota(struct checker *checker)
 	if (fits && quotas->used_in_region + planned + added < quotas->per_region)
 		return true;
 	if (added > 0) {
-		advise(checker, " Another finding for this cluster already includes a 'create-hsm' "
-				"command. Run that command only once, because a second new HSM "
-				"would exceed your quota.");
+		advise(checker,
+		    " Another finding for this cluster already includes a 'create-hsm' command. "
+		    "Run that command only once, because your quota doesn't allow two more HSMs.");
 		return false;
 	}
 	if (cluster->n_hsms >= quotas->per_cluster)
@@ -145,8 +145,8 @@ static bool has_quota(struct checker *checker)
 	else if (fits)
 		advise(checker,
 		    " No repair command is shown, because another HSM would exceed this Region's "
-		    "quota of %zu HSM%s. This report already recommends new HSMs for other "
-		    "clusters, and they would use the rest of the quota.",
+		    "quota of %zu HSM%s. The HSMs that this report recommends for other clusters "
+		    "would use up the remaining quota.",
 		    (size_t)quotas->per_region, plural(quotas->per_region, "", "s"));
 	else if (cluster->is_from_lists)
 		advise(checker,
@@ -520,14 +520,14 @@ static void advise_for_lists(struct checker *checker)
 	}
 	advise(checker,
 	    "First try AWS's procedure for repairing inconsistent users (AWS CloudHSM User Guide, "
-	    "\"Client SDK 5 user contains inconsistent values\"). Log in as the affected admin, "
-	    "and repeat the procedure until 'user list' shows no inconsistencies. The procedure "
-	    "might fail if some HSMs have locked the admin's account or don't have the account. "
-	    "AWS's behavior in those cases hasn't been confirmed. For details, search for "
-	    "PARTIAL_LOCK and SELF_REPAIR in the localhsm-fidelity(7) man page. If the procedure "
-	    "fails, use the audit logs to find the HSMs that are out of sync, and replace them. No "
-	    "repair command is shown, because replacing an HSM could destroy the only copy of a "
-	    "user or key.");
+	    "\"Client SDK 5 user contains inconsistent values\"). Log in as the admin whose "
+	    "account is inconsistent, and repeat the procedure until 'user list' shows no "
+	    "inconsistencies. The procedure might fail if the admin's account is locked or missing "
+	    "on some HSMs. localhsm's assumptions about such accounts haven't been confirmed on "
+	    "AWS. For details, search for PARTIAL_LOCK and SELF_REPAIR in the localhsm-fidelity(7) "
+	    "man page. If the procedure fails, use the audit logs to find the HSMs that are out of "
+	    "sync, and replace them. No repair command is shown, because replacing an HSM could "
+	    "destroy the only copy of a user or key.");
 }
 
 void repair_by_replacement(struct checker *checker)
@@ -549,8 +549,8 @@ void repair_by_replacement(struct checker *checker)
 	}
 	impact = assess_impact(cluster, survivors);
 	advise(checker,
-	    "The other HSMs still work. Delete the affected HSMs (%s), and create replacements "
-	    "only after the deletion has finished.",
+	    "The problem affects only some of the cluster's HSMs. Delete the affected HSMs (%s). "
+	    "Wait for the deletion to finish before you create replacements.",
 	    checker_hsm_names(checker, to_replace));
 	advise_names(checker,
 	    "If you delete the affected HSMs now, you will lose the following users, keys, or "
@@ -562,8 +562,8 @@ void repair_by_replacement(struct checker *checker)
 		    impact.effects.count - NAMES_MAX,
 		    plural(impact.effects.count - NAMES_MAX, "", "s"));
 	advise_names(checker,
-	    "Some users or keys were already deleted from the working HSMs. Deleting the affected "
-	    "HSMs will remove the last copies of the following users or keys:",
+	    "The following users or keys were already deleted from the working HSMs, and will be "
+	    "gone permanently after you delete the affected HSMs:",
 	    &impact.leftovers);
 	if (count_losses(&impact) + impact.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");

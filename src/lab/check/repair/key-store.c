@@ -79,15 +79,16 @@ static const char *find_blocker(const struct checker *checker, const struct inve
 		return "User kmsuser was deleted from some HSMs, but still exists on others. To "
 		       "keep using the key store, first re-create the user.";
 	if (user && user->quorum_on != 0 && user->is_inconsistent)
-		return "The kmsuser account differs between HSMs. Its quorum signing key might be "
-		       "one of the differences, and a password reset doesn't repair signing keys. "
-		       "First make sure that kmsuser has the same signing key on every HSM.";
+		return "The kmsuser account differs between HSMs. The account's quorum signing key "
+		       "might also differ, and resetting the password wouldn't fix that. First "
+		       "make sure that kmsuser has the same signing key on every HSM.";
 	if (strcmp(state, "CONNECTED") != 0 && strcmp(state, "FAILED") != 0 &&
 	    strcmp(state, "DISCONNECTED") != 0)
 		return "First wait for the key store to finish connecting or disconnecting.";
 	if (cluster->quorum[QUORUM_USER] >= QUORUM_MIN || (admin && admin->mfa_on != 0))
-		return "First log in as an admin in an interactive session, because this repair "
-		       "requires MFA or quorum approval.";
+		return "This repair requires MFA or quorum approval, so you must use a "
+		       "'cloudhsm-cli interactive' session. First log in to that session as an "
+		       "admin.";
 	return NULL;
 }
 

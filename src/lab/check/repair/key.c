@@ -90,10 +90,10 @@ static void finish_deletion(
 	if (is_only_copy &&
 	    (needs_session || cluster->client_has_other_clusters || !cluster->client.is_known)) {
 		advise(checker,
-		    " Only one HSM still has the key, but clients require two HSMs by default. To "
-		    "remove that requirement, run 'configure-cli --disable-key-availability-check' "
-		    "on a client that is configured for only this cluster. Then log in as user %s "
-		    "to delete the key.",
+		    " Only one HSM still has the key. By default, a client can delete a key only "
+		    "if at least two HSMs have it. To remove that requirement, run 'configure-cli "
+		    "--disable-key-availability-check' on a client that has no other clusters "
+		    "configured. Then log in as user %s to delete the key.",
 		    key->owner);
 		return;
 	}
@@ -170,7 +170,7 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 	if (checker->terms.needs_session && !quoted_is_printable(bytes_text(&value)))
 		advise(checker,
 		    " The key's label has characters that you can't type in an interactive "
-		    "session. Rename the key with 'key set-attribute' instead.");
+		    "session. Give the key a different label with 'key set-attribute'.");
 	else
 		repair_add_key_step(
 		    checker, key, key_attribute_name(attribute), bytes_text(&value));
@@ -239,8 +239,8 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 	if (!repair_run_as_owner(checker, key, true))
 		return;
 	if (attributes & (ENDS_FALSE | ENDS_TRUE))
-		advise(checker,
-		    " This repair permanently restricts your ability to export or modify the key.");
+		advise(checker, " This repair can't be undone, because it restricts exporting or "
+				"modifying the key on all HSMs.");
 	set_shares(checker, key, model_hsm, has_quorum);
 	set_shares(checker, key, model_hsm, !has_quorum);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
@@ -293,9 +293,9 @@ static bool can_make_consistent(
 		    user);
 	else if (attributes == 0 && shares == 0)
 		advise(checker,
-		    "No repair command is shown, because the HSMs store different keys under the "
-		    "same key reference. To keep one of these keys, replace every HSM that doesn't "
-		    "have that key. If you don't need any of the keys, delete them.");
+		    "No repair command is shown, because this key reference identifies different "
+		    "keys on different HSMs. To keep one of these keys, replace every HSM that "
+		    "doesn't have that key. If you don't need any of the keys, delete them.");
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
 		 is_false_on_any_hsm(key, spread, ATTR_MODIFIABLE))
 		advise_unmodifiable(checker, spread);
@@ -308,10 +308,10 @@ static bool can_make_consistent(
 		    key->owner);
 	else if (breaks_quorum(checker->cluster, key, model))
 		advise(checker,
-		    "A user's access to the key was removed on some HSMs, but not on "
-		    "others. No repair command is shown, because removing that user's access on "
-		    "all HSMs would leave the key with too few quorum approvers. First share the "
-		    "key with another user who can approve quorum requests.");
+		    "A user's access to the key was removed on some HSMs, but not on others. "
+		    "Removing the user's access on all HSMs would leave too few approvers to meet "
+		    "the key's quorum. For that reason, no repair command is shown. First share "
+		    "the key with another user who can approve quorum requests.");
 	else
 		return true;
 	return false;

@@ -62,10 +62,11 @@ static const char *find_blocker(const struct checker *checker, enum quorum_servi
 	if (value >= QUORUM_MIN && (count_admins_on_all(cluster) < value ||
 				       (then.ready_after_repairs < value &&
 					   (approvers_suffice(&now) || !approvers_suffice(&then)))))
-		return "No repair command is shown, because there aren't enough approvers to meet "
-		       "that quorum value. First ask more admins to register a signing key.";
+		return "No repair command is shown, because the cluster would have too few "
+		       "approvers to meet the new quorum value. First ask more admins to register "
+		       "a signing key.";
 	if (cluster->is_strict && !respects_quorum_order(cluster, service))
-		return "No repair command is shown, because AWS would reject that quorum value. "
+		return "No repair command is shown, because AWS would reject the new quorum value. "
 		       "The quorum value for the 'user' service can't exceed the value for the "
 		       "'quorum' service.";
 	if (service == QUORUM_USER && value < QUORUM_MIN && repair_may_change_users(checker) &&

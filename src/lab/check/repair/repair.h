@@ -12,14 +12,14 @@
 
 #define NEXT_CHECK "Then run 'localhsm check' again to see the next step."
 #define ASK_THE_HSMS                                                                               \
-	"The inventory can't show which HSMs are up to date. Repeat the most recent change while " \
-	"all HSMs are reachable."
+	"The inventory doesn't show which HSMs are up to date. While all HSMs are reachable, "     \
+	"repeat the last change that you made to this user or key."
 #define EARLIER_BACKUP                                                                             \
 	"AWS can't restore your access to the cluster. To recover, create a new cluster from a "   \
 	"backup that was made before the lockout."
 #define CLEAR_FAULTS_FIRST "First clear the simulated faults that were injected into the HSMs."
 #define JOIN_FIRST "First add the cluster to this host's configuration with 'localhsm join'."
-#define AWAIT_MIGRATION "First wait for the migration that is in progress to finish."
+#define AWAIT_MIGRATION "First wait for the cluster's migration to finish."
 
 /* Fills in 'checker->repairs'. Call this before any other function in this header. */
 void repair_prepare(struct checker *checker);

@@ -32,8 +32,8 @@ static bool is_needed_for_quorum(struct checker *checker, const struct inventory
 		advise(checker,
 		    " No repair command is shown, because the repair would remove the signing key "
 		    "of user %s. The quorum for key %s can't be met without that user's approval. "
-		    "First add an approver by sharing the quorum-protected key with another user. "
-		    "That user must have registered a signing key.",
+		    "To add an approver, first share that key with another user who has registered "
+		    "a signing key.",
 		    user->name, checker_key_name(checker, key));
 	return true;
 }
@@ -109,9 +109,9 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 
 	if (helper->is_locked)
 		advise(checker,
-		    "Admin %s can unlock user %s. However, admin %s can't log in now, because some "
-		    "HSMs have locked that admin's account. To allow the login, temporarily make "
-		    "those HSMs unreachable with 'localhsm fault set'.",
+		    "Admin %s can unlock user %s. However, admin %s is locked on some HSMs and "
+		    "can't log in. To bypass the lock, use 'localhsm fault set' to make those HSMs "
+		    "temporarily unreachable.",
 		    helper->name, user->name, helper->name);
 	else
 		advise(checker,
@@ -156,8 +156,8 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 		advise(checker, " The user still owns key %s.", checker_key_name(checker, key));
 		advise(checker,
 		    check_key_spread(checker->cluster, key)->is_deleted
-			? " The user's key was also deleted from only some HSMs. Delete the "
-			  "remaining copies of the key first. " NEXT_CHECK
+			? " An earlier attempt to delete the user's key didn't reach all HSMs. "
+			  "Delete the remaining copies of the key first. " NEXT_CHECK
 			: " If you need the user's keys, create the user again. If you don't need "
 			  "the keys, log in as the user and delete them.");
 		return;
@@ -171,9 +171,9 @@ static void repair_missing(struct checker *checker, const struct inventory_user 
 {
 	if (checker->cluster->is_from_lists) {
 		advise(checker,
-		    "The inventory doesn't show whether this user was only partly created "
-		    "or only partly deleted. To keep the user, run 'user create' again as "
-		    "an admin. To remove the user, run 'user delete' instead.");
+		    "Either 'user create' or 'user delete' didn't reach all HSMs, but the "
+		    "inventory doesn't show which command it was. To keep the user, run 'user "
+		    "create' again as an admin. To remove the user, run 'user delete' instead.");
 		return;
 	}
 	if (user->spread.is_deleted) {
@@ -215,7 +215,7 @@ static void repair_own_password(struct checker *checker, const struct inventory_
 {
 	advise(checker,
 	    "Set the password for user %s again so that it is the same on all HSMs. The command "
-	    "updates only the HSMs that accept the password that you log in with. If the HSMs have "
+	    "changes the password only on the HSMs that accept your login. If the HSMs have "
 	    "different old passwords, log in with each old password in turn and run the command. "
 	    "Finally, log in with the new password and run the command once more. Specify the same "
 	    "new password every time you run the command. Each rejected login counts toward "
@@ -290,8 +290,8 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 
 	if (user->spread.held_by & ~(user->admin_on | user->crypto_user_on) & ~LISTED_HSMS)
 		advise(checker, "When the cluster was activated, one HSM didn't receive the "
-				"admin's new password. Delete that HSM before you add any HSMs, so "
-				"that no new HSM is cloned from it.");
+				"admin's new password. Delete that HSM before you add another one. "
+				"Otherwise, the new HSM might be cloned from the out-of-date HSM.");
 	else if (user->role == ROLE_INCONSISTENT)
 		advise(checker, "Delete the account that has the wrong role, and then create the "
 				"user again with the correct role.");

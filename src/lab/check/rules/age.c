@@ -45,7 +45,7 @@ static void examine_algorithm(struct checker *checker, const struct key_record *
 		    "new data.",
 		    key->spec.type == KEY_DES3 ? "3DES" : "DSA");
 	advise(checker,
-	    "User %s should create a replacement key, and keep the old key only to process "
+	    "Ask user %s to create a replacement key. Use the old key only to decrypt or verify "
 	    "existing data.",
 	    key->owner);
 }
@@ -55,25 +55,26 @@ void rule_retired_algorithm(struct checker *checker)
 	checker_for_each_key(checker, ATTRIBUTE(KEY_TYPE), examine_algorithm);
 }
 
-bool finding_begin_if_expiring(struct checker *checker, const char *what, int64_t expires)
+bool finding_begin_if_expiring(
+    struct checker *checker, const struct expiry_messages *messages, int64_t expires)
 {
 	char date[TIME_TEXT_SIZE];
 
 	if (expires == 0)
-		checker_note_missing(checker, "certificates",
-		    pool_format(&checker->scratch,
-			"%s is missing from the inventory or can't be parsed.", what));
+		checker_note_missing(checker, "certificates", messages->unknown);
 	if (expires == 0 || expires > checker->cluster->now + EXPIRY_NOTICE)
 		return false;
 	finding_begin(checker, NULL);
-	say(checker, "%s %s on %s.", what, expires <= checker->cluster->now ? "expired" : "expires",
+	say(checker, "%s The expiration date is %s.",
+	    expires <= checker->cluster->now ? messages->expired : messages->expiring,
 	    time_format(expires, "%Y-%m-%d", date));
 	return true;
 }
 
-static void examine_certificate(struct checker *checker, const char *what, int64_t expires)
+static void examine_certificate(
+    struct checker *checker, const struct expiry_messages *messages, int64_t expires)
 {
-	if (!finding_begin_if_expiring(checker, what, expires))
+	if (!finding_begin_if_expiring(checker, messages, expires))
 		return;
 	if (checker->cluster->is_strict && expires <= checker->cluster->now) {
 		checker->severity = SEVERITY_CRITICAL;
@@ -88,22 +89,35 @@ static void examine_certificate(struct checker *checker, const char *what, int64
 
 void rule_certificate_expiry(struct checker *checker)
 {
+	static const struct expiry_messages certificate = {
+	    "The cluster certificate is missing from the inventory or can't be parsed.",
+	    "The cluster certificate has expired.",
+	    "The cluster certificate is about to expire.",
+	};
+	static const struct expiry_messages ca = {
+	    "A certificate in the cluster's CA chain is missing or can't be parsed.",
+	    "A certificate in the cluster's CA chain has expired.",
+	    "A certificate in the cluster's CA chain is about to expire.",
+	};
+	static const struct expiry_messages anchor = {
+	    "A mutual TLS trust anchor is missing from the inventory or can't be parsed.",
+	    "A mutual TLS trust anchor has expired.",
+	    "A mutual TLS trust anchor is about to expire.",
+	};
 	const struct inventory *cluster = checker->cluster;
 
 	if (!check_is_in_service(cluster))
 		return;
-	examine_certificate(checker, "The cluster certificate", cluster->certificate_expires);
+	examine_certificate(checker, &certificate, cluster->certificate_expires);
 	if (cluster->is_from_lists)
 		checker_note_limit(
 		    checker, "The inventory doesn't include the cluster's CA certificates.");
 	else
-		examine_certificate(
-		    checker, "A certificate in the cluster's CA chain", cluster->ca_expires);
+		examine_certificate(checker, &ca, cluster->ca_expires);
 	if (!checker_require(checker, SHOWN_ANCHORS))
 		return;
 	for (size_t i = 0; cluster->mtls_level == MTLS_NONE && i < cluster->n_anchors; i++) {
-		if (finding_begin_if_expiring(
-			checker, "A mutual TLS trust anchor", cluster->anchors[i].expires))
+		if (finding_begin_if_expiring(checker, &anchor, cluster->anchors[i].expires))
 			advise(checker, REPLACE_ANCHOR);
 	}
 }

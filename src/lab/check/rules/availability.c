@@ -28,11 +28,11 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	if (locked) {
 		advise(checker,
 		    " No repair command is shown, because clearing the fault would lock out a "
-		    "user. An unreachable HSM (%s) has locked the account of user %s. As soon as "
-		    "that HSM is reachable again, the lock will prevent the user from logging in. "
-		    "Run 'localhsm fault clear' when an admin is available to unlock the "
-		    "account. " NEXT_CHECK,
-		    checker_hsm_names(checker, locked->locked_on), locked->name);
+		    "user. The account of user %s is locked on the following HSMs: %s. The lock "
+		    "has no effect while those HSMs are unreachable, but it will block the user's "
+		    "logins after you clear the fault. Run 'localhsm fault clear' when an admin is "
+		    "available to unlock the account. " NEXT_CHECK,
+		    locked->name, checker_hsm_names(checker, locked->locked_on));
 		return;
 	}
 	for (; hsms != 0; hsms &= hsms - 1)
@@ -129,8 +129,8 @@ static void examine_listed_hsms(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const size_t active = check_count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
 
-	checker_note_limit(checker, "The inventory doesn't show whether an HSM is responding "
-				    "slowly or failing to save changes.");
+	checker_note_limit(checker,
+	    "Slow responses and failed writes on an HSM can't be detected from a saved inventory.");
 	if (inventory_is_partly_listed(cluster)) {
 		finding_begin(checker, NULL);
 		say(checker,
@@ -213,15 +213,16 @@ void rule_key_availability(struct checker *checker)
 		return;
 	if (cluster->is_from_lists) {
 		checker_note_limit(checker,
-		    "Only one HSM is available. Clients must disable the key availability check to "
-		    "use keys on a single HSM. The inventory can't show that client setting.");
+		    "Only one HSM is available. Clients must disable the key availability "
+		    "check to use keys on a single HSM. The inventory doesn't show "
+		    "whether your clients have disabled the check.");
 		return;
 	}
 	if (!cluster->client.is_known) {
 		checker_note_limit(checker,
-		    "Only one HSM is available. Clients must disable the key availability "
-		    "check to use keys on a single HSM. localhsm couldn't verify that setting, "
-		    "because the client on this host isn't configured for the cluster.");
+		    "Only one HSM is available. Clients must disable the key availability check to "
+		    "use keys on a single HSM. localhsm can't tell whether the check is disabled, "
+		    "because this host's client isn't configured for the cluster.");
 		return;
 	}
 	finding_begin(checker, NULL);

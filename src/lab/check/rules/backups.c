@@ -11,7 +11,8 @@
 #define WEEK (7 * USEC_PER_DAY)
 #define RETENTION_DAYS_MIN 30
 
-#define NEXT_BACKUP "AWS creates the next backup within a day, or as soon as you add an HSM."
+#define NEXT_BACKUP                                                                                \
+	"AWS will create a backup within a day. To trigger a backup immediately, add an HSM."
 
 static bool exists(const struct listed_backup *backup)
 {
@@ -48,7 +49,8 @@ static void report_deletion(struct checker *checker)
 
 	say(checker, " The cluster's newest backup, %s, is scheduled for deletion.",
 	    deleted->backup_id);
-	advise(checker, "Restore the backup before AWS deletes it permanently.");
+	advise(checker,
+	    "Cancel the deletion with restore-backup before AWS deletes the backup permanently.");
 	step_api(checker, "cloudhsmv2", "restore-backup", "--backup-id", deleted->backup_id);
 }
 
@@ -86,8 +88,8 @@ static void examine_without_hsms(struct checker *checker)
 		    "another Region.",
 		    backups->copy.backup_id, day_of(backups->copy.created, date));
 	} else {
-		advise(checker, "You can recover the keys only if they still exist in a clone of "
-				"the cluster or in a backup in another Region.");
+		advise(checker, "To recover the keys, you need either a clone of the cluster or a "
+				"backup in another Region.");
 	}
 }
 
@@ -137,7 +139,8 @@ void rule_backup_age(struct checker *checker)
 	finding_begin(checker, NULL);
 	if (newest > 0)
 		say(checker,
-		    "The newest backup was created on %s, so it doesn't include any later changes.",
+		    "The newest backup was created on %s. Changes made since then aren't backed "
+		    "up.",
 		    day_of(newest, date));
 	else
 		say(checker, "The cluster has no backup.");
@@ -181,8 +184,8 @@ void rule_backup_copy(struct checker *checker)
 	finding_begin(checker, NULL);
 	say(checker, "None of the cluster's backups has been copied to another Region.");
 	advise(checker,
-	    "Use copy-backup-to-region to copy %s to a Region where you are allowed to store your "
-	    "keys.",
+	    "Use copy-backup-to-region to copy %s to another Region. Choose a Region where you are "
+	    "allowed to store your keys.",
 	    exists(&cluster->backups.own) ? cluster->backups.own.backup_id : "a backup");
 }
 
@@ -196,8 +199,8 @@ void rule_backup_copy_age(struct checker *checker)
 		return;
 	finding_begin(checker, NULL);
 	say(checker,
-	    "The newest backup copy in another Region is from %s, so it doesn't include any later "
-	    "changes.",
+	    "The newest backup in another Region was created on %s. Changes made since then aren't "
+	    "backed up outside the cluster's Region.",
 	    day_of(copy->created, date));
 	advise(checker,
 	    "Copy the newest backup to the other Region, and copy new backups there regularly.");

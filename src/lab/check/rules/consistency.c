@@ -57,7 +57,7 @@ void rule_inconsistent_password(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->has_contents)
 		checker_note_limit(checker,
-		    "The inventory can't show whether passwords are the same on all HSMs.");
+		    "The inventory doesn't show whether passwords are the same on all HSMs.");
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
@@ -79,8 +79,8 @@ static void examine_quorum_value(struct checker *checker, enum quorum_service se
 		return;
 	finding_begin(checker, quorum_service_name(service));
 	say(checker,
-	    "The quorum value for the '%s' service is %u on some HSMs, but is lower on others "
-	    "(%s).",
+	    "The quorum value for the '%s' service is %u on some HSMs. The following HSMs have a "
+	    "lower value: %s.",
 	    quorum_service_name(service), cluster->quorum[service],
 	    checker_hsm_names(checker, cluster->quorum_lower_on[service]));
 	repair_quorum_value(checker, service);
@@ -93,7 +93,7 @@ void rule_inconsistent_policy(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->has_contents)
 		checker_note_limit(checker,
-		    "The inventory can't show whether quorum values are the same on all HSMs.");
+		    "The inventory doesn't show whether quorum values are the same on all HSMs.");
 	for (unsigned service = 0; service < QUORUM_VALUES; service++)
 		examine_quorum_value(checker, (enum quorum_service)service);
 	for (size_t i = 0; i < cluster->n_anchors; i++)
@@ -125,8 +125,8 @@ void rule_inconsistent_key(struct checker *checker)
 		if (check_has_ambiguous_label(cluster, &cluster->keys[i]) && n_ambiguous++ == 0)
 			checker_note_limit(checker,
 			    "A key in the inventory has the label 'inconsistent'. That "
-			    "might be its real label, or it might mean that the label "
-			    "differs between HSMs.");
+			    "might be the key's real label, but cloudhsm-cli also prints "
+			    "'inconsistent' when a label differs between HSMs.");
 		if (!cluster->keys[i].is_inconsistent)
 			continue;
 		finding_begin_key(checker, &cluster->keys[i]);
@@ -176,9 +176,9 @@ static void examine_key_access(
 	if (check_count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "The owner can use this key only after logging in to at least two HSMs that "
-		    "have it. That login might fail, because the password for user %s might be "
-		    "different on each of those HSMs.",
+		    "To use this key, the owner must log in to at least two HSMs that have the "
+		    "key. The login might fail, because those HSMs might have different passwords "
+		    "for user %s.",
 		    key->owner);
 		repair_user(checker, owner);
 		return;
@@ -200,7 +200,7 @@ void rule_key_unusable(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->has_contents)
 		checker_note_limit(checker,
-		    "The inventory can't show how many HSMs have a copy of an inconsistent key.");
+		    "The inventory doesn't show how many HSMs have a copy of an inconsistent key.");
 	if (cluster->is_from_lists)
 		return;
 	all_hsms_usable = reached == cluster->serving && !check_hsms_disagree(cluster);

@@ -80,10 +80,11 @@ static bool report_if_nearly_full(
 	if (count * 100 < limit * FULL_PERCENT)
 		return false;
 	finding_begin(checker, NULL);
-	say(checker, "The cluster has %zu %s, and the limit is %zu.", (size_t)count, what,
+	say(checker, "The cluster has %zu %s, out of a maximum of %zu.", (size_t)count, what,
 	    (size_t)limit);
-	advise(
-	    checker, "Delete the %s that you no longer need, or use an additional cluster.", what);
+	advise(checker,
+	    "Delete the %s that you no longer need, or create another cluster for more capacity.",
+	    what);
 	return true;
 }
 

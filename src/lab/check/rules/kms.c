@@ -101,7 +101,7 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 		    "First fix the reported problems with the kmsuser account. " NEXT_CHECK);
 		return;
 	}
-	advise(checker, "Reconnect the key store, unless it was disconnected for maintenance.");
+	advise(checker, "If you didn't disconnect the key store on purpose, reconnect it.");
 	/*
 	 * A saved inventory doesn't show whether KMS has the current password, so always reset it.
 	 */
@@ -183,7 +183,7 @@ static void examine_connection(struct checker *checker, const struct listed_key_
 
 	if (cluster->is_from_lists)
 		checker_note_limit(checker,
-		    "The inventory can't show whether KMS has the current password for kmsuser.");
+		    "The inventory doesn't show whether KMS has the current password for kmsuser.");
 	if (inventory_shows(cluster, SHOWN_HSMS) && !has_hsms(cluster)) {
 		finding_begin(checker, store->id);
 		say(checker, "The key store is CONNECTED, but no HSM is reachable. The KMS keys in "
@@ -300,7 +300,7 @@ void rule_kms_key(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->n_key_stores > 0)
 		checker_note_limit(
-		    checker, "The inventory can't show which HSM key backs each KMS key.");
+		    checker, "The inventory doesn't show which HSM key backs each KMS key.");
 	for (size_t i = 0; cluster->has_contents && has_hsms(cluster) && i < cluster->n_kms_keys;
 	     i++)
 		examine_kms_key(checker, &cluster->kms_keys[i], reached);

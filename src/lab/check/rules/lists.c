@@ -101,8 +101,9 @@ static void note_unlisted_users(struct checker *checker)
 			continue;
 		if (strcmp(user->name, KMS_USER) == 0)
 			checker_note_limit(checker,
-			    "The inventory doesn't include the keys of kmsuser. While a key store "
-			    "is connected, only KMS knows that user's password.");
+			    "The inventory doesn't include the keys of kmsuser. Listing "
+			    "those keys requires the password for kmsuser, which only KMS "
+			    "knows while the key store is connected.");
 		else
 			checker_note_missing(checker, user->name,
 			    pool_format(&checker->scratch,
@@ -112,9 +113,9 @@ static void note_unlisted_users(struct checker *checker)
 	}
 	if (cluster->lists.relies_on_admin)
 		checker_note_limit(checker,
-		    "The inventory has no 'key list' output for some users. localhsm "
-		    "assumes that these users own no keys, because none of them appears "
-		    "as an owner in the admin's 'key list' output.");
+		    "The inventory has no 'key list' output for some users. The admin's "
+		    "'key list' output shows no keys that belong to these users, so "
+		    "localhsm assumes that they own none.");
 	checker->rule = RULE_MISSING_LIST;
 }
 

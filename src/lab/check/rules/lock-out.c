@@ -76,7 +76,9 @@ void rule_admins_locked(struct checker *checker)
 				      "HSM, so you can't make cluster-wide changes to users."
 				    : "Every admin is locked, so nobody can manage users.");
 	if (admin && refused_on(cluster, admin) != cluster->serving)
-		say(checker, " Admin %s has an unlocked account on every HSM except %s.",
+		say(checker,
+		    " The account of admin %s is locked or missing on %s, but is usable on the "
+		    "other HSMs.",
 		    admin->name, checker_hsm_names(checker, refused_on(cluster, admin)));
 	if (checker->repairs.helped)
 		repair_user(checker, checker->repairs.helped);
@@ -94,8 +96,8 @@ void rule_admin_password(struct checker *checker)
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "Every admin who isn't locked has had a password change that didn't reach all "
-		     "HSMs. If their passwords now differ between HSMs, you can't make "
+	say(checker, "A password change failed to reach all HSMs for every admin who can still log "
+		     "in. If those admins' passwords now differ between HSMs, you can't make "
 		     "cluster-wide changes to users.");
 	repair_user(checker, admin);
 }
@@ -127,7 +129,8 @@ void rule_one_admin(struct checker *checker)
 		say(checker, "User %s is the only admin who is not locked.", only->name);
 	else
 		say(checker, "User %s is the only admin who exists on all HSMs.", only->name);
-	say(checker, " If the password is lost or the account is locked, nobody can manage users.");
+	say(checker, " If this admin loses the password or is locked out, nobody will be able to "
+		     "manage users.");
 	if (other)
 		repair_user(checker, other);
 	else

@@ -70,6 +70,11 @@ static void report_lock_out(struct checker *checker)
 
 void rule_mtls_anchor(struct checker *checker)
 {
+	static const struct expiry_messages messages = {
+	    "A mutual TLS trust anchor is missing from the inventory or can't be parsed.",
+	    "Mutual TLS is enforced, and a trust anchor has expired.",
+	    "Mutual TLS is enforced, and a trust anchor is about to expire.",
+	};
 	const struct inventory *cluster = checker->cluster;
 
 	if (!checker_require(checker, SHOWN_MTLS | SHOWN_ANCHORS) ||
@@ -91,8 +96,7 @@ void rule_mtls_anchor(struct checker *checker)
 			    checker_hsm_names(checker, cluster->serving & ~anchor->held_by));
 			advise(checker, "As an admin, register the trust anchor again while all "
 					"HSMs are reachable.");
-		} else if (finding_begin_if_expiring(
-			       checker, "A required mutual TLS trust anchor", anchor->expires)) {
+		} else if (finding_begin_if_expiring(checker, &messages, anchor->expires)) {
 			advise(checker, REPLACE_ANCHOR);
 		}
 	}
@@ -139,25 +143,25 @@ void rule_mtls_client(struct checker *checker)
 	if (locked)
 		advise(checker,
 		    " After you install the certificate, user %s won't be able to log in. That "
-		    "user's account is locked on an HSM (%s) that the client can't currently "
-		    "reach. The lock will block logins as soon as the client can connect to that "
-		    "HSM.",
+		    "user's account is locked on the following HSMs: %s. The lock has no effect "
+		    "yet, because the client can't connect to those HSMs.",
 		    locked->name, checker_hsm_names(checker, locked->locked_on));
 }
 
 static void examine_client_certificate(
-    struct checker *checker, const char *kind, int64_t expires, const char *advice)
+    struct checker *checker, const char *message, int64_t expires, const char *advice)
 {
+	const struct expiry_messages messages = {.expiring = message};
+
 	/*
 	 * Skip a certificate that has already expired. If the HSMs reject it, the mtls-client rule
 	 * reports that.
 	 */
-	if (expires <= checker->cluster->now || !finding_begin_if_expiring(checker,
-						    pool_format(&checker->scratch, "%s in %s", kind,
-							checker->cluster->client_certificate.path),
-						    expires))
+	if (expires <= checker->cluster->now ||
+	    !finding_begin_if_expiring(checker, &messages, expires))
 		return;
-	say(checker, " After that date, the HSMs will reject this host's mutual TLS connections.");
+	say(checker, " After the certificate expires, the HSMs will reject this host's mutual TLS "
+		     "connections.");
 	advise(checker, "%s " INSTALL_CERTIFICATE, advice);
 }
 
@@ -171,9 +175,14 @@ void rule_mtls_client_expiry(struct checker *checker)
 	if (cluster->is_from_lists)
 		checker_note_limit(checker,
 		    "The inventory doesn't include the mutual TLS certificates of your clients.");
-	examine_client_certificate(checker, "The client certificate",
+	examine_client_certificate(checker,
+	    pool_format(&checker->scratch, "The client certificate in %s is about to expire.",
+		cluster->client_certificate.path),
 	    cluster->client_certificate.expires, "Issue a new client certificate.");
-	examine_client_certificate(checker, "An intermediate or root CA certificate",
+	examine_client_certificate(checker,
+	    pool_format(&checker->scratch,
+		"An intermediate or root CA certificate in %s is about to expire.",
+		cluster->client_certificate.path),
 	    cluster->client_certificate.ca_expires,
 	    "Renew the CA certificate, and create a new certificate chain for the client.");
 }

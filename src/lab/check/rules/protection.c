@@ -25,8 +25,8 @@ void rule_no_quorum(struct checker *checker)
 	else
 		say(checker,
 		    "Managing users requires %u approvals, but changing a quorum value requires "
-		    "only %u. A group of admins that is too small to manage users could therefore "
-		    "lower the quorum for user management.",
+		    "only %u. The smaller group of admins could therefore bypass the quorum for "
+		    "user management by lowering its value.",
 		    value, quorum[QUORUM_QUORUM]);
 	/*
 	 * Don't offer to set a quorum unless there is a spare approver, because losing one admin
@@ -89,7 +89,8 @@ void rule_admin_mfa(struct checker *checker)
 			    "The inventory doesn't show whether every admin uses MFA.");
 		} else if (user->role == ROLE_ADMIN && !user->mfa) {
 			finding_begin(checker, user->name);
-			say(checker, "This admin can log in with only a password.");
+			say(checker,
+			    "This admin doesn't use MFA, so a password is enough to log in.");
 			advise(checker,
 			    "Enable MFA with 'user change-mfa token-sign'. After that, scripts can "
 			    "no longer log in as this admin with CLOUDHSM_PIN.");
@@ -306,8 +307,8 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 		    "exports that use wrapping key %s.",
 		    checker_key_name(checker, keys.untrusted));
 	else if (!keys.trusted || keys.trusted == key)
-		advise(checker, " No repair command is shown, because the owner has no trusted AES "
-				"key to wrap this key with. Setting 'wrap-with-trusted' to true "
+		advise(checker, " No repair command is shown, because the key's owner doesn't have "
+				"a trusted AES wrapping key. Setting 'wrap-with-trusted' to true "
 				"now would prevent the owner from exporting the key.");
 	return !keys.untrusted && keys.trusted && keys.trusted != key;
 }
@@ -321,8 +322,9 @@ static void examine_extractable(struct checker *checker, const struct key_record
 	say(checker, "The owner can export this key from the cluster by wrapping it with any key, "
 		     "including a key that isn't trusted.");
 	if (advise_change(checker, key,
-		"If you don't need to export the key with untrusted or temporary wrapping keys, "
-		"set its 'wrap-with-trusted' attribute to true. " IRREVERSIBLE) &&
+		"To allow exports only with trusted wrapping keys, set the key's "
+		"'wrap-with-trusted' attribute to true. Don't do this if you need to export the "
+		"key with an untrusted or temporary wrapping key. " IRREVERSIBLE) &&
 	    keeps_exports_working(checker, key) && allows_irreversible_repair(checker, key, true))
 		repair_add_key_step(checker, key, "wrap-with-trusted", "true");
 }
@@ -359,8 +361,8 @@ static void report_usage(struct checker *checker, const struct key_record *key,
 		    "user can therefore obtain other keys in plaintext.",
 		    checker_key_name(checker, paired));
 	if (trusted)
-		say(checker, " Because the wrapping key is trusted, even keys that have "
-			     "'wrap-with-trusted' set to true can be revealed.");
+		say(checker, " Setting 'wrap-with-trusted' to true doesn't protect a key from this "
+			     "attack, because the wrapping key is trusted.");
 	(void)advise_change(checker, key,
 	    "Find out which of the 'wrap' and 'decrypt' attributes your applications need. Set the "
 	    "unneeded attribute to false with 'key set-attribute'. No repair command is shown, "
@@ -440,8 +442,8 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 		(void)advise_change(checker, key,
 		    "First make sure that the key has an unwrap template, or set its 'unwrap' "
 		    "attribute to false. Then set its 'modifiable' attribute to false. No repair "
-		    "command is shown, because making the key unmodifiable now would prevent you "
-		    "from changing its 'unwrap' attribute.");
+		    "command is shown, because you can't change the 'unwrap' attribute after you "
+		    "make the key unmodifiable.");
 	} else if (!can_export) {
 		if (advise_change(checker, key,
 			"Set the key's 'modifiable' attribute to false. " IRREVERSIBLE) &&
@@ -476,17 +478,18 @@ static void examine_unwrap(struct checker *checker, const struct key_record *key
 	if (key_is_from_lists(key)) {
 		checker_note_limit(
 		    checker, pool_format(&checker->scratch,
-				 "Trusted key %s can unwrap keys, but the inventory can't show "
-				 "whether it has an unwrap template. Check its CKA_UNWRAP_TEMPLATE "
-				 "attribute with PKCS #11.",
+				 "Trusted key %s can unwrap keys, but the inventory doesn't show "
+				 "whether the key has an unwrap template. Check its "
+				 "CKA_UNWRAP_TEMPLATE attribute with PKCS #11.",
 				 checker_key_name(checker, key)));
 		return;
 	}
 	finding_begin_key(checker, key);
 	say_trusted(checker, key);
 	say(checker, " This key can unwrap other keys, but has no unwrap template. Without a "
-		     "template, a user can wrap a key and then unwrap it with 'wrap-with-trusted' "
-		     "set to false. The new copy can then be exported with any wrapping key.");
+		     "template, a user can wrap and unwrap a protected key to create a copy that "
+		     "has 'wrap-with-trusted' set to false. The new copy can then be exported with "
+		     "any wrapping key.");
 	advise(checker, "Use PKCS #11 to create a replacement key whose CKA_UNWRAP_TEMPLATE sets "
 			"CKA_WRAP_WITH_TRUSTED to true. Alternatively, if you never need to unwrap "
 			"with this key, set its 'unwrap' attribute to false.");
@@ -503,8 +506,8 @@ static void examine_transport(struct checker *checker, const struct key_record *
 	if (!key_knows(key, ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) || !plan_is_transport_key(key))
 		return;
 	finding_begin_key(checker, key);
-	say(checker, "The key's label and ID show that a migration script created it as a "
-		     "temporary wrapping key.");
+	say(checker, "The key's label and ID identify it as a temporary wrapping key from a "
+		     "migration script.");
 	if (may_be_false(checker->cluster, key, ATTR_DESTROYABLE)) {
 		advise(checker,
 		    "The key can't be deleted while its 'destroyable' attribute is false.");

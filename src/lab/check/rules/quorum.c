@@ -17,12 +17,8 @@ static enum rule_id classify_quorum(const struct approvers *approvers, bool is_o
 	return is_of_key ? RULE_KEY_QUORUM_NO_SPARE : RULE_QUORUM_NO_SPARE;
 }
 
-/*
- * Describes a quorum's approvers in the finding's message. 'operation' is a noun phrase that
- * names what the quorum protects.
- */
-static void describe_approvers(
-    struct checker *checker, const char *operation, const struct approvers *approvers)
+/* Describes a quorum's approvers. The finding's message must already state the quorum value. */
+static void describe_approvers(struct checker *checker, const struct approvers *approvers)
 {
 	const struct inventory_user *unregistered = approvers->first_unregistered;
 	const struct inventory_user *locked = approvers->first_locked,
@@ -31,14 +27,10 @@ static void describe_approvers(
 	    approvers->ready + (approvers_suffice(approvers) ? 0 : approvers->locked);
 
 	if (count == 0)
-		say(checker,
-		    "The quorum for %s requires %u approvals, but there are no eligible approvers.",
-		    operation, approvers->value);
+		say(checker, " No user is eligible to approve requests.");
 	else
-		say(checker,
-		    "The quorum for %s requires %u approvals, and only %zu user%s can approve "
-		    "requests.",
-		    operation, approvers->value, count, plural(count, "", "s"));
+		say(checker, " The quorum has only %zu eligible approver%s.", count,
+		    plural(count, "", "s"));
 	if (checker->rule == RULE_QUORUM_NO_SPARE || checker->rule == RULE_KEY_QUORUM_NO_SPARE)
 		say(checker,
 		    " If one approver becomes unavailable, the quorum can no longer be met.");
@@ -48,10 +40,12 @@ static void describe_approvers(
 		say(checker, " localhsm accepts approvals from locked users, but AWS might not.");
 	if (unregistered)
 		say(checker,
-		    approvers->unregistered > 1
-			? " Several users, including %s, haven't registered a signing key%s."
-			: " User %s hasn't registered a signing key%s.",
-		    unregistered->name, unregistered->quorum_on != 0 ? " on all HSMs" : "");
+		    unregistered->quorum_on != 0
+			? " The signing key of user %s is missing from some HSMs."
+			: " User %s hasn't registered a signing key.",
+		    unregistered->name);
+	if (approvers->unregistered > 1)
+		say(checker, " At least one other user also needs to register a signing key.");
 	if (absent)
 		say(checker, " Some HSMs don't accept approvals from user %s.", absent->name);
 }
@@ -75,10 +69,12 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 		    "register'.",
 		    approvers->first_unregistered->name);
 	else if (locked && can_repair)
-		advise(checker, "Ask an admin to set a new password for user %s.%s", locked->name,
+		advise(checker,
 		    locked->quorum && !locked->mfa
-			? ""
-			: " That user must then register a signing key.");
+			? "Ask an admin to set a new password for user %s."
+			: "Ask an admin to set a new password for user %s. That user must then "
+			  "register a signing key.",
+		    locked->name);
 	else if (absent && !absent->spread.is_deleted && can_repair)
 		advise(checker,
 		    "Fix the reported inconsistencies, so that all HSMs accept approvals from user "
@@ -122,11 +118,10 @@ static void downgrade_if_uncertain(struct checker *checker, enum quorum_service 
 	if (!approvers_suffice(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
-	say(checker, " Some HSMs are missing an approver's account or signing key. If those HSMs "
-		     "require quorum approval, they will reject the operation. However, they might "
-		     "not require approval, because each HSM stores its own quorum value.");
-	checker_note_limit(
-	    checker, "The inventory can't show the quorum value of each individual HSM.");
+	say(checker, " Some HSMs are missing an approver's account or signing key. Those HSMs will "
+		     "reject any operation that needs that user's approval. However, each HSM "
+		     "stores its own quorum value, so those HSMs might not require any approvals.");
+	checker_note_limit(checker, "The inventory doesn't show each HSM's own quorum value.");
 }
 
 void rule_service_quorum(struct checker *checker)
@@ -142,10 +137,9 @@ void rule_service_quorum(struct checker *checker)
 		if (classify_quorum(&approvers, false) != checker->rule)
 			continue;
 		finding_begin(checker, quorum_service_name(service));
-		describe_approvers(checker,
-		    pool_format(
-			&checker->scratch, "the '%s' service", quorum_service_name(service)),
-		    &approvers);
+		say(checker, "The quorum for the '%s' service requires %u approvals.",
+		    quorum_service_name(service), approvers.value);
+		describe_approvers(checker, &approvers);
 		if (checker->rule == RULE_QUORUM_UNMET && cluster->is_from_lists)
 			downgrade_if_uncertain(checker, service);
 		if (!advise_existing(checker, &approvers))
@@ -177,7 +171,11 @@ static void examine_key(struct checker *checker, const struct key_record *key)
 	if (worse->is_presumed || classify_quorum(worse, true) != checker->rule)
 		return;
 	finding_begin_key(checker, key);
-	describe_approvers(checker, worse == &users ? "using the key" : "managing the key", worse);
+	say(checker,
+	    worse == &users ? "Using the key requires %u quorum approvals."
+			    : "Managing the key requires %u quorum approvals.",
+	    worse->value);
+	describe_approvers(checker, worse);
 	if (advise_existing(checker, worse))
 		return;
 	if (approvers_could_suffice(&managers))

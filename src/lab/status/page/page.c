@@ -201,7 +201,7 @@ static void put_location_and_time(
 
 	page_quote(page, location);
 	page_put(page, PAGE_NOTE, " at %s UTC%s", time_format(status->now, "%Y-%m-%d %H:%M", now),
-	    status->clock_offset != 0 ? " (simulated time, which differs from this machine's clock)"
+	    status->clock_offset != 0 ? " (this is the simulated time, not this machine's time)"
 				      : "");
 }
 
@@ -219,9 +219,10 @@ static void put_twins(struct page *page, const struct status *status)
 		if (count++ == 0)
 			page_section(page, "twins");
 		status_page_say_cluster(page, &status->clusters[i]);
+		page_say(page, ": ");
 		page_put(page, PAGE_PARAGRAPH,
-		    ": This cluster is a local replica (twin) of a real cluster, and has only "
-		    "dummy keys. This page doesn't show the state of the real cluster.");
+		    "This cluster is a local replica (twin) of a real cluster, and has only dummy "
+		    "keys. This page doesn't show the state of the real cluster.");
 	}
 	if (count > 0)
 		page_end_section(page);

@@ -123,7 +123,7 @@ void status_page_tokens(struct page *page, const struct status *status)
 		if (token->is_sdk3) {
 			page_put(page, PAGE_CELL, "%u", token->approvals);
 			page_put(page, PAGE_CELL,
-			    "This token is kept until the HSM needs space for new tokens");
+			    "The HSM keeps this quorum token until it needs space for new tokens");
 		} else {
 			page_put(page, PAGE_CELL, "Approvals are stored in the quorum token file");
 			put_time(page, token->expires);
