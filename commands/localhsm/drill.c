@@ -50,14 +50,14 @@ enum option {
 /* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
 static const struct option_choice verdicts[] = {
     {"recovered", "The drill passes only if the command always succeeds on the first attempt"},
-    {"stuck", "The drill passes only if the command always produces the correct result, either on "
-	      "the first attempt or on a rerun"},
+    {"stuck",
+	"The drill fails if the command produces a wrong result, hangs, or fails again when rerun"},
     {"silent", "The drill fails if the command produces a wrong result, causes damage, or hangs"},
     {"lost", "The drill fails only if key material is lost"},
     {"never", "The drill reports problems, but doesn't fail because of them"},
 };
 static_assert(ARRAY_LENGTH(verdicts) == DRILL_VERDICTS - DRILL_RECOVERED + 1,
-    "read_fail_on() maps each choice to a verdict");
+    "Each --fail-on choice must have a matching value in enum drill_verdict");
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
 
@@ -84,35 +84,35 @@ static const struct option_spec options[] = {
 	.min = 1,
 	.max = JOBS_MAX,
 	.default_text = "the number of processors",
-	.help = "The number of trials to run in parallel"},
+	.help = "The number of test cases (trials) to run in parallel"},
     [OPT_ALL] = {.name = "all",
 	.type = OPTION_FLAG,
-	.help = "Test every request. By default, if the command repeats an operation many times, "
-		"the drill tests only the first, middle, and last occurrences"},
+	.help = "Test every request. By default, when the command sends many requests of one type, "
+		"the drill tests only the first, middle, and last of them"},
     [OPT_ONLY] = {.name = "only",
 	.type = OPTION_STRING,
 	.metavar = "TRIAL",
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Run only the named trial, and show the command's output. To run several trials, "
-		"separate their names with commas"},
+	.help = "Run only the specified test case (trial), and show the command's output. To run "
+		"several trials, separate their names with commas"},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
 	.default_text = "silent",
-	.help = "Choose which test results make the drill fail with exit status 1. The drill fails "
-		"if any test case has the specified result or a more severe one"},
+	.help = "Choose which test results make the drill fail with exit status 1. More severe "
+		"results also make the drill fail"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
-	.help = "Stop as soon as one trial fails"},
+	.help = "Stop as soon as one test case fails"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
 	.default_text =
-	    "10 minutes for a run without faults; otherwise based on that run's duration",
+	    "10 minutes for runs without faults; calculated automatically for other runs",
 	.help = "The time limit for each run of the command, such as 90s or 10m. A number without "
-		"a unit means seconds. By default, a run with a fault can take 10 times as long as "
-		"a run without faults, plus 10 seconds. If the command sleeps, the drill extends "
-		"this default limit by the length of the longest sleep, up to about a minute"},
+		"a unit means seconds. For runs with a fault, the default limit is 10 times the "
+		"command's normal running time, plus 10 seconds. If the command sleeps, its "
+		"longest sleep (up to about a minute) doesn't count toward the default limit"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -127,7 +127,7 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Test a single API call, and fail only if key material is lost",
 	"drill --fail-on lost -- localhsm kms create-key"},
-    {"Reproduce one trial, and show the command's output",
+    {"Reproduce one test case, and show the command's output",
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
 };
 
@@ -418,52 +418,52 @@ static void write_details(struct bytes *text)
 	    "The 'lost-write' fault makes one HSM report success without storing the change. The "
 	    "'lost-answer' fault applies the change, but drops the response. The 'throttled' fault "
 	    "throttles the request. The 'killed' fault kills the command right after the change "
-	    "takes effect. An AWS API call that changes a resource is tested only with "
-	    "'lost-answer', 'throttled', and 'killed'. Requests that don't change anything are "
-	    "tested only with 'unreachable' and 'throttled'. These requests include logging in, "
-	    "listing keys, and wrapping keys.",
+	    "takes effect. AWS API calls that change a resource are tested with three faults: "
+	    "'lost-answer', 'throttled', and 'killed'. Read-only requests are tested with two "
+	    "faults: 'unreachable' and 'throttled'. Logging in, listing keys, and wrapping keys "
+	    "all count as read-only requests.",
 
 	    "localhsm makes assumptions about undocumented AWS behavior. The drill adds a test "
-	    "case for each assumption that the command relies on. This test case, named "
-	    "'guess:NAME', shows what happens if the assumption is wrong. The report lists "
-	    "problems from these trials separately.",
+	    "case for each of these assumptions that affects your command. This test case, named "
+	    "'guess:NAME', shows what happens if the assumption is wrong. The report has a "
+	    "separate section for the problems that these test cases find.",
 
-	    "If the command handles a fault without causing damage, the drill repeats the trial "
-	    "with several variations. A suffix in the trial's name identifies each variation. An "
-	    "uppercase suffix is the name of an assumption that localhsm makes about AWS. In that "
-	    "variation, the drill injects the fault while simulating that the assumption is wrong. "
-	    "In the '+at-once' variation, the drill reruns the failed command immediately, while "
-	    "background operations are still in progress. In the '+rerun' variation, the drill "
-	    "runs the command twice, and injects a fault into a read request during the second "
-	    "run.",
+	    "If the command survives a fault without causing damage, the drill runs several "
+	    "variations of that test case (trial). A suffix in the trial's name identifies each "
+	    "variation. An uppercase suffix is the name of an assumption that localhsm makes about "
+	    "AWS. That variation tests how the command handles the fault if the assumption is "
+	    "wrong. In the '+at-once' variation, the drill reruns the failed command immediately, "
+	    "while background operations are still in progress. In the '+rerun' variation, the "
+	    "drill runs the command twice, and injects a fault into a read request during the "
+	    "second run.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
-	    "hours so that background operations, such as key synchronization, can finish. Before "
-	    "the drill checks the final state, it advances the clock again, so that every run ends "
-	    "twelve simulated hours after it began. A command that makes no changes for an "
-	    "unusually long time might be waiting for key synchronization. In that case, the drill "
-	    "advances the clock by six minutes. New HSMs and clusters are ready immediately unless "
-	    "you run 'localhsm set lag realistic' before the drill.",
+	    "hours so that background operations, such as key synchronization, can finish. The "
+	    "drill advances the clock again before checking the final state, so every run lasts "
+	    "twelve simulated hours. If the command makes no changes for an unusually long time, "
+	    "the drill assumes that it is waiting for key synchronization, and advances the clock "
+	    "by six minutes. New HSMs and clusters are ready immediately unless you run 'localhsm "
+	    "set lag realistic' before the drill.",
 
 	    "The drill reports a key as lost if a fault causes the command to destroy the last "
-	    "copy of the key. Some commands export keys and then delete them. For such a command, "
-	    "the drill reports a lost key if a fault causes the command to export fewer keys than "
-	    "usual. The drill also notes which files the command normally writes in the working "
-	    "directory. A trial fails if the command reports success but one of those files is "
-	    "missing or empty.",
+	    "copy of the key. Some commands export keys and then delete them. If a fault causes "
+	    "such a command to export fewer keys than usual, the drill reports a lost key. The "
+	    "drill also notes which files the command normally writes in the working directory. If "
+	    "one of those files is missing or empty after the command reports success, the test "
+	    "case fails.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
-	    "drill searches for the password in the files that it copied for the command, in the "
-	    "command's temporary files, and in the last lines of the command's output. The drill "
-	    "also considers a password safe if you passed it to the command in an argument or an "
-	    "environment variable. Some commands store an admin's password elsewhere, such as in a "
-	    "secrets manager. The drill can't find such a password, and says so in the report. To "
-	    "determine whether that admin is locked out, the drill checks whether the command's "
-	    "last login attempt succeeded.",
+	    "drill searches for the password in the command's private copies of your directories, "
+	    "its temporary files, and the last lines of its output. The drill also considers a "
+	    "password safe if you passed it to the command in an argument or an environment "
+	    "variable. Some commands store an admin's password elsewhere, such as in a secrets "
+	    "manager. The drill can't find such a password, and says so in the report. The drill "
+	    "then uses the result of the command's last login attempt to decide whether that admin "
+	    "is locked out.",
 
-	    "Each trial has a private copy of your simulated AWS account, client configuration, "
-	    "working directory, home directory, and script directory. The script directory is the "
-	    "location of the script that you are testing. All trials share the rest of the file "
+	    "Each test case (trial) has a private copy of your simulated AWS account and client "
+	    "configuration. It also has copies of the working directory, your home directory, and "
+	    "the directory that contains your script. All trials share the rest of the file "
 	    "system, and changes to it are not undone. For example, the drill doesn't copy /etc, "
 	    "/var, or the directories of other scripts that your script calls. If the system "
 	    "allows mount namespaces, each private copy appears at the same path as the original, "
@@ -473,16 +473,16 @@ static void write_details(struct bytes *text)
 	    "containers. In those environments, the command runs in a copy of the working "
 	    "directory, and the drill rewrites paths in its arguments and environment to point to "
 	    "the copies. Without mount namespaces, the drill copies only part of your home "
-	    "directory and your script's directory. It copies up to about 500 small files from "
-	    "each directory, starting at the top level. The command can read the remaining files, "
-	    "but must not change them. The drill uses Landlock, a Linux security feature, to "
-	    "prevent the command from writing to your original files or connecting to your own "
-	    "'localhsm serve' process. If Landlock is not available, the drill checks your files "
-	    "after each run, and stops if one has changed. This check covers all files in the "
-	    "working directory, and the first 20,000 files in each of the other directories that "
-	    "the drill copies. Landlock can't block changes to file permissions. To detect such "
-	    "changes, the drill checks the first 2,000 files in each protected directory after "
-	    "every run.",
+	    "directory and your script's directory. From each of these directories, it copies "
+	    "about 500 small files at most, starting with the top-level files. The command can "
+	    "read the files that weren't copied, but writing to them causes an error. The drill "
+	    "uses Landlock, a Linux security feature, to prevent the command from writing to your "
+	    "original files or connecting to your own 'localhsm serve' process. If Landlock is not "
+	    "available, the drill checks your files after each run, and stops if one has changed. "
+	    "The drill checks every file in the working directory, and up to 20,000 files in each "
+	    "of the other copied directories. Landlock can't block changes to file permissions. "
+	    "After every run, the drill therefore checks the permissions of up to 2,000 files in "
+	    "each protected directory.",
 
 	    "The drill doesn't inject faults into signing operations on an HSM. It also doesn't "
 	    "inject faults into CloudHSM Classic (Luna) appliances, or into localhsm's own "
@@ -509,10 +509,10 @@ const struct command command_drill = {
     .description =
 	"Tests whether a command leaves your users, keys, and clusters in the correct state when "
 	"something goes wrong. Put -- before the command.\n\n"
-	"The drill first runs the command twice without faults to establish a baseline. It then "
-	"runs a series of test cases, called trials. Each trial injects one fault into one "
-	"request, reruns the command if it fails, and compares the final state with the "
-	"baseline.\n\n"
+	"The drill first runs the command twice without faults, and records the final state as the "
+	"expected result (the baseline). It then runs a series of test cases, called trials. Each "
+	"trial injects one fault into one request, reruns the command if it fails, and compares "
+	"the final state with the baseline.\n\n"
 	"Every run starts from a private copy of your simulated AWS account, and has no access to "
 	"your AWS credentials. The drill also copies the working directory, your home directory, "
 	"and the directory of the script that you are testing. If the command changes files in any "
@@ -522,15 +522,15 @@ const struct command command_drill = {
 	"Each trial has one of five results. The result 'same' means that the command succeeded, "
 	"and the final state is the same as after a run without faults. The result 'recovered' "
 	"means that the command failed, but a rerun produced the correct state. The result 'stuck' "
-	"means that the command failed twice in a row or timed out. The result 'silent' means a "
-	"silent failure: the command reported success, but the final state is wrong. A missing or "
-	"empty output file also counts as a silent failure. The result 'lost' means that the "
-	"command destroyed the last copy of a key.\n\n"
+	"means that the command timed out, or that it failed and a rerun also failed. The result "
+	"'silent' means a silent failure: the command reported success, but the final state is "
+	"wrong. A missing or empty output file also counts as a silent failure. The result 'lost' "
+	"means that the command destroyed the last copy of a key.\n\n"
 	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. A 'stuck' "
-	"result counts as a failure only if the command timed out or caused damage. Examples of "
-	"damage are a duplicate key, a deleted user, and a lost password. The drill also exits "
-	"with status 1 if a baseline run fails, or if the drill was unable to inject faults into "
-	"the command's requests.",
+	"result also makes the drill fail if the command timed out or caused damage. Examples of "
+	"damage are a duplicate key, a deleted user, and a lost password. The exit status is also "
+	"1 if the command fails before any fault is injected, or if the drill can't inject its "
+	"faults.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

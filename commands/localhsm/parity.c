@@ -41,12 +41,12 @@ static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED,
-	.help = "File that contains the output of localhsm's probe script from a real cluster"},
+	.help = "The output file from running localhsm's probe script on a real cluster"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Show where localhsm's responses differ from a real cluster's recorded responses",
+    {"Compare localhsm with responses that were recorded on a real cluster",
 	"parity recording.jsonl"},
     {"Format the differences as Markdown for a bug report",
 	"parity recording.jsonl --output markdown"},
@@ -280,8 +280,9 @@ const struct command command_parity = {
 	"- too strict: The step failed in localhsm, but succeeded on the real cluster.\n"
 	"- lenient: The step succeeded in localhsm, but failed on the real cluster.\n"
 	"- not compared: The step couldn't be compared, for example because it timed out.\n\n"
-	"localhsm makes assumptions about undocumented AWS behavior. The report shows whether the "
-	"real cluster's output confirms or contradicts each assumption, or is inconclusive.\n\n"
+	"localhsm makes assumptions about undocumented AWS behavior. The report shows which of "
+	"these assumptions the real cluster confirmed, which it refuted, and which are still "
+	"unconfirmed.\n\n"
 	"If you run the probe script against localhsm instead of a real cluster, the report is "
 	"labeled as a self-check. The results of a self-check don't show how AWS behaves.\n\n"
 	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",

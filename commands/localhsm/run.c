@@ -65,7 +65,7 @@ static const struct option_spec options[] = {
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
 	.default_text = "FIPS",
-	.help = "Whether the temporary cluster that --crypto-user creates runs in FIPS mode"},
+	.help = "The FIPS mode of the temporary cluster that is created by --crypto-user"},
     [OPT_FRESH] = {.name = "fresh",
 	.type = OPTION_FLAG,
 	.help = "Use a new, empty simulated AWS account, and delete it when the command exits"},
@@ -81,9 +81,10 @@ static const struct option_spec options[] = {
 	.help = "Load this snapshot before the command starts. Implies --fresh"},
     [OPT_STRICT] = {.name = "strict",
 	.type = OPTION_FLAG,
-	.help = "Turn on strict mode. By default, localhsm accepts a few requests that fail on "
-		"AWS. In strict mode, those requests fail in localhsm too. Implies --fresh. To "
-		"create resources for the command, add --crypto-user, --apply, or --snapshot"},
+	.help =
+	    "Turn on strict mode. By default, localhsm accepts a few requests that fail on AWS. In "
+	    "strict mode, those requests fail in localhsm too. Implies --fresh. The command starts "
+	    "with an empty simulated account unless you add --crypto-user, --apply, or --snapshot"},
     [OPT_NETWORK] = {.name = "network",
 	.type = OPTION_FLAG,
 	.help = "Let the command use the network"},
@@ -123,12 +124,12 @@ static int check(const struct args *args, struct error *err)
 {
 	if (!args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_MODE))
 		return error_raise(err, ERR_USAGE,
-		    "'--mode' requires '--crypto-user <NAME:PASSWORD>'. The FIPS mode applies only "
-		    "to the temporary cluster that '--crypto-user' creates");
+		    "'--mode' requires '--crypto-user <NAME:PASSWORD>'. '--mode' sets the FIPS "
+		    "mode of the temporary cluster that '--crypto-user' creates");
 	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_APPLY))
 		return error_raise(err, ERR_USAGE,
-		    "'--crypto-user' can't be used with '--apply'. Declare the cluster and its "
-		    "users in the file instead");
+		    "'--crypto-user' can't be used with '--apply'. Describe the cluster and its "
+		    "users in the JSON file that you pass to '--apply'");
 	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_SNAPSHOT))
 		return error_raise(err, ERR_USAGE,
 		    "'--crypto-user' can't be used with '--snapshot'. Create the user before you "
@@ -404,13 +405,13 @@ const struct command command_run = {
 	"Runs a command, such as a test suite or an admin script, so that it uses localhsm instead "
 	"of AWS. Put -- before the command. The command is executed directly, without a shell. "
 	"localhsm doesn't save the command's arguments in its own command history.\n\n"
-	"By default, the command uses your simulated AWS account, which localhsm calls an estate. "
-	"The account is created if it doesn't exist. The options --crypto-user, --apply, "
-	"--snapshot, --strict, and --fresh create a temporary account and client configuration "
-	"instead. The command then has no access to your own simulated account. To speed up "
-	"logins, the temporary account uses weaker password hashing. The temporary account is "
-	"deleted when the command exits. If you specify both --snapshot and --apply, the snapshot "
-	"is loaded first.\n\n"
+	"By default, the command uses your simulated AWS account (called an estate in localhsm). "
+	"The account is created if it doesn't exist. If you specify --crypto-user, --apply, "
+	"--snapshot, --strict, or --fresh, the command uses a temporary account and client "
+	"configuration instead. The command then has no access to your own simulated account. To "
+	"speed up logins, the temporary account uses weaker password hashing. The temporary "
+	"account is deleted when the command exits. If you specify both --snapshot and --apply, "
+	"the snapshot is loaded first.\n\n"
 	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. If you specify "
 	"exactly one crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's "
 	"credentials. To choose the password for the user 'admin', set LOCALHSM_ADMIN_PASSWORD. "
@@ -419,10 +420,11 @@ const struct command command_run = {
 	"'localhsm run' adds localhsm's programs to the beginning of PATH. It sets "
 	"LOCALHSM_PKCS11_MODULE to the path of the PKCS #11 library, and sets LOCALHSM_RUN to 1. "
 	"The AWS CLI and the AWS SDKs call a local endpoint, whose address is in AWS_ENDPOINT_URL. "
-	"The command receives dummy AWS credentials instead of your real ones. It can still use "
-	"the names, Regions, and output formats of your AWS profiles. To use your own endpoint for "
-	"services that localhsm doesn't simulate, set AWS_ENDPOINT_URL and specify --network. For "
-	"a list of all the environment variables, see localhsm-environment(7).\n\n"
+	"The command receives dummy AWS credentials instead of your real ones. Your AWS profile "
+	"names still work, and the profiles keep their Region and output format settings. To use "
+	"your own endpoint for services that localhsm doesn't simulate, set AWS_ENDPOINT_URL and "
+	"specify --network. For a list of all the environment variables, see "
+	"localhsm-environment(7).\n\n"
 	"If the command fails, 'localhsm run' summarizes the errors that the PKCS #11, JCE, and "
 	"OpenSSL libraries returned. For each distinct error, the summary shows the number of "
 	"occurrences, the cause, and the fix. The summary also warns about likely mistakes, such "
@@ -437,10 +439,11 @@ const struct command command_run = {
 	"leaves the network available. This isolation protects against mistakes, not against "
 	"malicious code: the command can still read your files.\n\n"
 	"localhsm makes assumptions about undocumented AWS behavior. To test whether your code "
-	"depends on one of these assumptions, pass its name to --guess. localhsm then simulates a "
-	"different behavior that AWS might have. LOCALHSM_GUESS is set to the name of the "
-	"assumption. The --guess option affects the CloudHSM tools, the libraries, and the AWS API "
-	"endpoint. It doesn't affect localhsm's own commands, such as 'localhsm status'.\n\n"
+	"depends on one of these assumptions, pass the assumption's name to --guess. localhsm then "
+	"simulates a different behavior that AWS might have. The command receives the assumption's "
+	"name in the LOCALHSM_GUESS environment variable. The --guess option affects the CloudHSM "
+	"tools, the libraries, and the AWS API endpoint. It doesn't affect localhsm's own "
+	"commands, such as 'localhsm status'.\n\n"
 	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
 	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
 	"executed, and 127 if the command is not found.",

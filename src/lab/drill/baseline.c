@@ -72,8 +72,8 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 	    "test only a command that normally succeeds.",
 	    run->status);
 	if (message)
-		error_append(
-		    err, " Its last message was \"%s\".", obstacles_quote(setup->pool, message));
+		error_append(err, " The command's last message was \"%s\".",
+		    obstacles_quote(setup->pool, message));
 	if (is_strict_only)
 		error_append(err,
 		    " The drill uses strict mode, in which localhsm rejects requests that AWS "
@@ -225,14 +225,15 @@ static int check_baselines_match(
 		return rc;
 	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
 		bytes_append_format(explanation,
-		    "The second run without faults ended in a different state than the first: %s "
+		    "Two runs without faults ended in different states. After the second run, %s "
 		    "%s.\n",
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
-	    "Two runs without faults produced different results (%zu %s), so the drill can't tell "
-	    "which result is correct. Change the command so that it creates the same resources in "
-	    "every run. Only the labels and names of the resources may differ between runs",
-	    COUNTED(differences.count, "difference"));
+	    "Two runs without faults produced different results (differences found: %zu). The "
+	    "drill can't tell which result is correct. Change the command so that it creates the "
+	    "same resources in every run. The resources can have different labels and names in "
+	    "each run",
+	    differences.count);
 }
 
 static bool has_numbered_name(const struct setup *setup)

@@ -66,7 +66,8 @@ static int rewrite(const char *path, const struct bytes *text, struct error *err
 
 	if ((file >= 0 && close(file) != 0) || !is_written)
 		return error_raisef(err, ERR_RUN,
-		    "Cannot write the trial's configuration file %s: %s", path, strerror(errno));
+		    "Cannot write the temporary client configuration file %s: %s", path,
+		    strerror(errno));
 	return 0;
 }
 

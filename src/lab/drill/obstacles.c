@@ -79,11 +79,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
 					 "The drill blocked a write to %s. This system doesn't "
-					 "allow mount namespaces, so the drill protects the "
-					 "directory %s by blocking writes to it. This protection "
-					 "also prevents the command from creating files in any "
-					 "parent of that directory. Create the file in $TMPDIR or "
-					 "in the working directory instead.",
+					 "allow mount namespaces, so the drill write-protects the "
+					 "directory %s. As a side effect, the command can't create "
+					 "files in that directory's parent directories. Create the "
+					 "file in $TMPDIR or in the working directory instead.",
 					 shown,
 					 obstacles_quote(
 					     setup->pool, isolation->landlock.guarded[i]));
@@ -165,9 +164,9 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
 		    "temporary file systems over your home directory and the directory %s. Files "
-		    "can't be renamed or hard-linked from one mount to another. These mounts can "
-		    "also prevent the command from renaming a directory outside the working "
-		    "directory. Use 'mv', or create the file in its destination directory.",
+		    "can't be renamed or hard-linked from one mount to another. Renaming a "
+		    "directory can also fail if it is outside the working directory. Use 'mv', or "
+		    "create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))
@@ -266,9 +265,9 @@ const char *obstacles_suggest(const struct setup *setup)
 {
 	return setup->isolation->has_mounts
 		   ? "If the command succeeds outside the drill, check whether it uses a Unix "
-		     "socket or a named pipe in a directory that the drill copies, such as the "
-		     "working directory or your home directory. The command can't use such a "
-		     "socket or pipe to communicate with programs outside the drill"
+		     "socket or a named pipe. The drill copies several directories, such as the "
+		     "working directory and your home directory. Sockets and pipes in those copies "
+		     "aren't connected to programs outside the drill"
 		   : "If the command succeeds outside the drill, check whether it uses absolute "
 		     "paths to files in the working directory or your home directory. This system "
 		     "doesn't allow mount namespaces, so the drill's copies of those directories "

@@ -132,7 +132,7 @@ static bool check_admins(struct password_check *c, const struct drill_login *log
 		where = pool_format(c->setup->pool, " on %zu of %zu HSMs", n_hsms - open, n_hsms);
 	report(c, logins->cluster,
 	    pool_format(c->setup->pool,
-		"is inaccessible%s. The command didn't save a working password for any admin",
+		"is inaccessible%s. No admin can log in with a password that the command saved",
 		where),
 	    found);
 	return false;

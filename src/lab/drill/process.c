@@ -198,7 +198,8 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 	if (child == 0)
 		execute(setup, number, target, guess, feed.reader, output);
 	if (child < 0) {
-		rc = error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
+		rc = error_raisef(
+		    err, ERR_RUN, "Cannot start a test run of the command: %s", strerror(errno));
 	} else {
 		rc = watch(setup, number, child, &feed, run, err);
 		(void)kill(-child, SIGKILL);
@@ -233,7 +234,8 @@ static int claim_sandbox(
 	if (setenv(TRIAL_DIRECTORY, trial_path(setup, number, "", path), 1) == 0 &&
 	    sandbox_become_keeper(path))
 		return 0;
-	return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
+	return error_raisef(
+	    err, ERR_RUN, "Cannot start a test run of the command: %s", strerror(errno));
 }
 
 int process_run(const struct setup *setup, size_t number, const char *target, const char *guess,
@@ -257,8 +259,8 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 		rc = error_raise(err, ERR_RUN,
 		    "The command tried to use a simulated AWS account or client configuration "
 		    "other than the temporary copy that the drill provides. The drill blocked the "
-		    "attempt, but the command ignored the error. The drill stopped, because it "
-		    "can't test the part of the command that was blocked. Don't override "
-		    "LOCALHSM_HOME or LOCALHSM_CLIENT in the command");
+		    "attempt, but the command ignored the error. The drill stopped, because the "
+		    "test results would be incomplete. Don't override LOCALHSM_HOME or "
+		    "LOCALHSM_CLIENT in the command");
 	return rc;
 }

@@ -11,7 +11,7 @@
 
 /* The number of differences to show for each step. JSON output includes all of them. */
 #define DIFFERENCES_MAX 10
-#define FINDINGS_HEADING "Differences in exit statuses, prompts, and log lines"
+#define FINDINGS_HEADING "Differences in cloudhsm-cli's exit statuses, prompts, and log messages"
 
 /* For each of the two clusters, lists its JSON field name and its name in the report. */
 static const struct {
@@ -232,8 +232,8 @@ static void put_other_guesses(struct page *page, const struct json *report)
 		return;
 	page_put(page, PAGE_HEADING, "Confirmed and open guesses");
 	page_put(page, PAGE_PARAGRAPH,
-	    "localhsm's assumptions about AWS are listed below by name. To see a description of "
-	    "each assumption, use --output json.");
+	    "The following lists show the names of localhsm's assumptions about AWS. To see a "
+	    "description of each assumption, use --output json.");
 	put_names(page, "The real cluster's output confirms these assumptions", guesses, "result",
 	    "confirmed", "name");
 	put_names(page, "The real cluster's output neither confirms nor refutes these assumptions",
@@ -261,8 +261,9 @@ static void put_facts(struct page *page, const struct json *report)
 	page_fact(page, "Cluster");
 	page_say(page, "%s",
 	    number(report, "level") == 1
-		? "The probe script ran read-only commands and didn't log in (level 1)"
-		: "The probe script created and deleted test users and keys (level 2)");
+		? "The probe script ran at level 1, so it used only read-only commands and didn't "
+		  "log in"
+		: "The probe script ran at level 2, so it created and deleted test users and keys");
 	page_fact(page, "Probe");
 	page_say(page, "%zu of %zu compared", number(report, "compared"), n_steps);
 	page_fact(page, "Steps");

@@ -103,7 +103,7 @@ static int add_step(struct recording_reader *reader, const struct json *record)
 
 	if (json_member(record, "format"))
 		return raise_invalid(
-		    reader, "The output of a second run of the probe script starts on this line");
+		    reader, "The file contains output from more than one run of the probe script");
 	if (json_count(steps) == STEPS_MAX)
 		return error_raisef(reader->err, ERR_LAB,
 		    INVALID_RECORDING("The file contains the results of more than %d commands"),
@@ -125,8 +125,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    INVALID_RECORDING("The record that starts on this line isn't valid JSON. "
-				      "Within the record, the syntax error is at %s"),
+		    INVALID_RECORDING("The record that starts on this line isn't valid JSON "
+				      "(syntax error in the record at %s)"),
 		    reader->path, reader->line, reason);
 	if (!recording->header) {
 		recording->header = record;
@@ -195,7 +195,8 @@ int recording_read(const char *path, struct recording *recording, struct error *
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0 && memchr(text.start, '\0', text.len))
 		rc = error_raisef(err, ERR_LAB,
-		    "%s isn't a text file. If the file is compressed, decompress it first", path);
+		    "File %s isn't a text file. If the file is compressed, decompress it first",
+		    path);
 	if (rc == 0)
 		rc = read_records(&(struct recording_reader){recording, path, 1, err}, text.start);
 	decoded_done(&text);

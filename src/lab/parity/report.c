@@ -73,28 +73,29 @@ static void write_format(struct json_writer *out, const char *name, const char *
 static void write_headline(
     struct json_writer *out, bool is_self_check, const size_t *counts, size_t compared)
 {
-	const char *subject = is_self_check ? "Self-check" : "Comparison";
 	const size_t diverged = counts[LENIENT] + counts[TOO_STRICT];
 	const size_t differing = counts[FIELDS] + counts[WORDING];
 	struct bytes text = BYTES_INIT;
 
+	bytes_append_format(&text, "%s %s: ", is_self_check ? "Self-check" : "Comparison",
+	    diverged > 0 ? "failed" : "passed");
 	if (diverged > 0 && differing > 0)
 		bytes_append_format(&text,
-		    "%s failed: %zu of %zu steps succeeded on one cluster but failed on the other, "
-		    "and another %zu printed different output",
-		    subject, diverged, compared, differing);
+		    "%zu of %zu steps succeeded on one cluster but failed on the other, and "
+		    "another %zu printed different output",
+		    diverged, compared, differing);
 	else if (diverged > 0)
 		bytes_append_format(&text,
-		    "%s failed: %zu of %zu steps succeeded on one cluster but failed on the other",
-		    subject, diverged, compared);
+		    "%zu of %zu steps succeeded on one cluster but failed on the other", diverged,
+		    compared);
 	else if (differing > 0)
 		bytes_append_format(&text,
-		    "%s passed: %zu of %zu steps had the same outcome (success or failure) on both "
-		    "clusters, but %zu printed different output",
-		    subject, compared, compared, differing);
+		    "%zu of %zu steps had the same outcome (success or failure) on both clusters, "
+		    "but %zu of them printed different output",
+		    compared, compared, differing);
 	else
-		bytes_append_format(&text, "%s passed: %zu of %zu steps had the same outcome",
-		    subject, compared, compared);
+		bytes_append_format(&text, "%zu of %zu steps had the same outcome on both clusters",
+		    compared, compared);
 	if (counts[NOT_COMPARED] > 0)
 		bytes_append_format(&text, " (%zu not compared)", counts[NOT_COMPARED]);
 	json_write_text(out, "summary", bytes_text(&text));
@@ -137,7 +138,8 @@ static void write_notes(struct json_writer *out, const struct recording *recorde
 		    recorded->cut_line);
 	if (!recorded->end)
 		write_format(out, NULL,
-		    "The probe script's output file is incomplete: its final record is missing%s",
+		    "The probe script's output file is missing its final record, so the script "
+		    "might not have finished%s",
 		    json_number(json_member(recorded->header, "level")) > 1
 			? ". The probe script might have left test users and keys on the cluster. "
 			  "To delete them, run the script again with --clean"
@@ -170,10 +172,10 @@ static const char *const findings[FINDINGS] = {
     [KIND_ERROR] =
 	"The exit status for failed commands differs between localhsm and the real cluster",
     [KIND_USAGE] = "The exit status for usage errors differs between localhsm and the real cluster",
-    [KIND_STARTUP_ERROR] = "When cloudhsm-cli fails to start, its exit status differs between "
+    [KIND_STARTUP_ERROR] = "The exit status for cloudhsm-cli startup errors differs between "
 			   "localhsm and the real cluster",
-    [KIND_SILENT] = "When a command fails without a message, its exit status differs between "
-		    "localhsm and the real cluster",
+    [KIND_SILENT] = "The exit status for commands that fail silently differs between localhsm and "
+		    "the real cluster",
     [EXTRA_OUTPUT] =
 	"The real cluster's output contains prompts or log lines that localhsm doesn't print",
 };
@@ -283,8 +285,9 @@ int parity_compare(const struct recording *local, const struct journal_report *j
 		return error_raise(err, ERR_MEMORY);
 	if (!list_steps(&comparison, local, journal, recorded))
 		rc = error_raise(err, ERR_INTERNAL,
-		    "Can't compare the results, because localhsm didn't log the expected number of "
-		    "commands while it ran the probe script. This is probably a bug in localhsm");
+		    "Can't compare the results, because localhsm's command history doesn't match "
+		    "the number of commands that the probe script ran. This is probably a bug in "
+		    "localhsm");
 	else if ((*report = make_report(&comparison, recorded)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)

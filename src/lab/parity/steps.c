@@ -34,8 +34,8 @@ const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
     [SKIP_UNKNOWN] = {"unknown to this version", "The following steps ran on the real cluster, but "
 						 "aren't in this version of the probe script"},
     [SKIP_CHANGED] = {"changed since the recording",
-	"The probe script's commands for the following steps have changed since the script ran on "
-	"the real cluster"},
+	"These steps ran different commands on the real cluster, because the probe script has "
+	"changed since then"},
     [SKIP_TIMED_OUT] = {"timed out", "These steps timed out on at least one cluster"},
     [SKIP_DIVERGED] = {"needs a step with another outcome",
 	"These steps depend on an earlier step that succeeded on only one of the clusters"},

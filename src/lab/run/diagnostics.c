@@ -30,7 +30,8 @@
 #define WARNINGS_SHOWN 5
 #define TEXT_SHOWN 600 /* The maximum length of a cause or a fix, in bytes. */
 
-static_assert(WARNINGS_SHOWN <= ERRORS_SHOWN, "struct group_list is also used for warnings");
+static_assert(
+    WARNINGS_SHOWN <= ERRORS_SHOWN, "struct group_list must be large enough for the warnings");
 
 /* Groups the messages that are identical apart from key and session handles. */
 struct group {
@@ -280,7 +281,7 @@ static void print_headline(struct summary *summary)
 	}
 	print_sentences(summary, LABEL,
 	    pool_format(&summary->pool,
-		"The command failed. While it ran, the CloudHSM libraries returned %s%zu %s.",
+		"The command failed. During the run, the CloudHSM libraries returned %s%zu %s.",
 		summary->is_truncated ? "at least " : "", COUNTED(errors->occurrences, "error")));
 }
 
@@ -339,7 +340,7 @@ static void print_omissions(struct summary *summary)
 		    warnings > 0 ? " and " : "");
 	if (warnings > 0)
 		bytes_append_format(&omitted, "%zu more %s", COUNTED(warnings, "warning"));
-	bytes_append_text(&omitted, ". To see the omitted messages, run fewer tests at a time.");
+	bytes_append_text(&omitted, ". To see every message, run your tests in smaller batches.");
 	print_sentences(summary, "\n" LABEL, pool_take(&summary->pool, &omitted));
 }
 

@@ -189,7 +189,7 @@ int network_guard(
 	if (denial != 0) {
 		(void)snprintf(warning, sizeof(warning),
 		    "The command can reach the network, because this system doesn't allow network "
-		    "namespaces (%s). Your AWS credentials are not passed to the command%s",
+		    "namespaces (%s). The command doesn't receive your AWS credentials%s",
 		    strerror(denial),
 		    policy == NETWORK_OPTIONAL ? ". To suppress this warning, use --network" : "");
 		warn(context, warning);

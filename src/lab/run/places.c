@@ -71,7 +71,7 @@ int run_hide_user_directories(
 	drop_capabilities();
 	if ((is_new && !sandbox_describe(directory, places)) || !sandbox_become_keeper(directory))
 		return error_raisef(err, ERR_RUN,
-		    "Cannot isolate the command from your own simulated AWS account: %s",
+		    "Cannot block the command's access to your permanent simulated AWS account: %s",
 		    strerror(errno));
 	return 0;
 }

@@ -43,7 +43,7 @@ class ParityTest(LabTest):
             "LOCALHSM_ERROR_DETAIL": "1"})
         self.assertEqual((result.status, result.stderr), (0, ""), str(result))
         self.assertEqual(result.stdout.partition("\n")[0],
-                         f"Self-check passed: {self.count} of {self.count} steps had the same outcome")
+                         f"Self-check passed: {self.count} of {self.count} steps had the same outcome on both clusters")
         self.assertIn(f"{self.recording.header['date']}, with {self.recording.header['client']}", result.stdout)
         self.assertIn("don't show how AWS behaves", " ".join(result.stdout.split()))
         self.assertNotIn("confirmed", result.stdout)
@@ -116,7 +116,7 @@ class ParityTest(LabTest):
         self.assertEqual((result.status, verdicts(result.data)), (0, {}))
         _, cut, incomplete, skipped = result.data["notes"]
         self.assertIn(f"partial record on line {text.count(chr(10)) + 1} ", cut)
-        self.assertIn("final record is missing", incomplete)
+        self.assertIn("missing its final record", incomplete)
         self.assertIn("Line 1 of the input file was ignored", skipped)
 
     def test_last_record_says_what_is_left(self):
@@ -133,7 +133,7 @@ class ParityTest(LabTest):
                 (header + first[:90] + "\n" + rest[0], "line 2: The JSON record on this line is incomplete"),
                 (header + "{step}", "line 2: The record that starts on this line isn't valid JSON"),
                 (header + first + first, "line 3: The file contains two results"),
-                (self.text * 2, "a second run of the probe"), (header + many, "more than 4000 commands"),
+                (self.text * 2, "more than one run of the probe"), (header + many, "more than 4000 commands"),
                 (header + " " * 2 ** 24, "too large"), (header + '{"step":"a"}', "missing the required field 'words'"),
                 (self.text.replace('"format":1', '"format":2'), "has format version 2"),
                 (self.text.replace('"simulated":true,', ""), "missing the required field 'simulated'"),

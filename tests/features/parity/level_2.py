@@ -80,7 +80,8 @@ class LevelTwoTest(LabTest):
         self.assertEqual(verdicts(report),
                          {name: "blocked on both sides" for name, step in steps.items() if step.get("blocked")})
         self.assertEqual((self.self_check.status, report["findings"], guesses(report, "refuted")), (0, [], {}))
-        self.assertRegex(report["summary"], r"^Self-check passed: (\d{3}) of \1 steps had the same outcome($| \()")
+        self.assertRegex(report["summary"],
+                         r"^Self-check passed: (\d{3}) of \1 steps had the same outcome on both clusters($| \()")
 
     def test_a_guess_that_is_tried_in_part_stays_open(self):
         self.assertIn("KEY_LIMITS", guesses(self.self_check.data, "open"))

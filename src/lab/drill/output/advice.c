@@ -26,13 +26,13 @@
 
 #define FAILED_READ                                                                                \
 	"failed-read", "A failed query is treated as an empty result",                             \
-	    "Stop if a login or a list command fails, instead of assuming that nothing exists "    \
-	    "yet."
+	    "Stop the script if a login or a list command fails. A failed query doesn't mean "     \
+	    "that the resource is missing."
 #define SECOND_RUN                                                                                 \
 	"second-run", "The command can't resume after a failure",                                  \
 	    "Skip each step that is already complete, so that a rerun can finish the remaining "   \
 	    "work."
-#define LAG "lag", "An immediate rerun doesn't wait for operations that the first run started"
+#define LAG "lag", "A rerun doesn't wait for the first run's background operations to finish"
 #define DUPLICATE "doubled", "A retry creates a duplicate"
 #define COVERAGE "coverage", "A change doesn't reach every HSM"
 
@@ -61,14 +61,14 @@ static const struct row {
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {PROBLEM_NOT_INJECTED, RESOURCE_OTHER,
 	{"shared-state", "The command behaves differently from one run to the next",
-	    "Keep the script's state files in the working directory, so that each trial gets its "
-	    "own copy.",
+	    "Keep the script's state files in the working directory, because the drill makes a "
+	    "fresh copy of that directory for each test case.",
 	    "state=./state\n"
 	    "mkdir -p \"$state\"\n"}},
     {PROBLEM_TIMEOUT, RESOURCE_OTHER,
 	{"endless", "The command doesn't finish",
-	    "Limit the number of attempts in every retry loop. If the script is only slow, "
-	    "increase --timeout.",
+	    "Limit the number of attempts in every retry loop. If the script just needs more time "
+	    "to finish, increase --timeout.",
 	    RETRY}},
     {PROBLEM_PASSWORD, RESOURCE_OTHER,
 	{"password", "A password is lost",
@@ -79,8 +79,8 @@ static const struct row {
     {PROBLEM_OUTPUT, RESOURCE_OTHER,
 	{"missing-output", "The command reports success without writing its output file",
 	    "Check that each step succeeded before you save its output, because a shell pipeline "
-	    "can hide a failure. Make sure that the script also writes its output files when an "
-	    "earlier run has already done the work.",
+	    "can hide a failure. Make sure that the script writes its output files even when it "
+	    "skips steps that are already complete.",
 	    CHECK_RESPONSE}},
     {PROBLEM_LAG, RESOURCE_KEY,
 	{LAG,
@@ -118,9 +118,9 @@ static const struct row {
 	    CREATE_IF_MISSING}},
     {PROBLEM_SINGLE_COPY, RESOURCE_OTHER,
 	{"single-copy", "A key is left behind on one HSM",
-	    "By default, cloudhsm-cli can't delete a key that exists on only one HSM. To delete "
-	    "the key, run 'configure-cli --disable-key-availability-check' first, and enable the "
-	    "check again afterward.",
+	    "By default, cloudhsm-cli can't delete a key that exists on only one HSM. Run "
+	    "'configure-cli --disable-key-availability-check', delete the key, and then enable the "
+	    "check again.",
 	    "configure-cli --disable-key-availability-check; delete_key\n"
 	    "configure-cli --enable-key-availability-check\n"}},
     {PROBLEM_COVERAGE, RESOURCE_USER,
@@ -128,8 +128,8 @@ static const struct row {
 	    "After you change a user, run 'user list', and repeat the change if the user is "
 	    "inconsistent. The output of 'user list' doesn't show whether an HSM missed a password "
 	    "change. To be safe, run each password change twice. To change an admin's password, "
-	    "log in as a different admin, so that you can still log in if the change only partly "
-	    "succeeds.",
+	    "log in as a different admin. That way, you can still log in if some HSMs miss the "
+	    "change.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {PROBLEM_COVERAGE, RESOURCE_POLICY,
 	{COVERAGE,

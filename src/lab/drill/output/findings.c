@@ -23,9 +23,10 @@ static void say_fault(struct page *page, const struct drill_trial *trial)
 		page_say(page,
 		    "No fault was injected, because the command didn't send the '%s' request.",
 		    kind);
+	else if (trial->fault == TRIAL_UNREACHABLE && change->is_read && change->is_call)
+		page_say(page, "The AWS endpoint was unreachable during the '%s' request.", kind);
 	else if (trial->fault == TRIAL_UNREACHABLE && change->is_read)
-		page_say(page, "The %s was unreachable during the '%s' request.",
-		    change->is_call ? "AWS endpoint" : "whole cluster", kind);
+		page_say(page, "The whole cluster was unreachable during the '%s' request.", kind);
 	else if (trial->fault == TRIAL_UNREACHABLE)
 		page_say(page, "One HSM was unreachable during the '%s' request.", kind);
 	else if (trial->fault == TRIAL_REFUSES)
@@ -83,7 +84,8 @@ static void put_guess(struct page *page, enum guess_id guess)
 	page_say_visible(page, guess_text(guess));
 	page_fact(page, "Assumption");
 	page_say_visible(page, guess_alternative(guess));
-	page_say(page, " This trial simulated the alternative AWS behavior.");
+	page_say(page,
+	    " This test case simulated what happens if localhsm's assumption about AWS is wrong.");
 	if (is_probed(guess))
 		page_say(page, " To check how AWS behaves, run the script share/localhsm/probe "
 			       "against a real cluster, as described in localhsm-probe(7).");
@@ -107,30 +109,43 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 		put_guess(page, (enum guess_id)trial->guess);
 }
 
-static const char *run_name(const struct drill_trial *trial, size_t run)
+static const char *ordinal(size_t run)
 {
-	if (trial->n_runs == 1)
-		return "command";
-	return run == 0 ? "first run" : run == 1 ? "second run" : "third run";
+	return run == 0 ? "first" : run == 1 ? "second" : "third";
+}
+
+static void say_status(
+    struct page *page, const struct drill *drill, const struct drill_trial *trial, size_t run)
+{
+	const bool is_single = trial->n_runs == 1, timed_out = trial->runs[run].timed_out;
+	const bool was_killed = run == 0 && trial->was_injected && trial->fault == TRIAL_KILLED;
+
+	if (timed_out && is_single)
+		page_say(page,
+		    "The command was stopped because it ran for more than %u seconds or printed "
+		    "more than 64 MB.",
+		    drill->limit_seconds);
+	else if (timed_out)
+		page_say(page,
+		    "The %s run was stopped because it took more than %u seconds or printed more "
+		    "than 64 MB.",
+		    ordinal(run), drill->limit_seconds);
+	else if (was_killed)
+		page_say(page, "%s",
+		    is_single ? "The command was killed." : "The first run was killed.");
+	else if (is_single)
+		page_say(page, "The command exited with status %d.", trial->runs[run].status);
+	else
+		page_say(page, "The %s run exited with status %d.", ordinal(run),
+		    trial->runs[run].status);
 }
 
 static void put_status(
     struct page *page, const struct drill *drill, const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->n_runs; i++) {
-		const char *name = run_name(trial, i);
-
 		page_say(page, "%s", i > 0 ? " " : "");
-		if (trial->runs[i].timed_out)
-			page_say(page,
-			    "The %s was stopped because it ran for more than %u seconds or printed "
-			    "more than 64 MB.",
-			    name, drill->limit_seconds);
-		else if (i == 0 && trial->was_injected && trial->fault == TRIAL_KILLED)
-			page_say(page, "The %s was killed.", name);
-		else
-			page_say(
-			    page, "The %s exited with status %d.", name, trial->runs[i].status);
+		say_status(page, drill, trial, i);
 		if (trial->runs[i].advanced_clock)
 			page_say(page, " The command appeared to be waiting for a background "
 				       "operation, so the drill advanced the simulator's clock to "
@@ -159,8 +174,10 @@ static void put_differences(struct page *page, const struct drill_differences *a
 	for (size_t i = 0; i < all->count && i < max; i++)
 		put_difference(page, &all->items[i], i == 0 ? "Final state" : "Also");
 	if (all->count > max) {
-		page_say(page, "To see %zu more %s, pass this trial's name to --only.",
-		    COUNTED(all->count - max, "difference"));
+		page_say(page,
+		    "To see the remaining differences (%zu more), run the drill again with --only "
+		    "and this trial's name.",
+		    all->count - max);
 		page_fact(page, "Also");
 	} else if (all->count == 0) {
 		page_say(page, "The final state is the same as after a run without faults.");
@@ -232,21 +249,28 @@ static const char *last_lines(const char *text)
 static void put_output(
     struct page *page, const struct drill_trial *trial, size_t run, bool is_whole)
 {
-	const char *name = run_name(trial, run);
+	const bool is_single = trial->n_runs == 1;
 	const char *output = trial->runs[run].output, *shown;
 
 	/* In plain text, indent this line so that it doesn't look like a heading. */
 	page_say(page, "%s", page->form == PAGE_TEXT ? "  " : "");
 	if (!output || *output == '\0') {
-		page_put(page, PAGE_PARAGRAPH, "The %s printed nothing.", name);
+		if (is_single)
+			page_put(page, PAGE_PARAGRAPH, "The command printed nothing.");
+		else
+			page_put(page, PAGE_PARAGRAPH, "The %s run printed nothing.", ordinal(run));
 		return;
 	}
 	shown = is_whole ? output : last_lines(output);
-	if (shown == output)
-		page_put(page, PAGE_PARAGRAPH, "The %s printed:", name);
+	if (shown == output && is_single)
+		page_put(page, PAGE_PARAGRAPH, "The command printed:");
+	else if (shown == output)
+		page_put(page, PAGE_PARAGRAPH, "The %s run printed:", ordinal(run));
+	else if (is_single)
+		page_put(page, PAGE_PARAGRAPH, "The output of the command ended with these lines:");
 	else
-		page_put(
-		    page, PAGE_PARAGRAPH, "The output of the %s ended with these lines:", name);
+		page_put(page, PAGE_PARAGRAPH,
+		    "The output of the %s run ended with these lines:", ordinal(run));
 	page_put_lines(page, shown);
 }
 
@@ -356,7 +380,7 @@ static void put_section(
 		    "Problems that occur only if localhsm's assumptions about AWS are wrong");
 	else if (count > 0 && count < numbering->total)
 		page_put(page, PAGE_HEADING,
-		    "Problems that occur even if localhsm's assumptions about AWS are correct");
+		    "Problems that occur with localhsm's default simulation of AWS");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
 		const unsigned severity = page->is_screen ? rank : DRILL_LOST - rank;
 

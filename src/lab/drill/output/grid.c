@@ -38,7 +38,8 @@ static const struct mark {
 	"The command reported success, but the result was wrong."},
     [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "The command destroyed the last copy of a key."},
     [MARK_DAMAGE] = {"damage", "DAMAGE", PAGE_BAD,
-	"The command failed twice, and a resource was duplicated, deleted, or made inaccessible."},
+	"The command failed again when rerun, and it duplicated a resource, deleted one, or made "
+	"one inaccessible."},
     [MARK_HANG] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
     [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
 	"The command didn't send the request, so no fault was injected."},
@@ -48,11 +49,12 @@ static const struct mark {
 
 static const char *const fault_meanings[TRIAL_FAULTS] = {
     [TRIAL_UNREACHABLE] =
-	"One HSM is unreachable. If the request only reads data, all HSMs are unreachable instead.",
+	"One HSM is unreachable. For read-only requests, all HSMs are unreachable.",
     [TRIAL_REFUSES] = "One HSM rejects the change.",
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
-    [TRIAL_THROTTLED] = "The request is throttled until the client gives up.",
+    [TRIAL_THROTTLED] =
+	"The request fails with a throttling error, as if the client had run out of retries.",
     [TRIAL_KILLED] = "The command is killed right after the change takes effect.",
 };
 
@@ -333,9 +335,9 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 	page_say(page, "Some trials were repeated with a variation, such as different timing. A "
 		       "suffix in the trial's name identifies the variation.");
 	if (has_guess)
-		page_say(page, " An uppercase suffix is the name of an assumption that localhsm "
-			       "makes about AWS. A trial with such a suffix tests what happens if "
-			       "the assumption is wrong.");
+		page_say(page,
+		    " An uppercase suffix is the name of an assumption that localhsm makes "
+		    "about AWS. The trial shows what happens if that assumption is wrong.");
 	if (has_at_once)
 		page_say(page, " In a trial with the suffix '+at-once', the command is rerun "
 			       "immediately, while background operations such as key "

@@ -39,8 +39,9 @@ static void put_caveats(struct page *page, const struct drill *drill)
 		page_end_block(page, PAGE_PARAGRAPH);
 	}
 	if (count > CAVEATS_MAX + 1)
-		page_put(page, PAGE_PARAGRAPH, "To see %zu more %s like these, use --output json.",
-		    COUNTED(count - CAVEATS_MAX - 1, "note"));
+		page_put(page, PAGE_PARAGRAPH,
+		    "To see the remaining notes (%zu more), use --output json.",
+		    count - CAVEATS_MAX - 1);
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
 }
@@ -93,8 +94,8 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 		    "assumes.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "Of these failures, %zu can occur only if AWS behaves differently than "
-		    "localhsm assumes.",
+		    "%zu of these failures can occur only if localhsm's assumptions about AWS are "
+		    "wrong.",
 		    n_guessed);
 }
 
@@ -103,8 +104,9 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "A test case is marked 'stuck' if the command failed twice in a row but caused "
-		    "no damage. To make the drill fail in this case, add '--fail-on stuck'.");
+		    "In the test cases that are marked 'stuck', the command failed and then failed "
+		    "again when rerun, but it caused no damage. To treat these test cases as "
+		    "failures, add '--fail-on stuck'.");
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 

@@ -153,13 +153,13 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 		bytes_append_format(out, " (stuck trials: %zu).", n_stuck);
 	} else if (n_stuck > 0) {
 		bytes_append_format(out,
-		    "Drill %s, but %zu of %zu %s got stuck (the command failed, and then failed "
-		    "again when it was rerun).",
+		    "Drill %s: the command produced no wrong results, but it got stuck in %zu of "
+		    "%zu %s. 'Stuck' means that the command failed, and a rerun also failed.",
 		    result, n_stuck, COUNTED(drill->n_trials, "trial"));
 	} else {
 		bytes_append_format(out,
-		    "Drill %s: %zu %s ran, 0 produced a wrong result, and 0 got stuck (failed "
-		    "again when rerun).",
+		    "Drill %s: the command produced no wrong results in %zu %s. No trials were "
+		    "stuck ('stuck' means that the command failed, and a rerun also failed).",
 		    result, COUNTED(drill->n_trials, "trial"));
 	}
 }
@@ -231,14 +231,14 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 
 	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
-		    "Even when no fault is injected, the command locks every admin out of a "
-		    "cluster (%s). The drill therefore doesn't report admin lockouts in that "
+		    "Even when no fault is injected, the command leaves no admin who can log in to "
+		    "the cluster '%s'. The drill therefore doesn't report admin lockouts in that "
 		    "cluster.",
 		    drill->locked_clusters.items[index]);
 	else if (user < drill->untraced_users.count)
 		bytes_append_format(out,
-		    "The drill didn't find the password for %s in the command's files or output. "
-		    "It assumes that the command stores this password somewhere else.",
+		    "The password for %s doesn't appear in the command's files or output. The "
+		    "drill assumes that the command stores this password somewhere else.",
 		    drill->untraced_users.items[user]);
 	else if (user == drill->untraced_users.count && drill->obstacle)
 		bytes_append_format(out,

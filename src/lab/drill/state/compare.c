@@ -97,8 +97,10 @@ static void report_pair(
 	if (strcmp(was, is) != 0) {
 		bytes_append_text(&c->detail, *is ? is : "is consistent across HSMs");
 		if (*was)
-			bytes_append_format(
-			    &c->detail, ". When no fault is injected, this resource %s", was);
+			bytes_append_format(&c->detail,
+			    ". A run without faults leaves this resource inconsistent across HSMs "
+			    "(it %s)",
+			    was);
 		report(c, *was ? DIFF_CHANGED : DIFF_INCONSISTENT, item,
 		    classify_change(c, baseline, item));
 		return;

@@ -111,7 +111,7 @@ static int add_certificates(
 	int rc = store_certificate_list(r->store, hsm->row.id, &rows, &count, r->err);
 
 	for (size_t i = 0; i < count; i++) {
-		state_add_item(r, RESOURCE_OTHER, "a stored certificate in %s", cluster);
+		state_add_item(r, RESOURCE_OTHER, "a certificate object in %s", cluster);
 		r->item->reference = rows[i].reference;
 		state_set_data(
 		    r, "content", rows[i].attributes.data, rows[i].attributes.len, NO_MATERIAL);
@@ -325,8 +325,8 @@ static void add_backup(struct state_reader *r, const struct backup_row *row)
 		state_add_item(r, RESOURCE_OTHER, "the copy of backup %s in Region %s",
 		    row->source_backup, row->region);
 	else if (*row->source_backup)
-		state_add_item(r, RESOURCE_OTHER, "the backup that was copied to Region %s from %s",
-		    row->region, name_cluster(r, row->source_cluster, name));
+		state_add_item(r, RESOURCE_OTHER, "the backup of %s that was copied to Region %s",
+		    name_cluster(r, row->source_cluster, name), row->region);
 }
 
 static int set_kms_materials(struct state_reader *r, const struct kms_key *key)
@@ -361,12 +361,13 @@ static int add_kms_key(struct state_reader *r, struct kms_key *key)
 	 * reported as a duplicate.
 	 */
 	if (state_existed_before(r, key->id))
-		state_add_item(r, RESOURCE_KMS, "the KMS key %s in %s", key->id, key->region);
-	else if (*description)
 		state_add_item(
-		    r, RESOURCE_KMS, "the new KMS key \"%s\" in %s", description, key->region);
+		    r, RESOURCE_KMS, "the KMS key %s in Region %s", key->id, key->region);
+	else if (*description)
+		state_add_item(r, RESOURCE_KMS, "the new KMS key \"%s\" in Region %s", description,
+		    key->region);
 	else
-		state_add_item(r, RESOURCE_KMS, "the new KMS key in %s", key->region);
+		state_add_item(r, RESOURCE_KMS, "the new KMS key in Region %s", key->region);
 	subject = r->item->subject;
 	r->item->is_unusable = kms_state(key) == KMS_PENDING_DELETION;
 	state_set_property(r, "key-spec=%s", kms_spec_names[key->spec]);
@@ -380,7 +381,7 @@ static int add_kms_key(struct state_reader *r, struct kms_key *key)
 	if (rc == 0)
 		rc = kms_alias_list(r->store, &range, &aliases, &count, r->err);
 	for (size_t i = 0; !r->state->pool.failed && i < count; i++) {
-		state_add_item(r, RESOURCE_KMS, "the alias %s in %s",
+		state_add_item(r, RESOURCE_KMS, "the alias %s in Region %s",
 		    state_normalize_name(r, aliases[i].name), key->region);
 		state_set_property(r, "target=%s", subject);
 	}
@@ -398,7 +399,7 @@ static int add_kms_region(struct state_reader *r, const char *region)
 
 	for (size_t i = 0; i < n_stores; i++) {
 		state_add_value(r, stores[i].id, NO_MATERIAL);
-		state_add_item(r, RESOURCE_KMS, "the key store %s in %s",
+		state_add_item(r, RESOURCE_KMS, "the custom key store %s in Region %s",
 		    state_normalize_name(r, stores[i].name), region);
 		state_set_property(r, "cluster=%s", name_cluster(r, stores[i].cluster_id, name));
 		state_set_property(r, "connection-state=%s", key_store_state_name(stores[i].state));

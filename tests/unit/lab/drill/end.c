@@ -338,7 +338,7 @@ START_TEST(hsms_that_disagree_are_inconsistent)
 		succeed(user_change_password(
 		    connection, "alice", ROLE_CRYPTO_USER, &password, NULL, &err));
 	}
-	expect("inconsistent: a stored certificate in CLUSTER exists on only 1 of 2 HSMs\n"
+	expect("inconsistent: a certificate object in CLUSTER exists on only 1 of 2 HSMs\n"
 	       "inconsistent: the key \"renamed\" (owner alice) in CLUSTER differs between HSMs in "
 	       "label, derive, sign\n"
 	       "inconsistent: the user \"alice\" in CLUSTER differs between HSMs in password\n"
@@ -410,8 +410,8 @@ START_TEST(material_on_one_hsm_or_in_kms_is_not_lost)
 	commit();
 	expect(
 	    "inconsistent: the key \"data\" (owner alice) in CLUSTER exists on only 1 of 2 HSMs\n"
-	    "changed: the KMS key KMS-ID in us-east-1 has key-state=PendingDeletion instead of "
-	    "Enabled\n");
+	    "changed: the KMS key KMS-ID in Region us-east-1 has key-state=PendingDeletion instead "
+	    "of Enabled\n");
 	store = begin();
 	succeed(kms_material_get(store, key.region, key.material, &material, &found, &err));
 	ck_assert(found);
@@ -420,11 +420,12 @@ START_TEST(material_on_one_hsm_or_in_kms_is_not_lost)
 	commit();
 	kms_material_done(&material);
 	expect(
-	    "lost: the KMS key KMS-ID in us-east-1 is lost. The key material no longer "
+	    "lost: the KMS key KMS-ID in Region us-east-1 is lost. The key material no longer "
 	    "exists on any HSM or in KMS\n"
 	    "inconsistent: the key \"data\" (owner alice) in CLUSTER exists on only 1 of 2 HSMs\n"
-	    "changed: the KMS key KMS-ID in us-east-1 has key-state=PendingDeletion instead of "
-	    "Enabled, and does not have the key material of the KMS key KMS-ID in us-east-1\n");
+	    "changed: the KMS key KMS-ID in Region us-east-1 has key-state=PendingDeletion instead "
+	    "of Enabled, and does not have the key material of the KMS key KMS-ID in Region "
+	    "us-east-1\n");
 }
 END_TEST
 
@@ -459,11 +460,12 @@ START_TEST(kms_keys_are_known_by_description_and_material)
 	add_alias("alias/app", &old_kms_key);
 	add_kms_key("once", NULL);
 	add_kms_key("once", NULL);
-	expect("doubled: the new KMS key \"once\" in us-east-1 exists twice instead of once\n"
-	       "changed: the alias alias/app in us-east-1 has target=the KMS key KMS-ID in "
-	       "us-east-1 instead of the new KMS key \"app\" in us-east-1\n"
-	       "changed: the new KMS key \"app\" in us-east-1 has new key material instead of the "
-	       "key material of the KMS key KMS-ID in us-east-1\n");
+	expect(
+	    "doubled: the new KMS key \"once\" in Region us-east-1 exists twice instead of once\n"
+	    "changed: the alias alias/app in Region us-east-1 has target=the KMS key KMS-ID in "
+	    "Region us-east-1 instead of the new KMS key \"app\" in Region us-east-1\n"
+	    "changed: the new KMS key \"app\" in Region us-east-1 has new key material instead of "
+	    "the key material of the KMS key KMS-ID in Region us-east-1\n");
 }
 END_TEST
 

@@ -194,7 +194,8 @@ START_TEST(stuck_fails_with_harm_or_without_end)
 	trial->differences.count = 0;
 	ck_assert(drill_passes(&view));
 	find(page(PAGE_TEXT), "Impact        The final state is correct");
-	find(find(page(PAGE_TEXT), "Drill passed, but 1 of 1 trial got stuck"),
+	find(find(page(PAGE_TEXT),
+		 "Drill passed: the command produced no wrong results, but it got stuck in 1 of"),
 	    "The drill didn't check");
 	trial->runs[0].timed_out = true;
 	ck_assert(!drill_passes(&view));
@@ -263,7 +264,7 @@ START_TEST(it_says_what_it_did_not_try)
 	find(page(PAGE_TEXT), "In 1 trial, no fault was injected");
 	find(page(PAGE_TEXT), " missed ");
 	find(page(PAGE_MARKDOWN),
-	    "was killed. The second run was stopped because it ran for more than 20 seconds");
+	    "was killed. The second run was stopped because it took more than 20 seconds");
 	drill.n_changes = drill.n_trials = drill.n_skipped = 0;
 	find(page(PAGE_TEXT), "Drill failed: there was nothing to test.");
 }
