@@ -161,7 +161,7 @@ START_TEST(a_later_change_does_not_make_the_repair_undo_a_missed_one)
 		lose_writes(NULL);
 		set_attribute(handle, "id=0x01");
 		after(inconsistent_item()->command, "--name extractable --value false");
-		after(inconsistent_item()->advice, "permanently restricts");
+		after(inconsistent_item()->advice, "can't be undone");
 		set_attribute(handle, "extractable=false");
 		expect_health(HEALTH_OK);
 	}
