@@ -26,7 +26,7 @@ sources = files(
   'output/page.c',
   'output/summary.c',
   'outputs.c',
-  'passsummary.c',
+  'passwords.c',
   'process.c',
   'redirect.c',
   'run.c',
