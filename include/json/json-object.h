@@ -22,7 +22,8 @@
 
 enum json_field_flag {
 	JSON_REQUIRED = 1U << 0,
-	JSON_ANY_TYPE = 1U << 1, /* accept any type, and store a pointer to the JSON node */
+	/* Accepts a value of any type, and stores a pointer to its JSON node. */
+	JSON_ANY_TYPE = 1U << 1,
 };
 
 #define JSON_NOWHERE SIZE_MAX
@@ -33,11 +34,12 @@ struct json_field {
 	enum json_type type;
 	unsigned flags;
 	/*
-	 * The offset of the destination field in the struct, or JSON_NOWHERE to validate the value
-	 * without storing it. The field is left unchanged if the member is missing.
+	 * The offset of the struct field that receives the value, or JSON_NOWHERE to validate the
+	 * value without storing it. The field is left unchanged if the JSON member is missing.
 	 *
-	 * The field's type is const char * for a string, bool for a boolean, uint64_t for a number,
-	 * and const struct json * otherwise. Stored pointers point into the JSON tree.
+	 * Declare the field as const char * for a string, bool for a boolean, or uint64_t for a
+	 * number. For any other JSON type, use const struct json *. Stored pointers point into the
+	 * JSON tree.
 	 */
 	size_t place;
 	/*
@@ -55,23 +57,28 @@ struct json_field {
 	 * returns false if the value is invalid.
 	 */
 	bool (*take)(const struct json *value, void *place);
-	/* An optional error message for this member, which the caller's error callback can use. */
+	/* An optional message that the error callback can show if this member is invalid. */
 	const char *reason;
 };
 
 enum json_fault_kind {
-	JSON_FAULT_MISSING, /* a required member is missing */
-	JSON_FAULT_UNKNOWN, /* a member isn't in the table (only with JSON_STRICT) */
-	JSON_FAULT_TYPE,    /* a value has the wrong type */
-	/* A value is out of range, isn't in 'words', or was rejected by the 'take' callback. */
+	JSON_FAULT_MISSING, /* A required member is missing. */
+	/* The object has an unknown member. This is an error only if JSON_STRICT is set. */
+	JSON_FAULT_UNKNOWN,
+	JSON_FAULT_TYPE, /* A value has the wrong type. */
+	/*
+	 * A value is out of range, isn't one of the allowed strings, or was rejected by the field's
+	 * conversion callback.
+	 */
 	JSON_FAULT_VALUE,
 };
 
 struct json_fault {
 	enum json_fault_kind kind;
 	const char *name; /* The member's name, or NULL if the input isn't an object. */
-	const struct json_field *field; /* the member's table entry, or NULL if it has none */
-	const struct json *value;       /* the invalid value, or NULL if it is missing */
+	/* The definition of the member, or NULL if the member is unknown. */
+	const struct json_field *field;
+	const struct json *value; /* The invalid value, or NULL if the member is missing. */
 };
 
 enum json_reader_flag {
@@ -80,7 +87,7 @@ enum json_reader_flag {
 	 * and missing members are reported last. Without it, members are read in table order.
 	 */
 	JSON_STRICT = 1U << 0,
-	JSON_NULL_IS_NONE = 1U << 1, /* treat a null member as missing */
+	JSON_NULL_IS_NONE = 1U << 1, /* Treats a member whose value is null as missing. */
 };
 
 struct json_reader {
@@ -94,8 +101,8 @@ struct json_reader {
 };
 
 /*
- * Validates an object and stores its members in 'into', which may be NULL to only validate. Returns
- * 0, or the error code that the reader's 'fault' callback returned.
+ * Validates an object and stores its members in the struct 'into'. If 'into' is NULL, the object is
+ * only validated. Returns 0 on success, or the error code from the reader's error callback.
  */
 MUST_CHECK int json_read_object(const struct json_reader *reader, const struct json *object,
     const struct json_field *fields, size_t count, void *into);

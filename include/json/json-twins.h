@@ -1,6 +1,6 @@
 /*
- * Handles JSON objects with duplicate member names, which the function names call twins. The
- * functions in json.h never allow duplicates.
+ * Handles JSON objects that have duplicate member names. In the function names below, "twins" means
+ * such duplicates. The functions in json.h never allow duplicates.
  */
 #ifndef LOCALHSM_JSON_JSON_TWINS_H
 #define LOCALHSM_JSON_JSON_TWINS_H
@@ -12,8 +12,8 @@
 struct json;
 
 /*
- * Like json_parse(), but allows duplicate member names, which earlier releases could store. Returns
- * NULL if the text is invalid or memory runs out.
+ * Like json_parse(), but allows duplicate member names, because data that was saved by earlier
+ * releases of localhsm can contain them. Returns NULL if the text is invalid or memory runs out.
  */
 struct json *json_parse_with_twins(const char *text);
 

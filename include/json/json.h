@@ -26,14 +26,14 @@ struct json;
  */
 struct json *json_parse(const void *data, size_t len, char *reason, size_t reason_size);
 /*
- * Like json_parse(), for a file that AWS's client would read. In strict mode, the file must be
- * UTF-8 without a byte-order mark.
+ * Like json_parse(), but for a file that the CloudHSM client reads. If localhsm's strict mode is
+ * on, the file must be UTF-8 without a byte-order mark.
  */
 struct json *json_parse_client_file(const void *data, size_t len, char *reason, size_t reason_size);
 /*
  * Like json_parse_client_file(), but also allows line breaks inside base64 strings, because users
- * paste signatures from 'openssl base64'. The line breaks remain in the string. Strict mode rejects
- * them.
+ * paste multiline signatures from 'openssl base64'. The line breaks remain in the parsed string. If
+ * localhsm's strict mode is on, they are rejected.
  */
 struct json *json_parse_wrapped(const void *data, size_t len, char *reason, size_t reason_size);
 /*
@@ -43,13 +43,16 @@ struct json *json_parse_wrapped(const void *data, size_t len, char *reason, size
 void json_free(struct json *json);
 
 /*
- * The accessor functions below treat a NULL node as JSON null, except for json_next() and
- * json_line(). json_count(), json_at(), and json_member() take linear time, so use json_first() and
- * json_next() in loops.
+ * The accessor functions below treat a NULL node as JSON null. The exceptions are json_next() and
+ * json_line().
+ *
+ * In loops, use json_first() and json_next(), because json_count(), json_at(), and json_member()
+ * take linear time.
  */
 enum json_type { JSON_NULL, JSON_BOOL, JSON_NUMBER, JSON_STRING, JSON_ARRAY, JSON_OBJECT };
 enum json_type json_type_of(const struct json *json);
-const char *json_type_name(enum json_type type); /* such as "an object" */
+/* Returns the type's name for use in messages, such as "an object". */
+const char *json_type_name(enum json_type type);
 
 /* Returns the object's member with the given name, or NULL if there is none. */
 const struct json *json_member(const struct json *object, const char *name);
@@ -69,10 +72,12 @@ const char *json_name(const struct json *member);
  * is the line of its name.
  */
 size_t json_line(const struct json *json);
-const char *json_string(const struct json *json); /* returns NULL if the node isn't a string */
+/* Returns the value of a string node, or NULL if the node isn't a string. */
+const char *json_string(const struct json *json);
 /* Returns the value of a string member, or "" if the member is missing or has another type. */
 const char *json_text(const struct json *object, const char *name);
-bool json_bool(const struct json *json); /* returns false if the node isn't a boolean */
+/* Returns the value of a boolean node, or false if the node isn't a boolean. */
+bool json_bool(const struct json *json);
 double json_number(const struct json *json);
 /* If the node is an integer from 0 to 2^53 - 1, sets '*number' and returns true. */
 MUST_CHECK bool json_uint(const struct json *json, uint64_t *number);

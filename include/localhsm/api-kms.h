@@ -1,6 +1,6 @@
 /*
- * Declares helpers for callers of the KMS API, including the limits for custom key stores and the
- * client side of a key import.
+ * Declares limits for KMS custom key stores, and helper functions for code that calls the KMS API.
+ * The helpers include the client-side steps of importing key material.
  */
 #ifndef LOCALHSM_API_KMS_H
 #define LOCALHSM_API_KMS_H
@@ -19,37 +19,41 @@ struct secret;
 /* A custom key store's name has up to 256 characters, each of up to 4 bytes in UTF-8. */
 #define KMS_STORE_NAME_SIZE (4 * 256 + 1)
 
-/* Describes one type of KMS key that can accept a given piece of imported key material. */
+/* A type of KMS key into which some key material can be imported. */
 struct kms_import {
 	const char *spec, *usage; /* The KMS key's KeySpec and KeyUsage values. */
-	/* Bitmask (1 << ATTR_x) of the HSM key attributes that correspond to the KeyUsage. */
+	/*
+	 * The HSM key attributes that correspond to the KeyUsage, as a bitmask indexed by enum
+	 * key_attribute.
+	 */
 	uint64_t attributes;
 	enum hash_function mac_hash; /* Hash function, if the key is an HMAC key. */
 	unsigned next;
 };
 /*
- * Iterates over the types of KMS key that can import 'material'. Zero *import before the first
- * call. Returns false when there are no more types.
+ * Iterates over the types of KMS key into which 'material' can be imported. Each call stores the
+ * next type in *import, which must be zeroed before the first call. Returns false when there are no
+ * more types.
  */
 bool api_kms_next_import(const struct key_spec *material, struct kms_import *import);
 
 /* Returns true if 'text' has the format of a key ID that KMS generates. */
 bool api_kms_is_key_id(const char *text);
 /*
- * Sets *region to the Region of the key with this ID, or to NULL if there is no such key. For a
- * multi-Region key, this is the primary key's Region. Requires an open transaction from
- * estate_bundle_begin().
+ * Sets *region to the Region of the KMS key with this ID, or to NULL if there is no such key. For a
+ * multi-Region key, the result is the Region of the primary key. The caller must first start a
+ * transaction with estate_bundle_begin().
  */
 MUST_CHECK int api_kms_home_region(
     struct estate *estate, const char *id, const char **region, struct error *err);
 /*
- * Makes CreateKey use 'id' instead of a random key ID, until this function is called again with
- * NULL. No key in any Region may already have that ID. Call this function inside
- * estate_bundle_begin(), so that no other process can take the ID.
+ * Makes CreateKey use 'id' instead of a random key ID. Pass NULL to return to random IDs. The ID
+ * must not be in use in any Region. Start a transaction with estate_bundle_begin() first, so that
+ * no other process can claim the ID.
  */
 MUST_CHECK int api_kms_declare_key_id(struct estate *estate, const char *id, struct error *err);
 
-/* Returns a WrappingAlgorithm that can import key material for the given KeySpec. */
+/* Returns the KMS WrappingAlgorithm to use when importing key material with the given KeySpec. */
 const char *api_kms_wrapping(const char *spec);
 /*
  * Wraps key material for ImportKeyMaterial, using the algorithm that api_kms_wrapping() returns.

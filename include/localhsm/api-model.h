@@ -35,8 +35,8 @@ struct api_shape {
 	enum json_type type;
 	uint64_t min; /* Minimum numeric value, string length, or list size. */
 	/*
-	 * Maximum numeric value, string length, or list size. If it is 0, the operation itself
-	 * checks the length of a string or list.
+	 * Maximum numeric value, string length, or list size. For a string or list, 0 means that
+	 * the length is checked by the operation's handler instead.
 	 */
 	uint64_t max;
 	/* NULL-terminated list of allowed values, or NULL to allow any value. */
@@ -64,7 +64,7 @@ struct api_member {
 	bool is_required;
 	/*
 	 * Help text and value placeholder for the field's command-line option. If 'help' is NULL,
-	 * both are derived from the shape.
+	 * both are generated from the field's type and constraints.
 	 */
 	const char *help, *metavar;
 	const char *default_text;
@@ -81,11 +81,14 @@ void api_validate_text(struct validation *validation, const struct validated *su
 
 #define API_MEMBERS_MAX 16
 /*
- * Describes a structure's fields for json_read_object(), which then validates them without storing
- * them. Returns the number of fields.
+ * Fills 'fields' with a table of the structure's fields, and returns the number of entries. Pass
+ * the table to json_read_object() to validate an object without storing its values.
  */
 size_t api_fields(const struct api_shape *structure, struct json_field fields[API_MEMBERS_MAX]);
-/* Returns the shape of the named field of a structure or map, or NULL if there is no such field. */
+/*
+ * Returns the type and constraints of the named field in a structure or map, or NULL if there is no
+ * such field.
+ */
 const struct api_shape *api_member_shape(const struct api_shape *shape, const char *name);
 
 /*
@@ -107,18 +110,19 @@ struct api_help {
 struct api_operation {
 	const char *name; /* Operation name, such as "CreateHsm". */
 	bool is_read_only;
-	struct api_shape input; /* Shape of the request, which is always a structure. */
+	struct api_shape input; /* The fields of the request and their constraints. */
 	api_run_fn *run;
 	/*
-	 * Fields of the response, or NULL if none are declared. Timestamps are declared as strings,
-	 * because commands print them that way.
+	 * The fields of the response, or NULL if none are declared. Timestamp fields are declared
+	 * as strings, because the command-line tools print them as strings.
 	 */
 	const struct reply_node *answer;
 	/* Help text. If it is NULL, the help refers the user to AWS's API reference. */
 	const struct api_help *help;
 	/*
-	 * Maximum page size of a paginated operation, whose response must start with the list. If
-	 * it is 0, the maximum comes from the shape of the request's limit field.
+	 * Maximum page size of a paginated operation. If it is 0, the maximum is the upper bound of
+	 * the request's page size field, such as MaxResults. The paginated list must be the first
+	 * field in the response.
 	 */
 	uint64_t page_max;
 	bool is_void; /* True if AWS's API model defines no output, not even an empty structure. */
@@ -139,12 +143,16 @@ struct api_group {
 };
 
 /*
- * Names of the fields that a service uses for pagination. If 'limit' is NULL, every list fits on
- * one page.
+ * Names of the fields that a service uses for pagination. 'limit' is NULL if the service doesn't
+ * paginate its results.
  */
 struct api_paging {
-	const char *limit, *token; /* Request fields, such as "MaxResults" and "NextToken". */
-	const char *next_token;    /* Response field that contains the token for the next page. */
+	/*
+	 * Names of the request fields for the page size and the page token, such as "MaxResults"
+	 * and "NextToken".
+	 */
+	const char *limit, *token;
+	const char *next_token; /* Response field that contains the token for the next page. */
 };
 
 struct api_service {

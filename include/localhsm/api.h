@@ -40,12 +40,16 @@ struct api_caller {
 	const char *source_ip;
 	/* User agent for the CloudTrail record, such as "localhsm/0.1.0". */
 	const char *user_agent;
-	const char *region; /* Region to call, or NULL for the Region of the estate handle. */
+	/*
+	 * The Region to send the call to, or NULL to use the Region that the account handle was
+	 * opened for.
+	 */
+	const char *region;
 	const struct api_service *service; /* Service to call, or NULL for api_cloudhsmv2. */
 	const char *request_id;            /* Request ID (a UUID), or NULL to generate one. */
 	/*
-	 * True if the caller is one of localhsm's own tools. Such callers always get the full error
-	 * message, and fault-injection tests don't affect their calls.
+	 * True if the caller is one of localhsm's own tools. These callers always get the full
+	 * error message, and failures are never injected into their calls.
 	 */
 	bool is_internal;
 	const struct api_codec *codec; /* Request and response format, or NULL for JSON. */
@@ -59,33 +63,38 @@ struct api_caller {
 };
 
 /*
- * Calls an operation, such as "CreateHsm". 'input' must be a JSON object, and unknown fields in it
- * are ignored. On success, *answer is a JSON object that the caller must free.
+ * Calls an AWS API operation, such as "CreateHsm". 'input' must be a JSON object, and unknown
+ * fields in it are ignored. On success, *answer is a JSON object that the caller must free.
  *
- * An AWS exception is returned as an error code of class CLASS_API. For example, a field of the
- * wrong type causes ERR_API_SERIALIZATION. An unknown Region causes ERR_API_ENDPOINT. Storage
- * errors are returned unchanged.
+ * An AWS exception is returned as an ERR_API_* code. For example, a field of the wrong type causes
+ * ERR_API_SERIALIZATION, and an unknown Region causes ERR_API_ENDPOINT. Storage errors are returned
+ * unchanged.
  *
- * AWS sends some exceptions without a message. For those, the error text is localhsm's own advice.
- * In strict mode, the text is empty and the advice becomes the hint.
+ * AWS sends some exceptions without a message. By default, localhsm adds its own explanation as the
+ * message. In strict mode, the message stays empty and the explanation is stored in the error's
+ * hint.
  *
- * Each call is added to the CloudTrail log when it finishes, even if it was rejected. A call isn't
- * logged if the operation is unknown or a storage error occurred. Read-only calls aren't logged if
- * the 'logs' setting is "changes". The log record is written in a separate transaction, and a
- * failure to write it doesn't fail the call. That is because the call has already taken effect, and
- * because reads must work on read-only storage.
+ * Calls are recorded in the simulated CloudTrail log, even if they are rejected. The following
+ * calls aren't recorded:
+ * - Calls to an unknown operation
+ * - Calls that fail with a storage error
+ * - Read-only calls, if the user has run 'localhsm set logs changes'
  *
- * The call doesn't change the Region of the estate handle. Each concurrent thread needs its own
- * handle from estate_open().
+ * The log record is written after the call, in a separate transaction. A failure to write the
+ * record is ignored, because the call has already taken effect and the storage may be read-only.
+ *
+ * Calling another Region doesn't change the Region of 'estate'. Each concurrent thread needs its
+ * own handle from estate_open().
  */
 MUST_CHECK int api_call_tree(struct estate *estate, const struct api_caller *caller,
     const char *operation, const struct json *input, struct json **answer, struct error *err);
 
 /*
- * Calls an operation like api_call_tree(), but with a serialized request and response. An empty
- * request is treated as an empty object. Returns ERR_API_SERIALIZATION if the request can't be
- * parsed. On success, appends the response to 'output', as a single line if the format is JSON. If
- * the journal (command history) is enabled, the call is added to it before this function returns.
+ * Like api_call_tree(), but the request and the response are serialized. An empty request is
+ * treated as an empty object. Returns ERR_API_SERIALIZATION if the request can't be parsed.
+ *
+ * On success, the response is appended to 'output'. A JSON response is written on a single line. If
+ * the command history is enabled, the call is recorded there before this function returns.
  */
 MUST_CHECK int api_call(struct estate *estate, const struct api_caller *caller,
     const char *operation, const struct bytes *input, struct bytes *output, struct error *err);
@@ -98,7 +107,8 @@ MUST_CHECK int api_call(struct estate *estate, const struct api_caller *caller,
 const char *api_exception_name(enum error_code code);
 
 /*
- * The CloudTrail log keeps calls for this many simulated days, up to a maximum number of records.
+ * Retention limits of the CloudTrail log: the number of days on the simulated clock, and the number
+ * of records.
  */
 #define API_LOG_DAYS 90
 #define API_LOG_MAX 100000
@@ -107,7 +117,8 @@ const char *api_exception_name(enum error_code code);
 struct api_log_filter {
 	const char *event_name; /* Operation name to match. */
 	int64_t since;          /* Earliest time to include, in microseconds since 1970. */
-	uint64_t newest;        /* Maximum number of records. The newest records are kept. */
+	/* Maximum number of records to return. If more records match, the newest are returned. */
+	uint64_t newest;
 };
 /*
  * Calls each() for every matching CloudTrail record in all Regions, starting with the oldest. A
@@ -119,8 +130,9 @@ MUST_CHECK int api_log_read(struct estate *estate, const struct api_log_filter *
 /* Returns the earliest time for which api_log_read() returns records with this filter. */
 int64_t api_log_since(struct estate *estate, const struct api_log_filter *filter);
 /*
- * Checks whether the log's size limit may have discarded records newer than 'since'. If so, sets
- * *before to the time of the oldest remaining record. Otherwise, sets *before to 0.
+ * Checks whether CloudTrail records newer than 'since' may have been discarded because the log was
+ * full. If so, sets *before to the time of the oldest remaining record. Otherwise, sets *before to
+ * 0.
  */
 MUST_CHECK int api_log_dropped(
     struct estate *estate, int64_t since, int64_t *before, struct error *err);

@@ -1,8 +1,10 @@
 /*
- * Reports a library's errors and warnings to two places. 'localhsm run' summarizes them if its
- * command fails, and the command history stores errors for 'localhsm report'.
+ * Reports errors and warnings from the PKCS #11, OpenSSL, and Java libraries to the user. If an
+ * application fails under 'localhsm run', that command prints a summary of them. Errors are also
+ * saved in the command history, where 'localhsm report' finds them.
  *
- * The caller of each function must hold the application's mutex. No argument may contain a secret.
+ * The caller of each function must hold the application's mutex. Never pass a secret as an
+ * argument.
  */
 #ifndef LOCALHSM_APPLICATION_REPORT_H
 #define LOCALHSM_APPLICATION_REPORT_H
@@ -17,24 +19,28 @@ struct error;
 struct key_filter;
 
 struct failed_call {
-	const char *name;   /* name of the function or operation, or NULL if it is unknown */
-	const char *result; /* name of the return code, or NULL if there is none */
+	/* Name of the function or operation that failed, or NULL if it is unknown. */
+	const char *name;
+	const char *result; /* Name of the call's return code, or NULL if there is none. */
 	/*
-	 * True for errors that usually result from an earlier failure, or that applications ignore.
+	 * True if the error is probably not the root cause, because it usually follows an earlier
+	 * failure or is ignored by applications.
 	 */
 	bool is_secondary;
 };
 
 /*
- * Reports a failed call, with the error's message as the cause and its hint as the fix. The caller
- * must also log the error, because each library has its own log format.
+ * Reports a failed library call to the user. The report shows the error's message as the cause, and
+ * the error's hint as the suggested fix. This function doesn't log the error. The caller must do
+ * that, because each library has its own log format.
  */
 void application_report_error(
     struct application *application, const struct failed_call *call, const struct error *err);
 
 /*
- * Logs and reports something that may make the application fail, although no call failed. The
- * message consists of complete sentences. A repeated message is ignored.
+ * Logs a warning and reports it to the user. Use this function for a problem that may make the
+ * application fail, even though no call has failed. Write the message in complete sentences.
+ * Duplicate warnings are ignored.
  */
 void application_warn(struct application *application, const char *log_module, const char *format,
     ...) PRINTF_LIKE(3, 4);

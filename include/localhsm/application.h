@@ -1,7 +1,7 @@
 /*
- * Manages a library's connections to its clusters, which all of the application's threads share.
- * The PKCS #11, OpenSSL, and Java libraries make each request as follows, after they have called
- * crypto_context_enter():
+ * Manages the cluster connections of the PKCS #11, OpenSSL, and Java libraries. All threads of an
+ * application share these connections. For each request, a library calls crypto_context_enter() and
+ * then does the following:
  *
  *	application_begin(&application);
  *	rc = application_enter(&application, &err);
@@ -12,15 +12,16 @@
  *	application_note_result(&application, rc);
  *	application_end(&application);
  *
- * There are two locks. Each request holds the 'gate' read-write lock in shared mode. Opening,
- * closing, and fork() hold it exclusively. The mutex is acquired second, and serializes access to
- * the client and the log.
+ * There are two locks, which are acquired in this order:
+ * 1. A read-write lock named 'gate'. Each request holds it in shared mode. It is held exclusively
+ *    while the connections are opened or closed, and during fork().
+ * 2. A mutex, which serializes access to the client and the log.
  *
- * Simulated HSM delays are slept in application_end(), after both locks are released. A thread that
- * waits for a key to become available releases only the mutex.
+ * To simulate a slow HSM, application_end() sleeps after both locks have been released. A thread
+ * that waits for a key to become available releases only the mutex.
  *
- * If the simulated account is replaced, for example by loading a snapshot, the connections are
- * reopened. Logins and session keys are lost, because the clusters and users may have changed.
+ * If the simulated AWS account is replaced, for example by loading a snapshot, the connections are
+ * reopened. Logins and session keys are then lost, because the clusters and users may have changed.
  */
 #ifndef LOCALHSM_APPLICATION_H
 #define LOCALHSM_APPLICATION_H
@@ -42,7 +43,8 @@
  * NULL.
  */
 struct application_options {
-	const char *program; /* selects the configuration file to read (see config.h) */
+	/* Name of the library, which determines the configuration file to read (see config.h). */
+	const char *program;
 	host_prefix_fn *find_prefix;
 	/* If false, the configuration file must list exactly one cluster. */
 	bool uses_all_clusters;
@@ -63,7 +65,7 @@ struct application_cluster {
 	struct connection *connection;
 	/* The error from the last connection attempt. Its code is 0 if the attempt succeeded. */
 	struct error error;
-	/* True while a PKCS #11 application is logged in, from the application's point of view. */
+	/* True if a PKCS #11 application has logged in to this cluster and hasn't logged out. */
 	bool expects_login;
 };
 
@@ -77,26 +79,28 @@ struct application {
 	pthread_mutex_t mutex;
 	/* True if this process opened the connections and they are still valid. */
 	_Atomic bool is_usable;
-	bool is_inherited;     /* true if the process forked after the connections were opened */
-	_Atomic pid_t process; /* ID of the process that last opened the connections */
-	struct file_id root;   /* the root directory at startup, used to detect chroot */
+	bool is_inherited;     /* True if the process forked after the connections were opened. */
+	_Atomic pid_t process; /* ID of the process that last opened the connections. */
+	/* The root directory at startup, which is used to detect a later chroot(). */
+	struct file_id root;
 	struct host host;
-	struct application_cluster *clusters; /* in the order of the configuration file */
-	size_t n_clusters;                    /* 0 while the connections are closed */
-	struct connection *connection;        /* the connection to the first cluster */
+	/* The clusters, in the order in which the configuration file lists them. */
+	struct application_cluster *clusters;
+	size_t n_clusters; /* Number of clusters, or 0 while the connections are closed. */
+	struct connection *connection; /* The connection to the first cluster. */
 	struct revision revision;
 	/*
-	 * A cache of opened keys, which is cleared when the stored data changes. Callers must clear
-	 * it themselves after they change a session key.
+	 * A cache of recently used keys. It is cleared automatically when the database changes.
+	 * After changing a session key, the caller must clear the cache.
 	 */
 	struct use_cache keys;
 	struct guess_set journaled;
 	/*
-	 * The file to which errors are reported for 'localhsm run'. Empty if that command didn't
-	 * start this process.
+	 * Path of the file in which the library records errors for 'localhsm run' to display. Empty
+	 * if this process wasn't started by 'localhsm run'.
 	 */
 	char diagnostics_path[PATH_MAX];
-	uint32_t warnings[256]; /* hashes of the warnings that were already reported */
+	uint32_t warnings[256]; /* Hashes of the warnings that were already reported. */
 	size_t n_warnings;
 };
 
@@ -108,66 +112,78 @@ void application_init(struct application *application, const struct application_
 bool application_watch_forks(struct application *application);
 
 /*
- * These functions acquire and release the 'gate' read-write lock around a request. While a thread
- * holds that lock, it may call leniency_check() with or without the mutex.
+ * Call application_begin() or application_begin_exclusive() before each request to acquire the
+ * read-write lock, and application_end() afterward to release it. A thread that holds this lock
+ * doesn't need the mutex to call leniency_check().
  */
 void application_begin(struct application *application);
 void application_begin_exclusive(struct application *application);
 void application_end(struct application *application);
 /*
- * application_end() calls these two functions, which release the 'gate' lock and then sleep for any
- * simulated delay. Call them separately to release another lock before sleeping.
+ * These functions are the two steps of application_end(). application_leave() releases the
+ * read-write lock, and application_wait() sleeps for any simulated HSM delay. Call them separately
+ * if you need to release another lock before sleeping.
  */
 void application_leave(struct application *application);
 void application_wait(void);
 
 /*
- * To call application_open(), application_reset(), or application_close(), a thread must hold the
- * 'gate' lock exclusively, unless no other thread can access the struct.
+ * Before calling application_open(), application_reset(), or application_close(), acquire the
+ * read-write lock with application_begin_exclusive(). The lock isn't needed if no other thread can
+ * access the struct.
  */
 
 /*
- * Resets the state and connects to the configured clusters. CLOUDHSM_CONFIG_FILENAME overrides the
- * configuration file. Returns the errors of host_open_client() and client_connect(). After a
- * failure, the log is left open if possible, so that the caller can log the error.
+ * Resets the state and connects to the configured clusters. If the CLOUDHSM_CONFIG_FILENAME
+ * environment variable is set, it names the configuration file. Returns any error from
+ * host_open_client() or client_connect(). After a failure, the log is left open if possible, so
+ * that the caller can log the error.
  */
 MUST_CHECK int application_open(struct application *application, struct error *err);
 /*
- * These functions end all logins, and then call host_reset() or host_close(). They don't write to
- * the database.
+ * Both functions end all logins without writing to the database. application_reset() then calls
+ * host_reset(), and application_close() calls host_close().
  */
 void application_reset(struct application *application);
 void application_close(struct application *application);
 
 /*
- * Checkpoints the database when a library's destructor runs. The caller must not hold the 'gate'
- * lock. The connections stay usable, because other threads and destructors may still run. This
+ * Checkpoints the database. Call this function from the library's destructor, without holding the
+ * read-write lock.
+ *
+ * The connections remain usable, because other threads and destructors may still be running. This
  * function doesn't use OpenSSL, which may already be shut down.
  */
 void application_exit(struct application *application);
 
 /*
- * Locks the mutex, even on failure, and updates the connections to match the current HSMs. It
- * reopens the connections if necessary, which invalidates earlier pointers to them.
+ * Locks the mutex, and updates the connections to match the clusters' current HSMs. The mutex stays
+ * locked even if this function fails. The connections may be reopened, which invalidates existing
+ * pointers to them.
  *
- * Returns the errors of application_open(). If the connections are already open, it fails only if
- * no cluster responds.
+ * If the connections have to be opened, returns any error from application_open(). If they are
+ * already open, fails only if no cluster responds.
  */
 MUST_CHECK int application_enter(struct application *application, struct error *err);
 /*
- * A faster version of application_enter() for later steps of a multipart operation. It detects only
- * changes that were committed to the database.
+ * A faster version of application_enter() for continuing a multipart operation. It updates the
+ * connections only for changes that were committed to the database.
  */
 MUST_CHECK int application_resume(struct application *application, struct error *err);
 void application_lock(struct application *application);
 void application_unlock(struct application *application);
-/* Opens the client log if it isn't open yet. The caller must hold the 'gate' lock exclusively. */
+/*
+ * Opens the client log if it isn't open yet. The caller must hold the read-write lock exclusively.
+ */
 void application_ensure_log(struct application *application);
-/* Adapts an error's hint to this library and its configuration file, by calling hint_fit(). */
+/*
+ * Rewrites an error's suggested fix so that it refers to this library and its configuration file.
+ * See hint_fit().
+ */
 void application_fit_hint(const struct application *application, struct error *err);
 /*
- * If 'rc' means that the database was replaced or disconnected, makes the next request reconnect,
- * and returns true.
+ * Checks the result code of a request. Returns true if the database was replaced or disconnected,
+ * in which case the next request reconnects.
  */
 bool application_note_result(struct application *application, int rc);
 
@@ -177,8 +193,8 @@ bool application_note_result(struct application *application, int rc);
  */
 MUST_CHECK int application_login(struct connection *connection, const char *pin, struct error *err);
 /*
- * Opens a key under the mutex and then unlocks it, so that the caller can use the key in parallel
- * with other threads. Release '*use' with key_use_free().
+ * Looks up a key and prepares it for use. The mutex is held only during this call, so the caller
+ * can use the key in parallel with other threads. Release *use with key_use_free().
  */
 MUST_CHECK int application_use(struct application *application, const struct key_wanted *wanted,
     struct key_use **use, struct error *err);

@@ -1,5 +1,5 @@
 /*
- * Stores certificate objects in a cluster for applications. Certificates are public, so no login is
+ * Stores applications' certificate objects in a cluster. Certificates are public, so no login is
  * required to access them.
  */
 #ifndef LOCALHSM_CERTIFICATE_H
@@ -14,11 +14,12 @@
 struct connection;
 struct error;
 
-#define CERTIFICATES_MAX 60 /* maximum number of certificates in a cluster */
+#define CERTIFICATES_MAX 60 /* Maximum number of certificates in a cluster. */
 
 struct certificate {
-	uint32_t reference;      /* ID within the cluster, starting at 1 */
-	struct bytes attributes; /* opaque data, serialized by the client library */
+	uint32_t reference; /* The certificate's ID in the cluster. IDs start at 1. */
+	/* The certificate's attributes, in a format that only the client library interprets. */
+	struct bytes attributes;
 };
 void certificates_free(struct certificate *certificates, size_t count); /* accepts NULL */
 
@@ -33,15 +34,17 @@ MUST_CHECK int certificate_count_call(
     struct connection *connection, enum certificate_call call, struct error *err);
 
 /*
- * Lists the certificates, sorted by reference. Free the result with certificates_free(). Returns
- * ERR_POLICY if the cluster can't store certificates.
+ * Lists the cluster's certificates, sorted by ID. Free the result with certificates_free(). Returns
+ * ERR_POLICY if the cluster doesn't support certificate storage.
  */
 MUST_CHECK int certificate_list(struct connection *connection, struct certificate **certificates,
     size_t *count, struct error *err);
 /*
- * Replaces the certificate that has the same reference. If the reference is 0, adds the certificate
- * and sets its reference. Returns ERR_POLICY if the cluster can't store certificates, or
- * ERR_KEY_LIMIT if it is full.
+ * Stores a certificate in the cluster. If certificate->reference is 0, the certificate is added and
+ * its new ID is stored in that field. Otherwise, it replaces the certificate with that ID.
+ *
+ * Returns ERR_POLICY if the cluster doesn't support certificate storage, or ERR_KEY_LIMIT if the
+ * cluster is full.
  */
 MUST_CHECK int certificate_put(
     struct connection *connection, struct certificate *certificate, struct error *err);

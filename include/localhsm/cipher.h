@@ -1,5 +1,5 @@
 /*
- * This header declares encryption, decryption, and message authentication with keys in an HSM. Open
+ * Declares functions that encrypt, decrypt, and authenticate messages with keys in an HSM. Prepare
  * a key once (see use.h), and then call cipher_begin() for each message.
  */
 #ifndef LOCALHSM_CIPHER_H
@@ -22,8 +22,8 @@ enum cipher_mechanism {
 	CIPHER_AES_CBC_PAD, /* Adds 1 to 16 bytes of padding (RFC 5652, 6.3). */
 	CIPHER_AES_CTR,
 	/*
-	 * NIST SP 800-38D. The output is the ciphertext followed by the tag. The HSM generates the
-	 * IV.
+	 * AES-GCM (NIST SP 800-38D). The output is the ciphertext followed by the tag. The HSM
+	 * generates the IV.
 	 */
 	CIPHER_AES_GCM,
 	CIPHER_CLOUDHSM_AES_GCM, /* AES-GCM with the IV prepended to the ciphertext. */
@@ -35,8 +35,8 @@ enum cipher_mechanism {
 	 * leading zeros.
 	 */
 	CIPHER_RSA_RAW,
-	CIPHER_RSA_PKCS, /* RFC 8017, 7.2 */
-	CIPHER_RSA_OAEP, /* RFC 8017, 7.1 */
+	CIPHER_RSA_PKCS, /* RSAES-PKCS1-v1_5 (RFC 8017, section 7.2). */
+	CIPHER_RSA_OAEP, /* RSAES-OAEP (RFC 8017, section 7.1). */
 	CIPHER_HMAC,     /* FIPS 198-1 */
 	CIPHER_AES_CMAC, /* SP 800-38B */
 	CIPHER_MECHANISMS
@@ -47,32 +47,38 @@ enum cipher_mechanism {
 /* Parameters for one message. A mechanism ignores the fields that it doesn't use. */
 struct cipher_parameters {
 	/*
-	 * The IV is one block long. For GCM, it is WRAP_IV_LEN bytes long and is only needed to
-	 * decrypt.
+	 * The IV, which is normally one block long. A GCM IV has WRAP_IV_LEN bytes, and is needed
+	 * only for decryption.
 	 */
 	unsigned char iv[CIPHER_IV_MAX];
-	unsigned counter_bits; /* CTR: number of IV bits used as the counter, 1 to 128. */
-	unsigned tag_bits;     /* GCM: tag length. */
+	/* Number of IV bits that CTR mode uses as the counter, from 1 to 128. */
+	unsigned counter_bits;
+	unsigned tag_bits; /* Length of the GCM authentication tag. */
 	/*
-	 * GCM: additional authenticated data, which cipher_begin() copies. NULL if 'aad_len' is 0.
+	 * Additional authenticated data for GCM, or NULL if 'aad_len' is 0. cipher_begin() makes a
+	 * copy of the data.
 	 */
 	const void *aad;
 	size_t aad_len;
-	enum hash_function hash, mgf; /* 'hash' is used by HMAC and OAEP, and 'mgf' by OAEP. */
-	const void *label;            /* OAEP label. It must remain valid until cipher_free(). */
+	/*
+	 * 'hash' is the hash function for HMAC and OAEP. 'mgf' is the hash function for OAEP's mask
+	 * generation function.
+	 */
+	enum hash_function hash, mgf;
+	const void *label; /* OAEP label. It must remain valid until cipher_free(). */
 	size_t label_len;
 };
 
 /*
- * Opens a key like use_cache_open(), but without a cache. Only the raw RSA, HMAC, and CMAC
- * mechanisms can sign and verify.
+ * Looks up a key and prepares it for use with 'mechanism'. Unlike use_cache_open(), this function
+ * doesn't cache the key. To sign or verify, the mechanism must be raw RSA, HMAC, or CMAC.
  */
 MUST_CHECK int key_use_open_cipher(struct connection *connection, enum cipher_mechanism mechanism,
     enum key_purpose purpose, uint64_t handle, struct key_use **use, struct error *err);
 
 /*
- * Starts processing a message. The caller must have validated the parameters, and frees *cipher
- * with cipher_free(). The cipher holds its own reference to 'use'.
+ * Starts processing a message. The parameters must already be validated. Free *cipher with
+ * cipher_free(). The cipher holds its own reference to the key in 'use'.
  */
 MUST_CHECK int cipher_begin(struct key_use *use, const struct cipher_parameters *parameters,
     struct cipher **cipher, struct error *err);

@@ -1,4 +1,4 @@
-/* This header looks up a cluster's entry in a client configuration file. */
+/* Declares functions that look up a cluster's entry in a client configuration file. */
 #ifndef LOCALHSM_CLIENT_ENTRY_H
 #define LOCALHSM_CLIENT_ENTRY_H
 
@@ -11,18 +11,26 @@ struct config;
 struct error;
 struct store;
 
-/* A cluster's entry in a configuration. All flags are false if there is no entry. */
+/*
+ * Describes a cluster's entry in a client configuration file. If the file has no entry for the
+ * cluster, all flags are false.
+ */
 struct client_entry {
 	bool is_known;
-	bool is_by_address;   /* The entry has no cluster ID, so --cluster-id can't select it. */
-	bool takes_one_hsm;   /* The entry disables the key availability check. */
+	bool is_by_address; /* The entry has no cluster ID, so --cluster-id can't select it. */
+	/*
+	 * True if the entry disables the key availability check, so that keys can be used with a
+	 * single HSM.
+	 */
+	bool takes_one_hsm;
 	bool has_certificate; /* The entry has a client certificate for mutual TLS. */
 	size_t index;         /* Position in the configuration's list of clusters. */
 };
 
 /*
- * Finds a cluster's entry by its cluster ID. An entry without an ID matches if it has the address
- * of one of the cluster's HSMs. 'config' can be NULL. Must be called inside a transaction.
+ * Finds a cluster's entry in the client configuration. An entry matches if it has the cluster's ID.
+ * An entry without an ID matches if it has the IP address of one of the cluster's HSMs. 'config'
+ * can be NULL. Must be called inside a transaction.
  */
 MUST_CHECK int client_entry_find(struct store *store, const struct config *config,
     const char *cluster_id, struct client_entry *entry, struct error *err);

@@ -1,12 +1,12 @@
 /*
- * The client simulates AWS's Client SDK. It connects to the HSMs of the clusters in its
- * configuration file, logs in to each cluster, and stores the session keys of those logins.
+ * The client simulates the AWS CloudHSM Client SDK. It connects to the clusters that its
+ * configuration file lists, and keeps track of logins and session keys.
  *
  * Call client_new(), client_connect(), and client_login(), in that order. Then pass the connection
  * to the functions in key.h, user.h, quorum.h, and mtls.h. The client owns its connections, and
  * client_free() frees them.
  *
- * A client is not thread-safe. Threads that share one must hold their own lock around each call.
+ * A client is not thread-safe. Threads that share a client must serialize their calls with a lock.
  */
 #ifndef LOCALHSM_CLIENT_H
 #define LOCALHSM_CLIENT_H
@@ -49,24 +49,26 @@ MUST_CHECK int client_connect(struct client *client, const char *cluster_id,
     struct connection **connection, struct error *err);
 
 /*
- * Applies injected faults to the next request. Programs and libraries must call this function
- * before each operation that goes to an HSM, except login and logout. It costs nothing if there are
- * no faults.
+ * Applies any injected failures and delays to the next HSM request. Call this function before every
+ * HSM operation except login and logout. It has no overhead if nothing was injected.
  *
- * Returns ERR_THROTTLED if the cluster is still throttled after the configured retries. After the
- * first call, persistent changes on this connection can also fail with ERR_ANSWER_LOST.
+ * Returns ERR_THROTTLED if the cluster is still throttled after the configured number of retries.
+ *
+ * Calling this function also enables simulated lost responses on the connection. From then on, a
+ * request that changes stored data can fail with ERR_ANSWER_LOST.
  */
 MUST_CHECK int connection_request(struct connection *connection, struct error *err);
 
 /*
- * Gets the current revision of the database, for callers that cache what they read. Get the
- * revision before you read. The cache is valid as long as both client_is_current() and
- * client_is_settled() return true. Each check takes microseconds.
+ * Gets the current revision of the database. To cache data, call this function before you read the
+ * data. The cached data is valid as long as both client_is_current() and client_is_settled() return
+ * true. Both checks take only microseconds.
  */
 void client_revision(struct client *client, struct revision *revision);
 /*
- * Returns true if data cached at 'revision' is still valid. Set 'resumes' if the current operation
- * has already made this check, which can save a round trip to a database server.
+ * Returns true if data that was cached at 'revision' is still valid. Pass true for 'resumes' when
+ * you repeat this check during one operation. Doing so can save a round trip to the database
+ * server.
  */
 bool client_is_current(struct client *client, bool resumes, const struct revision *revision);
 /*
@@ -83,32 +85,37 @@ const char *connection_cluster_id(const struct connection *connection);
 
 /*
  * Logs in with a password. Returns ERR_CREDENTIALS if the password is wrong or the user doesn't
- * exist, and ERR_ALREADY_LOGGED_IN if the connection has a login. The login also fails if the user
- * is locked on any HSM.
+ * exist, and ERR_ALREADY_LOGGED_IN if a user is already logged in. The login also fails if the user
+ * is locked out on any HSM.
  */
 MUST_CHECK int client_login(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, struct error *err);
-/* Logs out and destroys the session keys. Returns ERR_NOT_LOGGED_IN if there is no login. */
+/* Logs out and destroys the session keys. Returns ERR_NOT_LOGGED_IN if no user is logged in. */
 MUST_CHECK int client_logout(struct connection *connection, struct error *err);
 
 /*
- * Returns and clears the latest warning since client_connect(), or returns NULL if there is none. A
- * warning usually says that a login or a change didn't reach every HSM, and how to fix that. The
- * caller frees the string.
+ * Returns the most recent warning since client_connect(), and clears it. Returns NULL if there is
+ * no warning. The caller frees the string. A typical warning says that a login or a change didn't
+ * reach every HSM, and explains how to fix that.
  *
- * Sets *is_transient if the user doesn't need to act. That is the case if HSMs were only
- * unreachable during a login, because the client logs in to them as soon as they respond.
+ * Sets *is_transient to true if the problem will resolve itself. This is the case when a login
+ * missed an unreachable HSM, because the client logs in to that HSM as soon as it responds.
  */
 char *connection_take_warning(struct connection *connection, bool *is_transient);
 
 /*
- * Checks that Client SDK 3 supports the connection's HSMs, and returns ERR_SDK3_HSM_TYPE if any of
- * them is too new. The SDK 3 tools call this function before they use a connection. It also records
- * the use, which blocks in-place migration for 7 days.
+ * Returns ERR_SDK3_HSM_TYPE if any of the connection's HSMs is too new for Client SDK 3. The SDK 3
+ * tools call this function before they use a connection.
+ *
+ * This function also records that SDK 3 was used, which prevents the cluster from migrating to a
+ * new HSM type for 7 days.
  */
 MUST_CHECK int connection_check_sdk3(const struct connection *connection, struct error *err);
 
-/* Return the role and the name of the logged-in user, or ROLE_NONE and "" if there is none. */
+/*
+ * These functions return the role and the name of the logged-in user. If no user is logged in, the
+ * role is ROLE_NONE and the name is "".
+ */
 enum user_role connection_role(const struct connection *connection);
 const char *connection_username(const struct connection *connection);
 

@@ -1,6 +1,6 @@
 /*
- * This header resolves cluster names. A cluster's name is the value of its Name tag, and localhsm's
- * own commands accept it in place of the cluster ID.
+ * Declares functions that find a cluster by name. A cluster's name is the value of its Name tag.
+ * localhsm's own commands accept the name in place of the cluster ID.
  */
 #ifndef LOCALHSM_CLUSTER_NAME_H
 #define LOCALHSM_CLUSTER_NAME_H
@@ -8,8 +8,8 @@
 #include "localhsm/estate.h"
 
 /*
- * Maximum length of a name that 'localhsm up' or 'localhsm apply' assigns. A Name tag that was set
- * through the API can be longer.
+ * Maximum length of a cluster name that is set with 'localhsm up' or 'localhsm apply'. A Name tag
+ * that is set through the AWS API can be longer.
  */
 #define CLUSTER_NAME_MAX 64
 /* Returns true if the name has 1 to CLUSTER_NAME_MAX letters, digits, '_', or '-'. */
@@ -29,7 +29,7 @@ struct cluster_search {
 	struct bytes ids;
 };
 void cluster_search_offer(struct cluster_search *search, const char *id, const char *name);
-/* Adds a cluster ID to the matches without checking the cluster's name. */
+/* Adds a cluster ID to the results of a search, without comparing the cluster's name. */
 estate_id_fn cluster_search_add;
 
 struct cluster_choice {
@@ -37,17 +37,18 @@ struct cluster_choice {
 };
 
 /*
- * Finishes a search. If exactly one cluster matched by name and none by ID, copies its ID to
- * 'choice' and points *cluster_id to the copy. If several clusters have the name, returns ERR_USAGE
- * with a message that lists their IDs.
+ * Finishes a search for a cluster. If the search term is the name of exactly one cluster, stores
+ * that cluster's ID in 'choice' and points *cluster_id to it. If several clusters have the name,
+ * returns ERR_USAGE with a message that lists their IDs. Names are ignored if the search term is
+ * also a cluster ID.
  */
 MUST_CHECK int cluster_search_end(struct cluster_search *search, struct cluster_choice *choice,
     const char **cluster_id, struct error *err);
 
 /*
- * If *cluster_id is a cluster name, replaces it with that cluster's ID, which is stored in
- * 'choice'. Searches all Regions, and does nothing if *cluster_id is NULL. Deleted clusters match
- * only by ID. Returns ERR_LAB if no cluster matches.
+ * If *cluster_id is a cluster name, replaces it with that cluster's ID. 'choice' provides the
+ * storage for the ID. All Regions are searched, but deleted clusters can't be found by name. Does
+ * nothing if *cluster_id is NULL. Returns ERR_LAB if no cluster has the given name or ID.
  */
 MUST_CHECK int estate_resolve_name(struct estate *estate, struct cluster_choice *choice,
     const char **cluster_id, struct error *err);

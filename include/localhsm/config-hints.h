@@ -1,13 +1,15 @@
-/* Adapts error hints to a configuration file that the user specified explicitly. */
+/* Adapts the advice in error messages when the user has specified a configuration file. */
 #ifndef LOCALHSM_CONFIG_HINTS_H
 #define LOCALHSM_CONFIG_HINTS_H
 
 struct hint_reader;
 
 /*
- * Determines which configure tool edits 'file', so that hints can name that tool. Sets
- * reader->component to the tool's component, or sets reader->foreign_config if no tool edits the
- * file. Does nothing if 'client_dir' or 'file' is NULL, or if the file doesn't exist.
+ * Finds the tool, such as configure-pkcs11, that manages the configuration file 'file', so that
+ * error messages can recommend that tool. If there is such a tool, sets reader->component.
+ * Otherwise, sets reader->foreign_config to 'file'.
+ *
+ * Does nothing if 'client_dir' or 'file' is NULL, or if the file doesn't exist.
  */
 void config_describe_file(const char *client_dir, const char *file, struct hint_reader *reader);
 

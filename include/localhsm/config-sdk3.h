@@ -1,9 +1,9 @@
 /*
- * Reads and writes the Client SDK 3 configuration files: cloudhsm_client.cfg for key_mgmt_util, and
- * cloudhsm_mgmt_util.cfg for cloudhsm_mgmt_util.
+ * Reads and writes the Client SDK 3 configuration files. key_mgmt_util uses cloudhsm_client.cfg,
+ * and cloudhsm_mgmt_util uses cloudhsm_mgmt_util.cfg.
  *
- * A path under /opt/cloudhsm is redirected to the client directory if that directory contains a
- * file with the same relative path.
+ * localhsm's client directory stands in for /opt/cloudhsm. A path under /opt/cloudhsm is redirected
+ * to the matching file in the client directory, if that file exists.
  */
 #ifndef LOCALHSM_CONFIG_SDK3_H
 #define LOCALHSM_CONFIG_SDK3_H
@@ -14,19 +14,20 @@
 #define CONFIG_SDK3_SERVERS "etc/cloudhsm_mgmt_util.cfg"
 
 /*
- * Loads a Client SDK 3 configuration. The result is for reading only, so don't save it. Returns
+ * Loads a Client SDK 3 configuration. The result is read-only and must not be saved. Returns
  * ERR_SDK3_CONFIG if the file can't be used.
  *
- * If 'file' is NULL, cloudhsm_client.cfg is read as a single cluster. If that file doesn't exist
- * either, the cloudhsm-cli configuration is used, provided that it has exactly one cluster. If
- * 'file' is not NULL, each enabled server in the file becomes a separate cluster.
+ * If 'file' is specified, each enabled server in that file is treated as a separate cluster.
+ *
+ * If 'file' is NULL, a single cluster is read from cloudhsm_client.cfg. If cloudhsm_client.cfg
+ * doesn't exist, the cloudhsm-cli configuration is used instead, and must list exactly one cluster.
  */
 MUST_CHECK int config_load_sdk3(
     const char *client_dir, const char *file, struct config **config, struct error *err);
 
 /*
- * Returns true if the file's only server address is CONFIG_PLACEHOLDER. config_load_sdk3() rejects
- * such a file.
+ * Returns true if the file hasn't been configured yet, which means that its only server address is
+ * the placeholder CONFIG_PLACEHOLDER. config_load_sdk3() rejects such a file.
  */
 bool config_sdk3_is_template(const char *client_dir, const char *file, bool is_client);
 
@@ -36,16 +37,19 @@ struct sdk3_settings {
 	const char *const *servers; /* HSM addresses for cloudhsm_mgmt_util */
 	size_t n_servers;
 	/*
-	 * Path of the CA certificate. It replaces a default path, but never a path that the user
-	 * chose.
+	 * Path of the CA certificate. This setting is changed only if it still has its default
+	 * value, so that a path that the user chose is preserved.
 	 */
 	const char *ca_file;
-	/* Paths of the client certificate and its private key, which are written to both files. */
+	/*
+	 * Paths of the client certificate and its private key. These paths are saved in both SDK 3
+	 * configuration files.
+	 */
 	const char *certificate, *key;
 };
 /*
- * Writes the settings to the configuration files that they apply to. Both files are prepared before
- * either one is replaced. Returns ERR_SDK3_CONFIG if an existing file is invalid, or
+ * Saves the settings in the two SDK 3 configuration files. Neither file is replaced until the new
+ * versions of both are ready. Returns ERR_SDK3_CONFIG if an existing file is invalid, or
  * ERR_CONFIG_WRITE if a file can't be written.
  */
 MUST_CHECK int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
@@ -57,9 +61,10 @@ MUST_CHECK int config_write_sdk3_locked(const char *client_dir,
 /* Returns true if the server should be removed from the configuration file. */
 typedef bool sdk3_server_fn(const void *context, const char *hostname);
 /*
- * Like config_draft(), but prepares a copy of the file at 'path' without the servers that 'is_gone'
- * selects. The last remaining server is replaced with CONFIG_PLACEHOLDER instead of being removed.
- * Leaves *draft unchanged if no server is selected.
+ * Prepares a new version of the configuration file at 'path', as config_draft() does. The new
+ * version omits each server for which is_gone() returns true. If no servers would remain, one entry
+ * is kept with the placeholder address CONFIG_PLACEHOLDER. If there is nothing to remove, *draft is
+ * left unchanged.
  */
 MUST_CHECK int config_draft_sdk3_without(const char *path, bool is_client, sdk3_server_fn *is_gone,
     const void *context, const struct file_owner *owner, struct bytes *text,

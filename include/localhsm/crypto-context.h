@@ -1,10 +1,11 @@
 /*
- * Gives localhsm a private OpenSSL library context when it is loaded into an application that also
- * uses OpenSSL. Call crypto_context_start() once, and surround each request with
- * crypto_context_enter() and crypto_context_leave().
+ * Provides a private OpenSSL library context, which localhsm needs when it is loaded into an
+ * application that also uses OpenSSL. Call crypto_context_start() once. Then call
+ * crypto_context_enter() before each request, and crypto_context_leave() after it.
  *
- * Between those calls, localhsm neither sees nor changes the application's providers and settings.
- * OpenSSL's error queue is empty after entering, and leaving restores its entries and marks.
+ * During a request, localhsm neither sees nor changes the application's providers and settings.
+ * Each request starts with an empty OpenSSL error queue, and the application's queue is restored
+ * afterward.
  */
 #ifndef LOCALHSM_CRYPTO_CONTEXT_H
 #define LOCALHSM_CRYPTO_CONTEXT_H
@@ -29,24 +30,25 @@ bool crypto_context_is_gone(void);
 MUST_CHECK int crypto_context_check(struct error *err);
 
 /*
- * Makes OpenSSL load the process's configuration file, if it hasn't yet. crypto_context_start()
- * also does this.
+ * Makes OpenSSL load its configuration file, unless the file is already loaded.
+ * crypto_context_start() also loads the file.
  */
 void crypto_context_load_config(void);
 /*
- * Creates the private OpenSSL context. Call this function first, and without holding a lock,
- * because loading OpenSSL's configuration may load this library recursively.
+ * Creates the private OpenSSL context. Call this function before any other localhsm function. Don't
+ * hold a lock during the call, because loading OpenSSL's configuration may load this library
+ * recursively.
  */
 MUST_CHECK int crypto_context_start(struct error *err);
 /*
- * Switches this thread to the private OpenSSL context. Pass the result to crypto_context_leave() on
- * the same thread.
+ * Switches this thread to the private OpenSSL context. To switch back, pass the return value to
+ * crypto_context_leave() on the same thread.
  */
 void *crypto_context_enter(void);
 void crypto_context_leave(void *before);
 /*
- * Frees the cached keys and, if only one thread used it, the private OpenSSL context. Call this
- * function after all other localhsm calls.
+ * Frees the cached keys. Also frees the private OpenSSL context, unless several threads have used
+ * it. Don't call any localhsm function after this one.
  */
 void crypto_context_end(void);
 

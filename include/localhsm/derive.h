@@ -1,4 +1,4 @@
-/* This header declares the derivation of secret keys from other keys. */
+/* Declares functions that derive secret keys from other keys. */
 #ifndef LOCALHSM_DERIVE_H
 #define LOCALHSM_DERIVE_H
 
@@ -22,21 +22,28 @@ struct derive_parameters {
 	/* The peer's public point in X9.62 format, optionally inside a DER OCTET STRING. */
 	const void *point;
 	size_t point_len;
-	bool has_kdf; /* If false, the key is the trailing bytes of the shared secret. */
+	/*
+	 * If false, no KDF is applied, and the key is taken from the last bytes of the shared
+	 * secret.
+	 */
+	bool has_kdf;
 	const void *shared_info;
 	size_t shared_info_len;
 
 	/*
-	 * Both mechanisms use 'hash' for their KDF. DERIVE_COUNTER also uses 'prf', which must be
-	 * CIPHER_HMAC or CIPHER_AES_CMAC.
+	 * 'hash' is the KDF's hash function. 'prf' is the pseudorandom function for the
+	 * counter-mode KDF, and must be CIPHER_HMAC or CIPHER_AES_CMAC.
 	 */
 	enum hash_function hash;
 	enum cipher_mechanism prf;
 
-	/* DERIVE_COUNTER: the fixed input data before and after the big-endian counter. */
+	/*
+	 * For the counter-mode KDF, the fixed input data that comes before and after the big-endian
+	 * counter.
+	 */
 	const void *before, *after;
 	size_t before_len, after_len;
-	unsigned counter_bits; /* 8, 16, 24, or 32. */
+	unsigned counter_bits; /* Width of the counter: 8, 16, 24, or 32 bits. */
 };
 
 /*
@@ -48,8 +55,8 @@ MUST_CHECK int key_derive_secret(struct connection *connection,
     const struct key_template *template, uint64_t length_bytes, struct key_view *key,
     struct error *err);
 /*
- * Derives key material and returns it in plaintext, without creating a key. Front ends may use this
- * function only if the configuration allows ECDH without a KDF.
+ * Derives key material and returns it in plaintext, without creating a key. Call this function only
+ * if the client configuration allows ECDH without a KDF.
  */
 MUST_CHECK int key_derive_material(struct connection *connection,
     const struct derive_parameters *parameters, uint64_t base, uint64_t length,

@@ -1,17 +1,17 @@
 /*
  * An estate is a simulated AWS account, with its clusters, HSMs, and backups. This header declares
- * the operations of AWS's control plane (cloudhsmv2, API version 2017-04-28), and the functions
+ * the CloudHSM control plane operations (cloudhsmv2, API version 2017-04-28), and the functions
  * that control the simulation.
  *
  * Call estate_open() to get a handle for us-east-1, estate_in_region() for other Regions, and
  * estate_close() when you are done. Unless its comment says otherwise, each function runs in its
  * own transaction. Use estate_bundle_begin() to make several calls atomic.
  *
- * There is no daemon. Instead, each transaction first "settles" the estate: it runs the background
- * tasks that are due by the simulated clock, such as state transitions and daily backups.
+ * There is no daemon. Instead, each transaction starts by running any background tasks that are
+ * due, such as state transitions and daily backups. These tasks are scheduled on a simulated clock.
  *
- * Control plane operations fail with an ERR_API_* code, whose text is the message of the AWS
- * exception.
+ * When a control plane operation fails, it returns an ERR_API_* code. The error's text is the
+ * message of the corresponding AWS exception.
  */
 #ifndef LOCALHSM_ESTATE_H
 #define LOCALHSM_ESTATE_H
@@ -31,7 +31,7 @@ struct ports;
 struct store;
 struct estate;
 
-#define RESOURCE_ID_MAX 31 /* Fits "cluster-" plus 16 characters, with room to spare. */
+#define RESOURCE_ID_MAX 31 /* Maximum length of a resource ID, such as a cluster ID. */
 #define REGION_MAX 31      /* Maximum length of a Region name. */
 
 enum hsm_type { HSM_TYPE_HSM1_MEDIUM, HSM_TYPE_HSM2M_MEDIUM };
@@ -65,12 +65,12 @@ enum backup_state {
 	BACKUP_PENDING_DELETION
 };
 
-const char *hsm_type_name(enum hsm_type type);            /* For example, "hsm1.medium". */
-const char *cluster_mode_name(enum cluster_mode mode);    /* "FIPS" or "NON_FIPS". */
-const char *cluster_state_name(enum cluster_state state); /* For example, "ACTIVE". */
+const char *hsm_type_name(enum hsm_type type);         /* Returns a name such as "hsm1.medium". */
+const char *cluster_mode_name(enum cluster_mode mode); /* Returns "FIPS" or "NON_FIPS". */
+const char *cluster_state_name(enum cluster_state state); /* Returns a name such as "ACTIVE". */
 /*
- * Returns true during an in-place migration or its rollback. In these states, the cluster can have
- * HSMs of both types, and it rejects most changes.
+ * Returns true while a cluster is migrating to a new HSM type or rolling that migration back. In
+ * these states, the cluster can have HSMs of both types, and it rejects most changes.
  */
 bool cluster_state_is_migrating(enum cluster_state state);
 const char *hsm_state_name(enum hsm_state state);
@@ -79,43 +79,49 @@ bool hsm_type_from_name(const char *name, enum hsm_type *type);
 bool cluster_mode_from_name(const char *name, enum cluster_mode *mode);
 
 /*
- * Opens the estate in the directory 'home'. If there is none, creates one if 'create' is set, and
- * otherwise returns ERR_ESTATE_MISSING. 'ports' must outlive the estate. Other errors are
+ * Opens the simulated AWS account that is stored in the directory 'home'. If 'create' is true, a
+ * missing account is created. 'ports' must remain valid until the account is closed.
+ *
+ * Returns ERR_ESTATE_MISSING if the account doesn't exist and 'create' is false. Other errors are
  * ERR_ESTATE_NEWER, ERR_ESTATE_ALTERED, ERR_ESTATE_DAMAGED, ERR_ESTATE_KEY, and ERR_ESTATE_WRITE.
  */
 MUST_CHECK int estate_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct estate **estate, struct error *err);
-/* Closes a handle from estate_open(). Ignores NULL and the handles of other Regions. */
+/*
+ * Closes a handle that estate_open() returned. Does nothing if 'estate' is NULL or is a handle for
+ * a Region other than us-east-1.
+ */
 void estate_close(struct estate *estate);
 /*
- * Moves the write-ahead log into estate.db without closing the database. Must be called outside a
- * transaction.
+ * Checkpoints SQLite's write-ahead log into the database file, without closing the database. Must
+ * be called outside a transaction.
  */
 void estate_checkpoint(struct estate *estate);
 /*
- * Runs any tasks that are due, and gets the current revision of the database. Call this function
- * before you read data that you want to cache. Fails like estate_settle().
+ * Runs any background tasks that are due, and then gets the current revision of the database. Call
+ * this function before you read data that you want to cache. Returns the same errors as
+ * estate_settle().
  */
 MUST_CHECK int estate_revision(struct estate *estate, struct revision *revision, struct error *err);
 
 /*
- * Describes private state that a higher layer attaches to an open estate. The address of this
- * struct identifies the attachment.
+ * Describes private data that another module can attach to an open account handle. The address of
+ * this struct is the key for looking up the data.
  */
 struct attachment_type {
 	size_t size;
 	void (*done)(void *state); /* Destructor, called before the database is closed. */
 };
 /*
- * Returns the attached state of the given type, or NULL if memory runs out. The state is
- * zero-initialized on first use, and all Regions share it.
+ * Returns the private data of the given type that is attached to the account handle, or NULL if
+ * memory runs out. The data is zero-initialized on first use, and is shared by all Regions.
  */
 void *estate_attachment(struct estate *estate, const struct attachment_type *type);
 
 /*
- * Gets the handle for a Region. Each Region has its own clusters, backups, VPC, and quotas. The
- * Region of a handle never changes, and estate_open() returns the handle for us-east-1. *regional
- * is valid until the estate is closed. Returns ERR_LAB if the Region is unknown.
+ * Gets a handle for one Region of the simulated account. Each Region has its own clusters, backups,
+ * VPC, and quotas. A handle always refers to the same Region, and is valid until the account is
+ * closed. Returns ERR_LAB if the Region is unknown.
  */
 MUST_CHECK int estate_in_region(
     struct estate *estate, const char *region, struct estate **regional, struct error *err);
@@ -128,25 +134,33 @@ MUST_CHECK int estate_region_of(
 /* Returns the supported Region at 'index', or NULL past the end. The first is "us-east-1". */
 const char *estate_region_at(size_t index);
 /*
- * Begins a bundle, which combines all following transactions into one atomic change, including
- * those of clients. Other processes can't write until the bundle ends. estate_bundle_end() commits
- * the bundle if 'rc' is 0, and otherwise rolls it back and returns 'rc'.
+ * Begins a bundle, which is an outer transaction that makes a series of calls atomic. The bundle
+ * also covers changes that are made through HSM clients. Other processes can't write to the
+ * database until the bundle ends.
+ *
+ * To end the bundle, pass a result code to estate_bundle_end(). If the code is 0, the changes are
+ * committed. Otherwise, they are rolled back and the code is returned.
  */
 MUST_CHECK int estate_bundle_begin(struct estate *estate, struct error *err);
 /*
- * Begins a bundle that does no slow work. If this machine hangs during the bundle, other users of a
- * shared database are blocked for seconds instead of minutes.
+ * Like estate_bundle_begin(), but for a transaction that finishes quickly. A shared PostgreSQL
+ * database uses a shorter idle timeout for such a transaction. If this machine hangs, other users
+ * are then blocked for seconds instead of minutes.
  */
 MUST_CHECK int estate_bundle_begin_brief(struct estate *estate, struct error *err);
 MUST_CHECK int estate_bundle_end(struct estate *estate, int rc, struct error *err);
-void estate_bundle_undo(struct estate *estate); /* Rolls back and ends the current bundle. */
+/* Rolls back the transaction that estate_bundle_begin() started. */
+void estate_bundle_undo(struct estate *estate);
 /*
- * Disables the simulated AWS delays (the 'lag' setting) until the current bundle ends. This lets a
- * caller create a complete cluster in one step.
+ * Turns off the simulated AWS delays for the rest of the transaction that estate_bundle_begin()
+ * started. This lets the caller create a complete cluster in one step.
  */
 void estate_skip_lag(struct estate *estate);
 
-/* Returns the store to pass to client_new(). The estate owns the store. */
+/*
+ * Returns the account's database handle, which client_new() requires. The caller must not close the
+ * handle.
+ */
 struct store *estate_store(struct estate *estate);
 
 /*
@@ -165,9 +179,11 @@ int64_t estate_now(struct estate *estate);
 MUST_CHECK int estate_clock(
     struct estate *estate, int64_t *now, int64_t *offset, struct error *err);
 /*
- * These functions set or advance the simulated clock, in microseconds. The clock keeps running
- * afterward. Tasks that become due run in the next transaction, and setting the clock back doesn't
- * undo them. Both return ERR_LAB if the new time is out of range.
+ * These functions set or advance the simulated clock, which then keeps running. Times are in
+ * microseconds. Both functions return ERR_LAB if the new time is out of range.
+ *
+ * Background tasks that become due will run in the next transaction. Setting the clock back doesn't
+ * undo tasks that have already run.
  */
 MUST_CHECK int estate_clock_set(struct estate *estate, int64_t to, struct error *err);
 MUST_CHECK int estate_clock_advance(struct estate *estate, int64_t by, struct error *err);
@@ -182,7 +198,10 @@ MUST_CHECK int estate_settle(struct estate *estate, struct error *err);
  */
 MUST_CHECK int estate_check_writable(struct estate *estate, int wait_ms, struct error *err);
 
-/* These limits are in characters. A UTF-8 character has up to four bytes. */
+/*
+ * Maximum lengths of a tag key and a tag value, in characters. A UTF-8 character can take up to
+ * four bytes.
+ */
 #define TAG_KEY_MAX 128
 #define TAG_VALUE_MAX 256
 
@@ -206,8 +225,8 @@ struct cluster_view {
 	enum cluster_mode mode;
 	enum cluster_state state;
 	char state_message[301];
-	int64_t created; /* Microseconds since 1970. */
-	/* Deadline for rolling back an in-place migration, or 0 if no rollback is possible. */
+	int64_t created; /* Creation time, in microseconds since 1970. */
+	/* Deadline for rolling back a change of HSM type, or 0 if no rollback is possible. */
 	int64_t rollback_expiration;
 	unsigned retention_days;
 	/* Empty unless the cluster was created from a backup. */
@@ -239,7 +258,11 @@ struct backup_view {
 	bool never_expires;
 	char source_backup[RESOURCE_ID_MAX + 1], source_cluster[RESOURCE_ID_MAX + 1],
 	    source_region[32];
-	int64_t copied, deleted; /* Timestamps, or 0 if the backup wasn't copied or deleted. */
+	/*
+	 * The times at which the backup was copied and deleted. Each is 0 if that event hasn't
+	 * happened.
+	 */
+	int64_t copied, deleted;
 	struct tag *tags;
 	size_t n_tags;
 };
@@ -252,13 +275,13 @@ void backup_views_free(struct backup_view *backups, size_t count);
  */
 struct create_cluster_request {
 	const char *hsm_type;          /* Required. */
-	const char *const *subnet_ids; /* Required: 1 to 10 subnets. */
+	const char *const *subnet_ids; /* Required. Must contain 1 to 10 subnet IDs. */
 	size_t n_subnet_ids;
 	const char *mode;
 	const char *network_type;
 	const char *source_backup_id; /* Backup ID or ARN. */
 	const char *retention_type;   /* Must be "DAYS". */
-	const char *retention_value;  /* From "7" to "379". */
+	const char *retention_value;  /* Number of days to keep backups, from "7" to "379". */
 	const struct tag *tags;
 	size_t n_tags;
 };
@@ -272,7 +295,7 @@ MUST_CHECK int estate_initialize_cluster(struct estate *estate, const char *clus
 struct describe_clusters_request {
 	const char *const *cluster_ids, *const *vpc_ids, *const *states;
 	size_t n_cluster_ids, n_vpc_ids, n_states;
-	uint64_t max_results; /* At most 25, or 0 if omitted. */
+	uint64_t max_results; /* Page size (at most 25), or 0 for the default. */
 	const char *next_token;
 };
 /* Returns one page of clusters. The caller frees *next_token, which is NULL on the last page. */
@@ -293,7 +316,8 @@ MUST_CHECK int estate_each_cluster(
 struct modify_cluster_request {
 	const char *cluster_id; /* Required. */
 	const char *hsm_type;
-	const char *retention_type, *retention_value; /* See struct create_cluster_request. */
+	/* The backup retention policy, as in struct create_cluster_request. */
+	const char *retention_type, *retention_value;
 };
 /*
  * Implements ModifyCluster. Changing the HSM type starts an in-place migration, or rolls one back.
@@ -302,9 +326,9 @@ struct modify_cluster_request {
 MUST_CHECK int estate_modify_cluster(struct estate *estate,
     const struct modify_cluster_request *request, struct cluster_view *cluster, struct error *err);
 /*
- * Predicts whether an in-place migration to hsm2m.medium would succeed if it started now. If the
- * migration would be rejected or rolled back, 'refusal' gets the reason. Otherwise, refusal->code
- * is ERR_OK. The cluster can be in any Region, and nothing is changed.
+ * Predicts whether changing the cluster's HSM type to hsm2m.medium would succeed now. If the change
+ * would be rejected or rolled back, the reason is stored in 'refusal'. Otherwise, refusal->code is
+ * ERR_OK. The cluster can be in any Region, and isn't modified.
  */
 MUST_CHECK int estate_check_migration(
     struct estate *estate, const char *cluster_id, struct error *refusal, struct error *err);
@@ -322,16 +346,23 @@ struct describe_backups_request {
 	const char *const *backup_ids,
 	    *const *source_backup_ids, *const *cluster_ids, *const *states, *const *never_expires;
 	size_t n_backup_ids, n_source_backup_ids, n_cluster_ids, n_states, n_never_expires;
-	bool shared; /* Selects backups shared by other accounts. The result is always empty. */
+	/*
+	 * Requests backups that other accounts have shared. The result is always empty, because
+	 * only one account is simulated.
+	 */
+	bool shared;
 	bool sort_ascending;
-	uint64_t max_results; /* At most 50, or 0 if omitted. */
+	uint64_t max_results; /* Page size (at most 50), or 0 for the default. */
 	const char *next_token;
 };
 MUST_CHECK int estate_describe_backups(struct estate *estate,
     const struct describe_backups_request *request, struct backup_view **backups, size_t *count,
     char **next_token, struct error *err);
 
-/* The next four functions return a backup without its tags. Free it with backup_view_done(). */
+/*
+ * The next four functions describe the affected backup in a struct backup_view, but omit its tags.
+ * Free the struct with backup_view_done().
+ */
 MUST_CHECK int estate_delete_backup(
     struct estate *estate, const char *backup_id, struct backup_view *backup, struct error *err);
 MUST_CHECK int estate_restore_backup(
@@ -354,8 +385,8 @@ MUST_CHECK int estate_cluster_at(struct estate *estate, const char *address,
     char cluster_id[RESOURCE_ID_MAX + 1], struct error *err);
 
 /*
- * Lists the subnets that the user has declared in the Region, or all of the Region's subnets if
- * none were declared. The caller frees *subnets.
+ * Lists the subnets that the user has added to the simulated Region. If the user hasn't added any,
+ * lists all of the Region's subnets. The caller frees *subnets.
  */
 MUST_CHECK int estate_subnets(
     struct estate *estate, struct subnet_view **subnets, size_t *count, struct error *err);
@@ -374,14 +405,17 @@ MUST_CHECK int estate_complete(struct estate *estate, enum estate_resource resou
     estate_id_fn *add, void *to, struct error *err);
 
 /*
- * Changes a setting, and returns ERR_LAB if the name or the value is invalid. The settings are:
+ * Changes a simulator setting. Returns ERR_LAB if the name or the value is invalid. The settings
+ * and their values are:
  * - password-cost: standard or fast
  * - allow-hsm1: true or false
  * - lag: none or realistic
  * - logs: full or changes
  * - sdk3-dialect: early or late
  * - strict: off or on
- * - quota-clusters and quota-hsms (per Region), and quota-hsms-per-cluster: a number
+ * - quota-clusters: number of clusters per Region
+ * - quota-hsms: number of HSMs per Region
+ * - quota-hsms-per-cluster: number of HSMs per cluster
  */
 MUST_CHECK int estate_set(
     struct estate *estate, const char *name, const char *value, struct error *err);
@@ -401,15 +435,18 @@ MUST_CHECK int estate_quotas(
     struct estate *estate, struct estate_quotas *quotas, struct error *err);
 
 /*
- * The next three functions let the migration planner check an operation without performing it. They
- * run in the caller's transaction, and return ERR_API_INVALID_REQUEST if the operation would be
- * rejected.
+ * The next three functions check whether an operation would succeed, without performing it.
+ * 'localhsm plan' uses them to plan a migration. They run in the caller's transaction, and return
+ * ERR_API_INVALID_REQUEST if the operation would be rejected.
  */
 
 /* Checks that CreateCluster accepts the HSM type and mode. */
 MUST_CHECK int estate_check_cluster_kind(
     struct estate *estate, enum hsm_type type, enum cluster_mode mode, struct error *err);
-/* Checks that a cluster of the given type and mode can be created from a backup of 'partition'. */
+/*
+ * Checks that an HSM's backup could be restored to a cluster of the given type and mode.
+ * 'partition' is the database ID of the HSM's contents.
+ */
 MUST_CHECK int estate_check_restore(struct estate *estate, int64_t partition, enum hsm_type type,
     enum cluster_mode mode, struct error *err);
 /*
@@ -428,7 +465,10 @@ void estate_standard_subnet_id(const struct estate *estate, unsigned index, char
  */
 MUST_CHECK int estate_sign_csr(struct estate *estate, const char *csr, struct bytes *ca_certificate,
     struct bytes *cluster_certificate, struct error *err);
-/* Returns true if 'pem' contains only a CA certificate that estate_sign_csr() created. */
+/*
+ * Returns true if 'pem' consists of a single CA certificate, and that certificate was created by
+ * estate_sign_csr().
+ */
 bool estate_is_lab_ca(const char *pem);
 /* Sets *is_used if 'pem' is the trust anchor of an existing cluster in any Region. */
 MUST_CHECK int estate_uses_ca(
@@ -440,8 +480,6 @@ MUST_CHECK int estate_uses_ca(
 MUST_CHECK int estate_trust_anchor(
     struct estate *estate, const char *cluster_id, struct bytes *pem, struct error *err);
 
-/* The following functions support KMS, CloudHSM Classic, and the Client SDK 3 tools. */
-
 /*
  * Gets how long a multi-Region KMS key stays in the Creating or Updating state, in microseconds.
  * Must be called inside a transaction.
@@ -449,16 +487,20 @@ MUST_CHECK int estate_trust_anchor(
 MUST_CHECK int estate_kms_lag(struct estate *estate, int64_t *duration, struct error *err);
 
 struct cluster_key_store {
-	char id[RESOURCE_ID_MAX + 1]; /* Empty if the cluster has no key store. */
+	/* ID of the KMS custom key store, or "" if the cluster has none. */
+	char id[RESOURCE_ID_MAX + 1];
 	bool is_connected;
 };
-/* Finds the KMS custom key store that uses a cluster in this Region. */
+/*
+ * Finds the KMS custom key store that is backed by the given cluster. The cluster must be in the
+ * current Region.
+ */
 MUST_CHECK int estate_find_key_store(struct estate *estate, const char *cluster_id,
     struct cluster_key_store *found, struct error *err);
 
 /*
- * Gets how long it takes to set up or delete a CloudHSM Classic HSM, in microseconds. Must be
- * called inside a transaction.
+ * Gets the simulated time that creating or deleting a CloudHSM Classic HSM takes, in microseconds.
+ * Must be called inside a transaction.
  */
 MUST_CHECK int estate_classic_lag(
     struct estate *estate, bool is_deletion, int64_t *duration, struct error *err);

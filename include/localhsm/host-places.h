@@ -1,5 +1,6 @@
 /*
- * Lists the user's own localhsm directories, so that a sandboxed command can be kept out of them.
+ * Lists the directories that contain the user's localhsm data, so that a sandbox can deny access to
+ * them.
  */
 #ifndef LOCALHSM_HOST_PLACES_H
 #define LOCALHSM_HOST_PLACES_H
@@ -11,9 +12,10 @@ struct error;
 struct host;
 
 /*
- * Adds every state and client directory that the user's programs could use to 'places' (see
- * base/sandbox.h). That includes the defaults that apply if a program loses its environment
- * variables. The directories don't have to exist. Returns 0 or ERR_MEMORY.
+ * Adds to 'places' every directory in which the user's programs could store localhsm data or client
+ * configuration (see base/sandbox.h). The list includes the default directories, because a program
+ * uses them if its environment is cleared. The directories don't have to exist. Returns 0 or
+ * ERR_MEMORY.
  */
 MUST_CHECK int host_list_places(const struct host *host, struct bytes *places, struct error *err);
 

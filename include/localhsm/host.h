@@ -1,6 +1,7 @@
 /*
- * Finds localhsm's directories on this machine, and opens the configuration, log, simulated
- * account, and client for a program or library. To connect to the configured cluster:
+ * Finds localhsm's directories on this machine, and opens the resources that a program or library
+ * needs: the configuration, the log, the simulated AWS account, and the client. To connect to the
+ * configured cluster:
  *
  *	host_init(&host, NULL);
  *	rc = host_open_client(&host, NULL, &warning, &err);
@@ -29,16 +30,22 @@ struct error;
 struct journal_entry;
 struct estate;
 
-/* How a program will use the client configuration. This affects which configuration is selected. */
+/*
+ * What a program intends to do with the client configuration. This determines whether the
+ * system-wide or the per-user configuration is selected.
+ */
 enum home_use {
-	HOME_READ, /* read the configuration */
-	HOME_EDIT, /* change the existing configuration */
-	/* Add a cluster. If the system-wide configuration is read-only, use the user's own. */
+	HOME_READ, /* Read the configuration. */
+	HOME_EDIT, /* Change the existing configuration. */
+	/*
+	 * Add a cluster to the configuration. If the system-wide configuration is read-only, the
+	 * per-user configuration is used instead.
+	 */
 	HOME_ADD,
 	/*
-	 * Add a newly created cluster. If LOCALHSM_HOME is set, use the configuration in that
-	 * directory, so that several simulated accounts on one machine don't interfere with each
-	 * other.
+	 * Add a newly created cluster to the configuration. If LOCALHSM_HOME is set, the
+	 * configuration in that directory is used. This keeps the simulated accounts on one machine
+	 * from interfering with each other.
 	 */
 	HOME_MAKE,
 };
@@ -51,60 +58,72 @@ struct home {
 	 */
 	char *estate;
 	/*
-	 * The directory with the client configuration in use. It is $LOCALHSM_CLIENT if that is
-	 * set, or else the first of 'own' and 'prefix' that is configured. If neither is
-	 * configured, 'prefix' is preferred if the user can write to it.
+	 * The directory that contains the active client configuration. The usual order of
+	 * preference is:
+	 * 1. $LOCALHSM_CLIENT, if that variable is set
+	 * 2. The per-user directory, if it is configured
+	 * 3. The system-wide directory, if it is configured or writable
+	 * 4. The per-user directory, even though it isn't configured yet
 	 */
 	char *client;
-	/* The user's private client directory, which is the subdirectory "client" of 'estate'. */
+	/*
+	 * The per-user directory for the client configuration. It is the "client" subdirectory of
+	 * the simulated account's directory.
+	 */
 	char *own;
-	/* The system-wide client directory that all users share, or NULL if there is none. */
+	/* The system-wide directory for the client configuration, or NULL if there is none. */
 	char *prefix;
 	/*
-	 * True under sudo if the directories belong to the user who ran sudo. New files are then
-	 * given to that user, who is stored in 'owner'.
+	 * True if the program is running under sudo and the directories belong to the invoking
+	 * user. In that case, 'owner' identifies that user, who also becomes the owner of new
+	 * files.
 	 */
 	bool has_owner;
 	struct file_owner owner;
 	/*
-	 * The owner of new files in the system-wide directory 'prefix'. These files are
+	 * The owner of new files in the system-wide configuration directory. These files are
 	 * world-readable.
 	 */
 	struct file_owner shared_owner;
 };
 
 /*
- * Returns the owner for new files in the simulated account's directory, or NULL for the process's
- * own user.
+ * Returns the user who should own new files in the simulated account's directory. Returns NULL if
+ * they should belong to the current user.
  */
 const struct file_owner *home_owner(const struct home *home);
 /* Returns true if the system-wide client configuration is in use. */
 bool home_is_shared(const struct home *home);
-/* Returns true if the user's private client configuration is in use. */
+/* Returns true if the per-user client configuration is in use. */
 bool home_is_own(const struct home *home);
-/* Returns true if AWS's real Client SDK is installed in the client directory. */
+/*
+ * Returns true if the client configuration directory belongs to an installation of the real AWS
+ * CloudHSM Client SDK.
+ */
 bool home_has_real_sdk(const struct home *home);
 /*
- * Returns the owner for new files in the client directory. For log files, use home_owner() instead.
+ * Returns the user who should own new files in the client configuration directory. For log files,
+ * use home_owner() instead.
  */
 const struct file_owner *home_client_owner(const struct home *home);
 /*
- * Adds fallback paths to a configuration. A private configuration can fall back to the system-wide
- * CA file, and the system-wide configuration can fall back to the user's log directory. Returns 0
- * or ERR_MEMORY.
+ * Adds fallback paths to a client configuration. A per-user configuration falls back to the
+ * system-wide CA file. The system-wide configuration falls back to the user's log directory.
+ * Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int home_complete(const struct home *home, struct config *config, struct error *err);
 
 /*
- * Returns the installation prefix of a program or library, or NULL. The caller must free the
- * result. If the prefix contains a client configuration, all users of the machine share it.
+ * A callback that returns the installation prefix of a program or library, or NULL if the prefix is
+ * unknown. The caller must free the result. A client configuration under this prefix is shared by
+ * all users of the machine.
  */
 typedef char *host_prefix_fn(void);
 /* Returns the installation prefix of the running executable. The caller must free the result. */
 host_prefix_fn host_program_prefix;
 /*
- * Returns the installation prefix of the shared library that contains the address 'within', or
- * NULL. The caller must free the result.
+ * Returns the installation prefix of the shared library that contains the memory address 'within'.
+ * Returns NULL if the prefix can't be determined. The caller must free the result.
  */
 char *host_library_prefix(const void *within);
 /* Gets the directory of the running executable, with symbolic links resolved. */
@@ -121,62 +140,71 @@ struct host {
 	struct ports ports;
 	host_prefix_fn *find_prefix;
 	/*
-	 * Selects the configuration file to read (see config.h). NULL selects the file of
+	 * Name of the program whose configuration file should be read (see config.h). NULL means
 	 * cloudhsm-cli.
 	 */
 	const char *program;
-	struct home home; /* the paths are NULL until they are first needed */
+	/* localhsm's directories. The paths are NULL until they are first needed. */
+	struct home home;
 	struct config *config;
 	bool is_config_adopted;
 	struct client_log *log;
 	struct estate *estate;
 	struct client *client;
-	int64_t entry; /* ID of the current command's history entry, or 0 */
-	/* For each enum leniency_id, true if its warning was already written to the log. */
+	/* ID of the current command's entry in the command history, or 0 if it has none. */
+	int64_t entry;
+	/*
+	 * localhsm logs a warning when it allows something that AWS would reject. This array, which
+	 * is indexed by enum leniency_id, records which warnings were already logged.
+	 */
 	bool logged_leniencies[128];
 };
 
 /*
- * Initializes a host without opening anything. If 'find_prefix' is NULL, the system-wide client
- * configuration is never used.
+ * Initializes the struct without opening any resources. If 'find_prefix' is NULL, the system-wide
+ * client configuration is never used.
  */
 void host_init(struct host *host, host_prefix_fn *find_prefix);
 /*
- * Closes everything that the host has opened. The host can be used again, and keeps all callbacks
- * in 'ports' except the log callback.
+ * Closes all resources in 'host'. The struct can be reused afterward. The log callback in
+ * host->ports is reset, and the other callbacks are kept.
  */
 void host_close(struct host *host);
 /*
- * Like host_close(), but keeps the directory paths, and keeps a configuration from
- * host_adopt_config() along with its log. Call it after a fork or ERR_ESTATE_REPLACED, to reopen
- * the same directories.
+ * Like host_close(), but remembers the directory paths, so that the same directories are opened
+ * again later. A configuration that was passed to host_adopt_config() stays open, and so does its
+ * log. Call this function after fork() or after an ERR_ESTATE_REPLACED error.
  */
 void host_reset(struct host *host);
 
 /*
- * Makes this thread obey the strict mode setting of the given host (see base/leniency.h). If 'host'
- * is NULL, the thread ignores strict mode. Libraries don't need this function, because
- * application_begin() has the same effect.
+ * Makes the calling thread follow the 'strict' setting of the host's simulated account. In strict
+ * mode, localhsm rejects requests that might fail on AWS (see base/leniency.h). If 'host' is NULL,
+ * the thread ignores the setting.
+ *
+ * Libraries don't need to call this function, because application_begin() has the same effect.
  */
 void host_judge_leniencies(struct host *host);
 
 /*
- * Sets 'host->home' from the environment and the installation prefix, unless it is already set.
- * Most functions that open resources call it with HOME_READ. Under sudo, the default directory is
- * in the home of the user who ran sudo.
+ * Determines localhsm's directories from the environment and the installation prefix, and stores
+ * them in host->home. Does nothing if they are already known. Most functions that open resources
+ * call this function with HOME_READ. Under sudo, the default directory is in the invoking user's
+ * home directory.
  *
- * Returns ERR_HOME_UNKNOWN if there is no home directory, or ERR_SUDO_DROPPED if sudo removed a
- * variable that selected another directory.
+ * Returns ERR_HOME_UNKNOWN if the user has no home directory. Returns ERR_SUDO_DROPPED if the user
+ * selected a directory with an environment variable, but sudo removed that variable.
  */
 MUST_CHECK int host_find(struct host *host, enum home_use use, struct error *err);
 /*
- * An alternative to host_find() that uses the simulated account and the client configuration in
- * 'directory'. Returns ERR_HOME_UNUSABLE if the path can't be resolved.
+ * Selects 'directory' as the location of both the simulated account and the client configuration.
+ * Call this function instead of host_find(). Returns ERR_HOME_UNUSABLE if the path can't be
+ * resolved.
  */
 MUST_CHECK int host_choose(struct host *host, const char *directory, struct error *err);
 /*
- * Takes ownership of an in-memory configuration, and opens its log. Call this function before
- * host_open_client().
+ * Makes the host use an in-memory configuration, and opens the log file that the configuration
+ * specifies. The host takes ownership of 'config'. Call this function before host_open_client().
  */
 void host_adopt_config(struct host *host, struct config *config);
 /*
@@ -186,16 +214,20 @@ void host_adopt_config(struct host *host, struct config *config);
 MUST_CHECK int host_open_estate(struct host *host, bool create, struct error *err);
 /*
  * Opens the configuration, the log, the simulated account, and the client, skipping any that are
- * already open. If 'config_file' is NULL or empty, the default file is used. The log becomes the
- * context of all callbacks in 'host->ports'.
+ * already open. If 'config_file' is NULL or empty, the default file is used. The context pointer in
+ * host->ports is set to the log.
  *
- * Always sets '*warning', to a static message if the log can't be written and otherwise to NULL.
- * Returns ERR_CONFIG_HOSTNAME if no cluster is configured, or the errors of config_load(),
+ * If the log can't be written, *warning is set to a static message. Otherwise, it is set to NULL.
+ *
+ * Returns ERR_CONFIG_HOSTNAME if no cluster is configured. Other errors come from config_load(),
  * estate_open(), and client_new().
  */
 MUST_CHECK int host_open_client(
     struct host *host, const char *config_file, const char **warning, struct error *err);
-/* Like host_open_client(), for the Client SDK 3 tools. 'file' is loaded with config_load_sdk3(). */
+/*
+ * Like host_open_client(), but for the Client SDK 3 tools. The configuration file is loaded with
+ * config_load_sdk3().
+ */
 MUST_CHECK int host_open_sdk3(struct host *host, const char *file, struct error *err);
 
 /*
@@ -206,33 +238,33 @@ MUST_CHECK int host_edit_config(struct host *host, struct error *err);
 /* Saves the edited configuration. Returns the errors of config_save(). */
 MUST_CHECK int host_save_config(const struct host *host, struct error *err);
 /*
- * Returns true if the user's private configuration names a cluster, but the simulated account no
- * longer exists. Call host_find() first.
+ * Returns true if the per-user client configuration still refers to a cluster, but the simulated
+ * AWS account no longer exists. Call host_find() first.
  */
 bool host_is_orphaned(struct host *host);
 /*
- * Returns the path of the CA file for a cluster in the client directory, or NULL if there is none.
- * The caller must free the result.
+ * Looks for a cluster's CA certificate file in the client configuration directory. Returns the
+ * file's path, which the caller must free, or NULL if there is no such file.
  */
 char *host_find_ca_file(const struct host *host, const char *cluster_id);
 
 /*
- * Gives a Unix group access to the simulated account and the client directory, including files that
- * are created later. 'name' is a group name or ID, or NULL to restrict access to the owner. Call
- * host_find() first.
+ * Gives a Unix group access to the files of the simulated account and the client configuration,
+ * including files that are created later. 'name' is a group name or ID, or NULL to restrict access
+ * to the owner. Call host_find() first.
  *
  * Returns ERR_LAB if the group is unknown, or ERR_ACCESS if the permissions can't be changed.
  */
 MUST_CHECK int host_set_group(const struct host *host, const char *name, struct error *err);
 
 /*
- * Starts a new entry in the command history. All changes until host_add_entry() are attributed to
- * one command.
+ * Starts a new entry in the command history. The entry collects all changes that are made until
+ * host_add_entry() is called.
  */
 void host_begin_entry(struct host *host);
 /*
- * Saves the command's history entry. Does nothing if the simulated account can't be opened or its
- * history is turned off. Returns the errors of estate_journal_add().
+ * Saves the current command in the command history. Does nothing if the history is turned off or
+ * the simulated account can't be opened. Returns any error from estate_journal_add().
  */
 MUST_CHECK int host_add_entry(
     struct host *host, const struct journal_entry *entry, struct error *err);

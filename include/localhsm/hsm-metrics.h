@@ -1,4 +1,4 @@
-/* This header exports the HSM metrics that Amazon CloudWatch provides, with the same names. */
+/* Exports HSM metrics under the same names that Amazon CloudWatch uses. */
 #ifndef LOCALHSM_HSM_METRICS_H
 #define LOCALHSM_HSM_METRICS_H
 

@@ -1,5 +1,5 @@
 /*
- * This header declares user management for the Client SDK 3 tools. These tools identify users by
+ * Declares the user management functions for the Client SDK 3 tools. These tools identify users by
  * numeric IDs, which each HSM assigns independently.
  */
 #ifndef LOCALHSM_HSM_USER_H
@@ -17,7 +17,7 @@ struct client;
 #define HSM_PASSWORD_MIN 7
 
 struct hsm_user {
-	unsigned id; /* IDs start at 1. */
+	unsigned id; /* The user ID. The first user has ID 1. */
 	char name[USERNAME_MAX + 1];
 	enum user_role role;
 	bool quorum, mfa;
@@ -32,11 +32,14 @@ MUST_CHECK int hsm_user_by_id(
 MUST_CHECK int hsm_user_by_name(
     struct connection *connection, const char *name, struct hsm_user *user, struct error *err);
 
-/* An MFA file ("authdata"). It contains one digest from each HSM for the user to sign. */
+/*
+ * The contents of a Client SDK 3 MFA file, which the SDK calls "authdata". The file contains one
+ * challenge from each HSM, which the user must sign.
+ */
 struct authdata;
 /*
- * Gets a new digest from each HSM of the connections, and writes the digests to 'path'. Returns
- * ERR_FILE_WRITE if the file can't be written.
+ * Requests a new MFA challenge from every HSM in 'connections', and writes the challenges to the
+ * file at 'path'. Returns ERR_FILE_WRITE if the file can't be written.
  */
 MUST_CHECK int authdata_write(
     struct connection *const *connections, size_t count, const char *path, struct error *err);
@@ -56,9 +59,11 @@ MUST_CHECK int hsm_login(struct connection *connection, const char *name, enum u
     const struct secret *password, const struct authdata *authdata, struct error *err);
 
 /*
- * A username, a role, and a new password. The password is hashed only once, so that every HSM
- * stores the same hash. hsm_account_new() returns ERR_HSM_PASSWORD_LENGTH or an error from
- * user_name_normalise() if the input is invalid.
+ * The name, role, and new password of an HSM user. The password is hashed only once, so that every
+ * HSM stores the same hash.
+ *
+ * hsm_account_new() returns ERR_HSM_PASSWORD_LENGTH if the password is too short or too long. For
+ * an invalid name, it returns the error from user_name_normalise().
  */
 struct hsm_account;
 MUST_CHECK int hsm_account_new(struct client *client, const char *name, enum user_role role,
@@ -66,10 +71,13 @@ MUST_CHECK int hsm_account_new(struct client *client, const char *name, enum use
 void hsm_account_free(struct hsm_account *account); /* Accepts NULL. */
 
 /*
- * The next three functions consume an approved quorum token if one is required (see held-token.h).
- * Passing 'authdata' enables MFA for the user, and passing NULL disables it. Only admins can use
- * MFA, so other roles get ERR_MFA_ROLE. Changing the password of the unactivated admin activates
- * the HSM.
+ * The next three functions create, change, and delete users. If the operation requires quorum
+ * approval, they consume an approved token (see held-token.h).
+ *
+ * To enable MFA for the user, pass a signed MFA file in 'authdata'. To disable MFA, pass NULL.
+ * Enabling MFA for a user who isn't an admin fails with ERR_MFA_ROLE.
+ *
+ * On a new HSM, changing the initial admin's password activates the HSM.
  */
 MUST_CHECK int hsm_user_create(struct connection *connection, const struct hsm_account *account,
     const struct authdata *authdata, struct error *err);
@@ -84,7 +92,8 @@ MUST_CHECK int hsm_user_delete(
  */
 struct hsm_registration;
 /*
- * Reads a registration from its three files. Errors are ERR_FILE_READ, ERR_PEM_INVALID,
+ * Reads the three files that are needed to register a public key for quorum authentication: the
+ * token, its signature, and the key. Errors are ERR_FILE_READ, ERR_PEM_INVALID,
  * ERR_PUBLIC_KEY_KIND, and ERR_REGISTRATION_TOKEN.
  */
 MUST_CHECK int hsm_registration_read(const char *token_path, const char *signature_path,
@@ -98,8 +107,9 @@ MUST_CHECK int hsm_user_register(struct connection *connection, const char *name
     enum user_role role, const struct hsm_registration *registration, struct error *err);
 
 /*
- * Copies a user like user_replicate(), and preserves the user ID. Returns ERR_USER_ID_TAKEN if the
- * ID or the name belongs to a different user on the destination.
+ * Copies a user from one HSM to another. Works like user_replicate(), but preserves the user ID.
+ * Returns ERR_USER_ID_TAKEN if a different user on the destination HSM already has the ID or the
+ * name.
  */
 MUST_CHECK int hsm_user_copy(
     struct connection *source, struct connection *destination, uint64_t id, struct error *err);

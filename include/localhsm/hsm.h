@@ -1,4 +1,4 @@
-/* This header lets the Client SDK 3 tools connect to a single HSM and query it. */
+/* Declares functions that the Client SDK 3 tools use to connect to a single HSM and query it. */
 #ifndef LOCALHSM_HSM_H
 #define LOCALHSM_HSM_H
 
@@ -12,9 +12,9 @@
 struct bytes;
 
 /*
- * Connects to only the HSM at 'address', which can be in any cluster. The connection ignores the
- * client's configuration, and skips the key availability check. 'client', 'address', and 'ca_file'
- * must remain valid until hsm_disconnect().
+ * Connects to the single HSM at 'address', which can be in any cluster. The connection ignores the
+ * client's configuration, and doesn't require keys to exist on two HSMs. 'client', 'address', and
+ * 'ca_file' must remain valid until hsm_disconnect().
  *
  * Errors are ERR_HSM_DISCONNECTED, ERR_CONFIG_FILE, and ERR_CERTIFICATE.
  */
@@ -22,14 +22,18 @@ MUST_CHECK int hsm_connect(struct client *client, const char *address, const cha
     struct connection **connection, struct error *err);
 void hsm_disconnect(struct connection *connection); /* Accepts NULL. */
 
-/* The following functions accept any connection, and query its first HSM. */
+/*
+ * The following functions query one HSM. If the connection has several HSMs, they query the first.
+ */
 
 struct hsm_status {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	unsigned node; /* Zero-based position of the HSM in its cluster. */
 	enum hsm_type type;
 	uint64_t keys;
-	/* True if 'keys' includes capacity that other sessions have reserved. */
+	/*
+	 * True if the key count includes space that other sessions have reserved for session keys.
+	 */
 	bool counts_reserved;
 	size_t users, logins;
 	unsigned quorum[QUORUM_VALUES];

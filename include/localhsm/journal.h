@@ -1,9 +1,10 @@
 /*
- * The journal is a history of the commands that were run and of what each one changed. It is off
- * until estate_journal_start() is called.
+ * The journal is a history of the commands that were run and the changes that they made. Nothing is
+ * recorded until estate_journal_start() is called.
  *
- * Command-line programs and the HTTP endpoint add one entry for each command. Changes that
- * applications make through the libraries are also recorded, but they don't belong to a command.
+ * Command-line programs add one entry for each command, and the HTTP endpoint adds one for each
+ * request. Changes that applications make through the client libraries are also recorded, but
+ * aren't associated with a command.
  */
 #ifndef LOCALHSM_JOURNAL_H
 #define LOCALHSM_JOURNAL_H
@@ -18,60 +19,69 @@
 #include <stdint.h>
 
 /*
- * Program name of the entries that a library adds for a failed call, or for an unconfirmed
- * assumption about AWS that it relied on.
+ * The program name for command history entries that come from a client library. A library adds an
+ * entry when a call fails, or when it relies on an unconfirmed assumption about AWS.
  */
 #define JOURNAL_LIBRARY "library"
 
 struct ports;
 
 /*
- * Starts a new journal, which replaces the previous one. Does nothing if the journal is already on.
- * 'record_keys' runs in the same transaction to record the existing keys, and is normally
- * movement_begin().
+ * Starts recording a new command history, and discards the previous one. Does nothing if recording
+ * is already on.
+ *
+ * The 'record_keys' callback is called in the same transaction, to record which keys already exist.
+ * Callers normally pass movement_begin().
  */
 MUST_CHECK int estate_journal_start(struct estate *estate,
     int (*record_keys)(struct estate *estate, struct error *err), struct error *err);
-/* Stops recording. The entries are kept until the next journal starts. */
+/* Stops recording the command history. The entries are kept until recording is started again. */
 MUST_CHECK int estate_journal_stop(struct estate *estate, struct error *err);
 
 /*
- * The following functions write the journal. Programs call them through host_begin_entry() and
- * host_add_entry() in host.h.
+ * The following functions write the command history. Programs call them indirectly, through
+ * host_begin_entry() and host_add_entry().
  */
 
-/* Program name of the entries for requests to the HTTP endpoint. */
+/* The program name for command history entries that come from HTTP requests. */
 #define JOURNAL_ENDPOINT "endpoint"
 
-/* One command to record. Strings that don't apply are "", not NULL. */
+/* A command to add to the command history. Set unused strings to "", not NULL. */
 struct journal_entry {
-	const char *program; /* For example, "cloudhsm-cli". */
+	const char *program; /* Name of the program, such as "cloudhsm-cli". */
 	const char *line;    /* The command line, with secrets redacted. */
 	int status;
 	enum error_code error;
 	const char *refusal; /* The error message, if the command failed. */
 	const char *answer;
-	/* Output of guess_print_recorded(). estate_journal_add() sets this field. */
+	/*
+	 * The names of the unconfirmed assumptions about AWS that the command relied on, one per
+	 * line. estate_journal_add() sets this field.
+	 */
 	const char *guesses;
 };
 /*
- * Returns true if the journal was on during the last transaction. Must be called outside a
- * transaction.
+ * Returns true if the command history was being recorded as of the last transaction. Must be called
+ * outside a transaction.
  */
 bool estate_journal_is_on(struct estate *estate);
-/* Returns a random ID for a journal entry, or 0 (no entry) if the random number generator fails. */
+/* Returns a random ID for a command history entry, or 0 if the random number generator fails. */
 int64_t journal_new_number(const struct ports *ports);
-/* Attributes all later changes to the entry with the ID 'number'. Returns the previous ID. */
+/*
+ * Associates all later changes with the command history entry whose ID is 'number'. Returns the ID
+ * of the previous entry.
+ */
 int64_t estate_journal_begin(struct estate *estate, int64_t number);
 /*
- * Records that a KMS or CloudHSM Classic operation changed a resource. Must be called inside a
- * transaction.
+ * Records in the command history that a KMS or CloudHSM Classic operation changed a resource. Must
+ * be called inside a transaction.
  */
 MUST_CHECK int estate_journal_note_call(
     struct estate *estate, const char *operation, const char *resource, struct error *err);
 /*
- * Adds an entry if the journal is on. The entry includes the guesses (unconfirmed assumptions about
- * AWS) that this thread has relied on since its last entry. Fails like store_commit().
+ * Adds an entry to the command history, if recording is on. The entry lists the unconfirmed
+ * assumptions about AWS that this thread has relied on since its previous entry. Returns the same
+ * errors as store_commit().
  */
 MUST_CHECK int estate_journal_add(
     struct estate *estate, const struct journal_entry *entry, struct error *err);
@@ -83,53 +93,68 @@ struct journal_change {
 	/* A description such as "key generated", or an API operation such as "CreateHsm". */
 	const char *what;
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the change isn't specific to a cluster. */
-	char *name;  /* The affected key reference, username, or resource ID, or "". */
-	char *label; /* The key's label at the time of the change, or "". */
-	/* The allocation that 'what' points to, or NULL if 'what' is a static string. */
+	/*
+	 * The key reference, username, or resource ID that the change applies to. Empty if there is
+	 * none.
+	 */
+	char *name;
+	char *label; /* The key's label at the time of the change, or "" if there is no label. */
+	/* Heap storage for the string in 'what', or NULL if that string is static. */
 	char *operation;
-	/* Number of HSMs that applied the change, or 0 if it doesn't modify an HSM. */
+	/*
+	 * Number of HSMs that applied the change, or 0 if the change doesn't affect an HSM's
+	 * contents.
+	 */
 	unsigned hsms;
 };
 
 struct journal_command {
 	int64_t at;    /* When the command ended, in microseconds since 1970. */
-	int64_t entry; /* The ID that was passed to estate_journal_begin(). */
+	int64_t entry; /* ID of the command's entry in the command history. */
 	char *program, *line, *refusal, *answer, *guesses;
 	int status;
 	enum error_code error;
 	struct journal_change *changes;
 	size_t n_changes;
-	int hsms;         /* Net number of HSMs added. Negative if HSMs were deleted. */
-	int64_t duration; /* Estimated duration on AWS, in microseconds. */
+	/* Net change in the number of HSMs. It is negative if the command deleted HSMs. */
+	int hsms;
+	int64_t duration; /* Estimate of how long the command would take on AWS, in microseconds. */
 };
 
 /*
- * The change in one category of resources since the journal started, for one user. 'username' is ""
- * for resources of the whole cluster, such as HSMs.
+ * Compares the number of resources of one kind before and after the recorded commands. 'username'
+ * is the owner of the resources, or "" for resources that belong to the whole cluster, such as
+ * HSMs.
  */
 struct journal_difference {
 	char cluster_id[RESOURCE_ID_MAX + 1], username[USERNAME_MAX + 1];
-	char kind[64]; /* For example, "AES keys, 256 bits". */
-	/* The two counts are equal if resources were only replaced or modified. */
+	char kind[64]; /* The kind of resource, such as "AES keys, 256 bits". */
+	/*
+	 * The number of resources before and after the recorded commands. The counts are equal if
+	 * resources were only replaced or modified.
+	 */
 	uint64_t before, after;
 };
 
 struct journal_report {
 	int64_t began;
 	bool is_on;
-	struct journal_command *commands; /* Sorted by the time when they ended. */
+	struct journal_command *commands; /* The commands, sorted by end time. */
 	size_t n_commands;
-	/* Changes that belong to no command, because a library or a killed program made them. */
+	/*
+	 * Changes that aren't associated with a command. They were made through a client library,
+	 * or by a program that was killed.
+	 */
 	struct journal_change *others;
 	size_t n_others;
 	/*
-	 * Guesses that belong to no command, in the format of journal_command.guesses. They come
-	 * from background tasks and from libraries.
+	 * The unconfirmed assumptions about AWS that background tasks and client libraries relied
+	 * on. The format is the same as in journal_command.guesses.
 	 */
 	char *other_guesses;
 	struct journal_difference *differences;
 	size_t n_differences;
-	int64_t duration; /* Estimated duration of all commands on AWS. */
+	int64_t duration; /* Estimate of how long all the commands would take on AWS. */
 	double hsm_hours; /* HSM hours that AWS would bill while the commands run. */
 };
 #define JOURNAL_REPORT_INIT                                                                        \
@@ -138,9 +163,10 @@ struct journal_report {
 	}
 
 /*
- * Reads the journal into 'report'. 'call_duration' is the assumed duration of one request on AWS,
- * in microseconds. Slow control plane operations are timed as with 'localhsm set lag realistic'.
- * Returns ERR_LAB if the journal was never started.
+ * Reads the command history into 'report', and estimates how long the commands would take on AWS.
+ * The estimate allows 'call_duration' microseconds for each request. For slow control plane
+ * operations, it uses the delays that 'localhsm set lag realistic' simulates. Returns ERR_LAB if no
+ * history was ever recorded.
  */
 MUST_CHECK int estate_journal_read(
     struct estate *estate, int64_t call_duration, struct journal_report *report, struct error *err);

@@ -1,7 +1,8 @@
 /*
- * This header manages the quorum and MFA signing keys that localhsm stores on behalf of users. Each
- * key is in <home>/user-keys/<cluster ID>/<username>.pem, where <home> is the estate's directory.
- * The files aren't deleted with their cluster, because its backups still need them.
+ * Manages the private keys that localhsm stores for HSM users, who need them for quorum
+ * authentication and MFA. Each key is stored as user-keys/<cluster ID>/<username>.pem in the
+ * simulated account's directory. Deleting a cluster doesn't delete these files, because a cluster
+ * that is restored from a backup still needs them.
  */
 #ifndef LOCALHSM_KEPT_KEY_H
 #define LOCALHSM_KEPT_KEY_H
@@ -15,16 +16,18 @@ struct user_row;
 
 /*
  * Logs in as the user, registers a signing key for quorum authentication, and logs out. If 'is_mfa'
- * is set, also enables MFA. Generates a key unless the user's registered key is already stored. The
- * key file is written last, so call this function inside estate_bundle_begin() to be able to undo
- * the registration if that write fails.
+ * is true, also enables MFA. A new key is generated unless localhsm already stores the user's
+ * registered key.
+ *
+ * The key file is written after the key is registered. To be able to undo the registration if the
+ * write fails, start a transaction with estate_bundle_begin() first.
  */
 MUST_CHECK int kept_key_register(struct connection *connection, const char *home,
     const struct file_owner *owner, const char *username, enum user_role role,
     const struct secret *password, bool is_mfa, struct error *err);
 /*
- * Logs in like client_login(). If the user has MFA and the signing key is stored, also signs the
- * MFA challenge.
+ * Logs in like client_login(). If the user has MFA enabled and localhsm stores the user's signing
+ * key, this function also signs the MFA challenge.
  */
 MUST_CHECK int kept_key_login(struct connection *connection, const char *home, const char *username,
     enum user_role role, const struct secret *password, struct error *err);
@@ -35,17 +38,21 @@ MUST_CHECK int kept_key_login(struct connection *connection, const char *home, c
  */
 void kept_key_find(const char *home, const struct user_row *user, struct secret *key);
 /*
- * Writes a user's key file. If the file already contains a different key, that key is saved as
- * <username>.pem.1, .2, and so on, where kept_key_find() still finds it.
+ * Writes a user's signing key to a file. If the file already contains a different key, the old key
+ * is first saved under a numbered name, such as <username>.pem.1. kept_key_find() also searches the
+ * numbered files.
  */
 MUST_CHECK int kept_key_write(const char *home, const char *cluster_id, const char *username,
     const struct secret *key, const struct file_owner *owner, struct error *err);
-/* Calls 'visit' with the path of each key file of every cluster, in sorted order. */
+/*
+ * Calls 'visit' with the path of each stored signing key, in sorted order. The keys of all clusters
+ * are included.
+ */
 void kept_keys_each(
     const char *home, void (*visit)(void *context, const char *path), void *context);
 /*
- * Undoes kept_key_write() after the creation of a cluster has failed. If 'username' is NULL, does
- * so for all users of the cluster.
+ * Undoes kept_key_write() for one user, or for all of the cluster's users if 'username' is NULL.
+ * Call this function to clean up when a cluster couldn't be created.
  */
 void kept_keys_remove(const char *home, const char *cluster_id, const char *username);
 

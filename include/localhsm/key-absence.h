@@ -1,7 +1,7 @@
 /*
- * This header explains why a key search found nothing. CloudHSM gives no reason, but the simulator
- * can inspect all HSMs. The explanation is only used in hints and in the client log, and never
- * changes a result.
+ * Explains why a search for keys found nothing. CloudHSM gives no reason, but the simulator can
+ * inspect all HSMs. The explanation appears only in error hints and in the client log, and never
+ * changes the result of the search.
  */
 #ifndef LOCALHSM_KEY_ABSENCE_H
 #define LOCALHSM_KEY_ABSENCE_H
@@ -14,7 +14,7 @@ struct connection;
 struct key_filter;
 struct key_view;
 
-/* This sentence precedes each explanation in the client log. */
+/* The client log prints this sentence before it explains why a search found no keys. */
 #define KEY_NOT_FOUND "No key was found. "
 
 /* An additional search condition that a key filter can't express. */
@@ -29,15 +29,15 @@ struct key_test {
 };
 
 /*
- * Explains an empty search result. Call this function right after the search, outside a
+ * Explains why a search found no keys. Call this function right after the search, outside a
  * transaction. 'test' can be NULL.
  *
- * If there is a matching key that the user can't see, or a visible key that almost matches, returns
- * an explanation and logs it once. Otherwise, returns "". The string is valid until the connection
- * is used again.
+ * There are two possible explanations: the user isn't allowed to see a key that matches, or a
+ * visible key almost matches. The explanation is logged once and returned. If neither case applies,
+ * the result is "". The string is valid until the connection is used again.
  *
- * The explanation is cached until the database changes. After a change, a repeated search is
- * explained again only if it is by label, ID, or key reference.
+ * The explanation is cached until the database changes. It is then recomputed only for searches by
+ * label, ID, or key reference.
  */
 const char *key_explain_absence(
     struct connection *connection, const struct key_filter *filter, const struct key_test *test);

@@ -1,6 +1,6 @@
 /*
- * This header imports and exports keys in plaintext, as the numeric components that PKCS #11 and
- * Java use.
+ * Declares functions that import and export plaintext keys. Keys are represented by their numeric
+ * components, as in PKCS #11 and Java.
  */
 #ifndef LOCALHSM_KEY_NUMBERS_H
 #define LOCALHSM_KEY_NUMBERS_H
@@ -10,14 +10,20 @@
 
 #include <stddef.h>
 
-/* A borrowed big-endian integer. A length of 0 means that the value was omitted. */
+/*
+ * A big-endian integer. The struct doesn't own the data. A length of 0 means that the value was
+ * omitted.
+ */
 struct key_number {
 	const void *data;
 	size_t len;
 };
 
 struct key_numbers {
-	/* The key as PKCS #8 or SubjectPublicKeyInfo. If set, it replaces all other fields. */
+	/*
+	 * The whole key in PKCS #8 or SubjectPublicKeyInfo format. If this field is set, the other
+	 * fields are ignored.
+	 */
 	struct key_number encoded;
 	/* The bytes of a secret key, or the private scalar of an EC key. */
 	struct key_number value;
@@ -28,24 +34,29 @@ struct key_numbers {
 };
 
 /*
- * Returns an EC point without the enclosing DER OCTET STRING, if it has one. Applications and
- * different HSM generations use both forms.
+ * Removes the DER OCTET STRING wrapper from an EC point, if it has one. Points arrive both with and
+ * without the wrapper, depending on the application and the HSM generation.
  */
 struct key_number key_bare_point(enum key_curve curve, struct key_number point);
 
 /*
- * Imports a plaintext key. Ed25519 keys must be passed in 'encoded', and ML-DSA keys can't be
- * imported; both cases return ERR_KEY_TYPE_MISMATCH. Returns ERR_KEY_NUMBERS if the components
- * don't form a valid key. Otherwise, fails like key_import_pem().
+ * Imports a plaintext key. An Ed25519 key must be passed in numbers->encoded.
+ *
+ * Returns ERR_KEY_TYPE_MISMATCH for an Ed25519 key in any other form, and for an ML-DSA key.
+ * Returns ERR_KEY_NUMBERS if the components don't form a valid key. Other errors are the same as
+ * for key_import_pem().
  */
 MUST_CHECK int key_create(struct connection *connection, const struct key_template *template,
     enum key_type type, enum key_class class, const struct key_numbers *numbers,
     struct key_view *key, struct error *err);
 
 /*
- * Exports the bytes of a secret key, or a private key as PKCS #8. AWS's clients do this by wrapping
- * the key with their own wrapping key. Therefore, the rules and errors are those of key_wrap() with
- * an untrusted wrapping key.
+ * Exports a key in plaintext. A secret key is exported as raw bytes, and a private key in PKCS #8
+ * format.
+ *
+ * AWS's clients export a key by wrapping it with a wrapping key of their own. This function
+ * therefore has the same restrictions and errors as calling key_wrap() with an untrusted wrapping
+ * key.
  */
 MUST_CHECK int key_extract(
     struct connection *connection, uint64_t handle, struct secret *material, struct error *err);

@@ -8,12 +8,12 @@
 struct secret;
 
 /*
- * Waits up to 'seconds' until the client is logged in to at least 'count' HSMs. If 'seconds' is 0,
- * waits indefinitely if the 'lag' setting is realistic, and otherwise doesn't wait. Errors are
- * ERR_TOO_FEW_HSMS and ERR_INTERRUPTED.
+ * Waits until the client is logged in to at least 'count' HSMs. 'seconds' is the timeout. A timeout
+ * of 0 means to wait indefinitely if AWS's delays are being simulated, and not to wait otherwise.
+ * Errors are ERR_TOO_FEW_HSMS and ERR_INTERRUPTED.
  *
- * From then on, creating a token key succeeds if 'count' HSMs accept it. If fewer do, the key is
- * removed from all HSMs.
+ * This function also sets the minimum number of HSMs for new token keys. If fewer than 'count' HSMs
+ * accept a new key, the key is removed from all of them.
  */
 MUST_CHECK int key_await_hsms(
     struct connection *connection, uint64_t count, uint64_t seconds, struct error *err);
@@ -27,14 +27,16 @@ MUST_CHECK int key_holders(
     struct connection *connection, uint64_t handle, uint32_t *holders, struct error *err);
 
 /*
- * Exports a token key with its attributes and users as a masked object, and appends it to 'masked'.
- * Only this cluster and its clones can decrypt the object.
+ * Exports a token key as a masked object, which is an encrypted copy of the key, its attributes,
+ * and its users. The object is appended to 'masked'. Only this cluster and its clones can decrypt
+ * it.
  */
 MUST_CHECK int key_mask(
     struct connection *connection, uint64_t handle, struct bytes *masked, struct error *err);
 /*
- * Imports a masked object under a new handle. Returns ERR_MASKED_OBJECT if the cluster can't
- * decrypt the object. Otherwise, fails like key_replicate().
+ * Imports an encrypted key that key_mask() exported, and assigns it a new handle. Returns
+ * ERR_MASKED_OBJECT if the cluster can't decrypt the key. Other errors are the same as for
+ * key_replicate().
  */
 MUST_CHECK int key_unmask(
     struct connection *connection, const struct bytes *masked, uint64_t *handle, struct error *err);
@@ -48,7 +50,7 @@ struct data_wrapping {
 	uint64_t handle; /* Handle of the AES key. */
 	/* A plaintext AES key to use instead of a key in the HSM, or NULL. */
 	const struct secret *key;
-	const unsigned char *iv; /* WRAP_KW_IV_LEN bytes, or NULL for the default IV. */
+	const unsigned char *iv; /* An IV of WRAP_KW_IV_LEN bytes, or NULL to use the default IV. */
 	const struct quorum_approval *approval;
 };
 /*
@@ -59,14 +61,16 @@ MUST_CHECK int key_wrap_data(struct connection *connection, const struct data_wr
     const struct secret *in, struct secret *out, struct error *err);
 
 /*
- * Reads an RSA, DSA, or EC key from a PEM file, as SubjectPublicKeyInfo or PKCS #8. Returns
- * ERR_KEY_SIZE if HSMs don't support the key. Other errors are ERR_FILE_READ and ERR_PEM_INVALID.
+ * Reads an RSA, DSA, or EC key from a PEM file, and stores it in 'der'. A public key is encoded as
+ * SubjectPublicKeyInfo, and a private key as PKCS #8. Returns ERR_KEY_SIZE if HSMs don't support
+ * the key. Other errors are ERR_FILE_READ and ERR_PEM_INVALID.
  */
 MUST_CHECK int pem_read_key(const char *path, enum key_class class, enum key_type *type,
     struct secret *der, struct error *err);
 /*
- * Reads the key reference from a "fake PEM" file, or sets *reference to 0 if the file contains a
- * real private key. Errors are ERR_FILE_READ and ERR_PEM_INVALID.
+ * Reads a "fake PEM" file, which refers to a private key in an HSM, and stores the key reference in
+ * *reference. Sets *reference to 0 if the file contains a real private key. Errors are
+ * ERR_FILE_READ and ERR_PEM_INVALID.
  */
 MUST_CHECK int pem_read_reference(const char *path, uint64_t *reference, struct error *err);
 /*

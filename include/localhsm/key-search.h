@@ -1,7 +1,7 @@
 /*
- * This header declares the key searches that the PKCS #11 library performs. Unlike key_find() and
- * key_list_each(), they succeed when only one HSM is available. The key availability check applies
- * later, when a key is used.
+ * Declares the key searches that the PKCS #11 library performs. Unlike key_find() and
+ * key_list_each(), these searches succeed even if only one HSM is available. The rule that a key
+ * must exist on two HSMs is enforced later, when the key is used.
  */
 #ifndef LOCALHSM_KEY_SEARCH_H
 #define LOCALHSM_KEY_SEARCH_H

@@ -1,7 +1,8 @@
 /*
  * Defines the key types, elliptic curves, ML-DSA parameter sets, and key attributes as X-macro
- * tables. The enums, the arrays below, and the lists in the front ends are generated from these
- * tables. A front end keeps a separate list only if the tool that it imitates differs.
+ * tables. The enums and arrays in this header are generated from these tables. The command-line
+ * tools and libraries also use the tables, except where the AWS software that they imitate has a
+ * different list.
  *
  * The enum values are stored in the database, so add new types, curves, and parameter sets at the
  * end of their tables.
@@ -16,8 +17,8 @@
 /* clang-format off */
 
 /*
- * Each row is X(constant, name, alias, pkcs11, is_pair). As in CloudHSM, Ed25519 keys have the EC
- * key type.
+ * The supported key types. Each row is X(constant, name, alias, pkcs11, is_pair), where 'pkcs11' is
+ * the CKK_* value. As in CloudHSM, Ed25519 keys have the EC key type.
  */
 #define EACH_KEY_TYPE(X) \
 	X(KEY_AES,            "aes",            NULL,   0x1f, false) \
@@ -29,8 +30,8 @@
 	X(KEY_DSA,            "dsa",            NULL,   0x01, true)
 
 /*
- * Each row is X(constant, name, alias, nid, bytes, strength, oid). See struct key_curve_row for the
- * meaning of the columns.
+ * The supported elliptic curves. Each row is X(constant, name, alias, nid, bytes, strength, oid).
+ * See struct key_curve_row for the meaning of the columns.
  */
 #define EACH_KEY_CURVE(X) \
 	X(CURVE_SECP224R1, "secp224r1", NULL,         713,  28, 112, "\x06\x05\x2b\x81\x04\x00\x21") \
@@ -41,8 +42,8 @@
 	X(CURVE_ED25519,   "ed25519",   NULL,         1087, 32, 128, "\x06\x03\x2b\x65\x70")
 
 /*
- * Each row is X(constant, name, oid, public_bytes, private_bytes). The OIDs come from RFC 9881,
- * section 2, and the key sizes come from FIPS 204, table 2.
+ * The ML-DSA parameter sets. Each row is X(constant, name, oid, public_bytes, private_bytes). The
+ * OIDs come from RFC 9881, section 2, and the key sizes come from FIPS 204, table 2.
  */
 #define EACH_MLDSA_ALGORITHM(X) \
 	X(MLDSA_44, "ML-DSA-44", "2.16.840.1.101.3.4.3.17", 1312, 2560) \
@@ -50,9 +51,9 @@
 	X(MLDSA_87, "ML-DSA-87", "2.16.840.1.101.3.4.3.19", 2592, 4896)
 
 /*
- * Each row is X(constant, value, name, kind, pkcs11, traits). The rows are in the order in which
- * cloudhsm-cli prints the attributes. Assign the next unused 'value' to a new attribute. The
- * 'pkcs11' column contains the attribute's number in PKCS #11 3.2.
+ * The key attributes, in the order in which cloudhsm-cli prints them. Each row is X(constant,
+ * value, name, kind, pkcs11, traits). 'value' is the enum value, and a new attribute must get the
+ * next unused one. 'pkcs11' is the CKA_* value from PKCS #11 3.2.
  */
 #define EACH_PRINTED_ATTRIBUTE(X) \
 	X(ATTR_KEY_TYPE,          0,  "key-type",          WORD,   0x100, 0) \
@@ -122,7 +123,7 @@ enum attribute_trait {
 	SET_AT_CREATION = 1U << 0,
 	SET_BY_OWNER = 1U << 1, /* The key's owner can change the attribute after creation. */
 	SET_ANY_TIME = SET_AT_CREATION | SET_BY_OWNER,
-	TRUE_BY_DEFAULT = 1U << 2, /* The default is true for keys of every class and origin. */
+	TRUE_BY_DEFAULT = 1U << 2, /* The attribute defaults to true for all keys. */
 	TYPE_SPECIFIC = 1U << 3,   /* Only some key types have the attribute. */
 };
 
@@ -179,7 +180,10 @@ bool key_type_from_name(const char *name, enum key_type *type);
 bool key_curve_from_name(const char *name, enum key_curve *curve);
 bool mldsa_algorithm_from_name(const char *name, enum mldsa_algorithm *algorithm);
 
-/* The following lookup functions return ATTR_COUNT, false, or CURVE_NONE if there is no match. */
+/*
+ * If there is no match, the following functions return ATTR_COUNT for an attribute, CURVE_NONE for
+ * a curve, and false for a class or key type.
+ */
 enum key_attribute key_attribute_from_name(const char *name);
 enum key_attribute key_attribute_from_pkcs11(uint64_t number);
 bool key_class_from_pkcs11(uint64_t number, enum key_class *class);

@@ -1,7 +1,9 @@
 /*
- * This header describes the data that one HSM is missing, compared with the other HSMs in its
- * cluster. Each missing item is called a "lack". In strict mode, a backup copies a single HSM, so
- * everything restored from the backup is missing the same items.
+ * Describes the data that one HSM is missing, compared with the other HSMs in its cluster. A struct
+ * lack represents one missing item, such as a user or a key.
+ *
+ * This matters for backups. In localhsm's strict mode, a backup copies only one HSM, so a cluster
+ * that is restored from the backup is missing the same items as that HSM.
  */
 #ifndef LOCALHSM_LACK_H
 #define LOCALHSM_LACK_H
@@ -20,9 +22,12 @@ struct estate;
 enum lack_kind {
 	LACK_USER,
 	LACK_PASSWORD, /* The HSM has an outdated password for the user. */
-	/* The HSM missed the last change to a user's MFA or quorum signing key. */
+	/*
+	 * The HSM missed the latest change to the signing key that a user registered for MFA or
+	 * quorum authentication.
+	 */
 	LACK_REGISTRATION,
-	LACK_UNLOCKED, /* The user is locked on this HSM, but not on all HSMs. */
+	LACK_UNLOCKED, /* The user is locked out on this HSM, but not on some other HSM. */
 	LACK_QUORUM_VALUE,
 	LACK_MTLS,
 	LACK_ANCHOR,
@@ -36,8 +41,13 @@ enum lack_kind {
 
 struct lack {
 	enum lack_kind kind;
-	uint64_t reference; /* The key reference, if the item is about a key. */
-	char *name; /* A username, key label, quorum service, certificate reference, or "". */
+	/* The key reference, if the missing item is a key or a change to a key. */
+	uint64_t reference;
+	/*
+	 * Identifies the missing item by its username, key label, quorum service, or certificate
+	 * reference. Empty if none of these applies.
+	 */
+	char *name;
 };
 
 struct lacks {
@@ -45,50 +55,56 @@ struct lacks {
 	size_t count;
 };
 /*
- * Appends an item, with a copy of the first 'len' bytes of 'name'. Returns false if memory runs
- * out.
+ * Appends a missing item to the list. The first 'len' bytes of 'name' are copied. Returns false if
+ * memory runs out.
  */
 bool lacks_add(
     struct lacks *lacks, enum lack_kind kind, uint64_t reference, const char *name, size_t len);
 void lacks_done(struct lacks *lacks);
 
-/* Returns the name used in JSON output, such as "password". */
+/* Returns the name that JSON output uses for a kind of missing data, such as "password". */
 const char *lack_kind_name(enum lack_kind kind);
-/* Returns a phrase to print before the item's name, such as "the latest password of". */
+/*
+ * Returns a phrase that describes a kind of missing data, such as "the latest password of". The
+ * caller appends the name of the user or key.
+ */
 const char *lack_kind_text(enum lack_kind kind);
 /*
- * Returns the severity rank of a kind, where 0 is the most severe. Each kind has a different rank,
- * and all ranks are less than LACK_KINDS.
+ * Ranks a kind of missing data by severity, from 0 (most severe) to LACK_KINDS - 1. No two kinds
+ * have the same rank.
  */
 unsigned lack_kind_rank(enum lack_kind kind);
 bool lack_is_of_key(const struct lack *lack);
 
 enum lack_form {
-	LACK_AS_OBJECT,  /* For example, "the latest password of bob". */
-	LACK_AS_OUTCOME, /* For example, "restored an old password of bob". */
+	LACK_AS_OBJECT,  /* A noun phrase, such as "the latest password of bob". */
+	LACK_AS_OUTCOME, /* A verb phrase, such as "restored an old password of bob". */
 };
 /*
- * Appends a description of the item to 'out'. Keys are identified by reference, because a label is
- * untrusted text.
+ * Describes an item that an HSM is missing, and appends the description to 'out'. Keys are
+ * identified by key reference, because labels are untrusted text.
  */
 void lack_write(const struct lack *lack, enum lack_form form, struct bytes *out);
 
 /*
- * The reasons for copying an HSM, with the most serious first. These values are stored in the
- * database, so don't renumber them.
+ * The operations that copy an HSM's contents. Reports list lost data in this order, so the most
+ * serious cases come first. These values are stored in the database, so don't renumber them.
  */
 enum copy_kind { COPY_MIGRATION, COPY_ROLLBACK, COPY_CLONE, COPY_NEW_HSM, COPY_BACKUP, COPY_KINDS };
 
 /*
- * A callback that logs when a backup or a new HSM is copied from inconsistent HSMs. It runs inside
- * the transaction that makes the copy. The usual log isn't enough, because the copy is a background
- * task that can run in any process, even one without a client log or a strict-mode handler.
+ * A callback that logs a warning when a backup or a new HSM is created from HSMs that are out of
+ * sync. It is called inside the transaction that copies the data.
+ *
+ * A separate callback is needed because the copy is made by a background task. That task can run in
+ * any process, including one that has no client log.
  */
 struct copy_logger {
 	void *context;
 	/*
-	 * 'warning' is NULL if the HSMs were merged because strict mode is off. The callback then
-	 * logs that localhsm was more lenient than AWS.
+	 * Logs the warning. 'warning' is NULL if localhsm merged the data of all HSMs, which it
+	 * does when strict mode is off. In that case, the callback should log that AWS might copy
+	 * only one HSM.
 	 */
 	void (*log)(void *context, enum copy_kind kind, const char *warning);
 };

@@ -1,6 +1,6 @@
 /*
- * This header reports gaps in the logs. While the 'logs' setting is "changes", session keys and
- * read-only API calls aren't logged.
+ * Reports periods in which the logs are incomplete. After 'localhsm set logs changes', localhsm
+ * stops logging session keys and read-only API calls.
  */
 #ifndef LOCALHSM_LOGS_H
 #define LOCALHSM_LOGS_H
@@ -14,23 +14,25 @@ struct bytes;
 struct error;
 struct estate;
 
-/* Returns true if the 'logs' setting was "changes" during the last transaction. */
+/*
+ * Returns true if logging was reduced with 'localhsm set logs changes', as of the last transaction.
+ */
 bool estate_logs_only_changes(const struct estate *estate);
 
-/* Describes whether logging was reduced at any point in a period that ends now. */
+/* Describes a period in which some events weren't logged because of 'localhsm set logs changes'. */
 struct log_gap {
 	bool exists;
-	int64_t until; /* When full logging resumed, or 0 if logging is still reduced. */
+	int64_t until; /* The time at which full logging resumed, or 0 if it is still turned off. */
 };
 /*
- * Checks whether logging was reduced at any time after 'since', in microseconds since 1970. Must be
- * called outside a transaction.
+ * Checks whether full logging was turned off at any time after 'since', which is in microseconds
+ * since 1970. Must be called outside a transaction.
  */
 MUST_CHECK int estate_log_gap(
     struct estate *estate, int64_t since, struct log_gap *gap, struct error *err);
 /*
- * Appends a sentence that describes an existing gap. 'left_out' is the subject of the sentence,
- * such as "Session keys".
+ * Appends a sentence that tells the user which events weren't logged. 'left_out' names those
+ * events, for example "Session keys". Call this function only if gap->exists is true.
  */
 void log_gap_describe(const struct log_gap *gap, const char *left_out, struct bytes *out);
 

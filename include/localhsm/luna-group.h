@@ -1,8 +1,8 @@
 /*
  * Clones objects between Luna partitions, and manages high-availability (HA) groups of partitions.
+ * HA groups are implemented by the client, which clones each new object to every reachable member.
  *
- * HA groups exist only in the client, which clones each new object to every reachable member. These
- * functions don't check passwords, and they join the caller's transaction if one is open.
+ * These functions don't check passwords. They use the caller's transaction if one is open.
  */
 #ifndef LOCALHSM_LUNA_GROUP_H
 #define LOCALHSM_LUNA_GROUP_H
@@ -13,9 +13,11 @@
 #define LUNA_GROUP_MAX 16
 
 /*
- * Copies the objects that the target partition is missing from the source partition. If any object
- * can't be copied, none is. The caller must have logged in to both partitions. The partitions must
- * allow cloning, and must have the same cloning domain, firmware, and FIPS policy.
+ * Copies objects from the source partition to the target partition, skipping those that the target
+ * already has. If any object can't be copied, nothing is copied.
+ *
+ * The caller must be logged in to both partitions. The partitions must allow cloning, and must have
+ * the same cloning domain, firmware, and FIPS policy.
  */
 MUST_CHECK int luna_clone(
     struct store *store, uint64_t source, uint64_t target, size_t *cloned, struct error *err);

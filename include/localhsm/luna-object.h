@@ -41,8 +41,8 @@ enum luna_attribute {
 	LUNA_ATTRIBUTES
 };
 /*
- * Types of attribute values. A flag is one byte, a number is four bytes in big-endian order, and a
- * date is either YYYYMMDD or empty.
+ * Types of attribute values. A flag is one byte. A number is four bytes in big-endian order. A date
+ * is either YYYYMMDD or empty.
  */
 enum luna_value_type { LUNA_IS_FLAG, LUNA_IS_NUMBER, LUNA_IS_TEXT, LUNA_IS_DATE, LUNA_IS_BYTES };
 /* Returns a name such as "CKA_LABEL". */
@@ -82,7 +82,10 @@ void luna_set_number(struct luna_template *to, enum luna_attribute which, uint32
 void luna_set_curve(struct luna_template *to, enum key_curve curve); /* Sets CKA_ECDSA_PARAMS. */
 void luna_unset(struct luna_template *from, enum luna_attribute which);
 bool luna_has(const struct luna_template *template, enum luna_attribute which);
-/* These getters return false, 0, or "" if the template doesn't have the attribute. */
+/*
+ * If the template doesn't have the attribute, luna_flag() returns false, luna_number() returns 0,
+ * and luna_text() returns "".
+ */
 bool luna_flag(const struct luna_template *template, enum luna_attribute which);
 uint32_t luna_number(const struct luna_template *template, enum luna_attribute which);
 const char *luna_text(const struct luna_template *template, enum luna_attribute which);
@@ -93,16 +96,16 @@ const char *luna_text(const struct luna_template *template, enum luna_attribute 
 MUST_CHECK int luna_set_public_key(
     struct luna_template *to, const void *spki, size_t len, struct error *err);
 
-/* Slots and sessions */
-
+/* A PKCS #11 slot, which represents either a partition or a high-availability (HA) group. */
 struct luna_slot {
 	uint64_t serial; /* Serial number of the partition or HA group. */
 	char label[LUNA_NAME_MAX + 1];
 	bool is_group;
 };
 /*
- * Lists the slots that 'host' can use: first its partitions, then its high-availability groups.
- * Element 0 is slot 1. The caller frees the array with free().
+ * Lists the slots that the client machine 'host' can use. Partitions come first, followed by
+ * high-availability groups. Slot numbers start at 1, so the first element is slot 1. The caller
+ * frees the array with free().
  */
 MUST_CHECK int luna_slots(struct store *store, const char *host, struct luna_slot **slots,
     size_t *count, struct error *err);
@@ -113,8 +116,8 @@ MUST_CHECK int luna_slot_partition(struct store *store, const char *host,
 /* An open session. Operations on a NULL session fail with CKR_SESSION_HANDLE_INVALID. */
 struct luna_session;
 /*
- * Opens a session. 'store' and 'host' must outlive the session. Pass NULL for 'host' if the caller
- * runs on the appliance itself.
+ * Opens a session. 'host' is the client's host name, or NULL if the caller runs on the Luna
+ * appliance itself. 'store' and 'host' must outlive the session.
  */
 MUST_CHECK int luna_session_open(struct store *store, const char *host,
     const struct luna_slot *slot, struct luna_session **session, struct error *err);
@@ -132,14 +135,19 @@ MUST_CHECK int luna_session_init_pin(
 struct luna_session_info {
 	bool is_logged_in;
 	enum luna_role role;
-	size_t n_members; /* Number of partitions that the session is still connected to. */
+	/*
+	 * Number of Luna partitions that the session is still connected to. A session on a
+	 * high-availability group can have several.
+	 */
+	size_t n_members;
 };
 MUST_CHECK int luna_session_info(
     struct luna_session *session, struct luna_session_info *info, struct error *err);
 
 /*
- * Objects. If a template omits a Boolean attribute, the attribute defaults to false. The exceptions
- * are CKA_PRIVATE, CKA_SENSITIVE, and CKA_MODIFIABLE, which default to true.
+ * The following functions manage objects. If a template omits a Boolean attribute, the attribute
+ * defaults to false. The exceptions are CKA_PRIVATE, CKA_SENSITIVE, and CKA_MODIFIABLE, which
+ * default to true.
  */
 
 /*
@@ -217,14 +225,18 @@ struct luna_mechanism {
 	enum cipher_mechanism cipher;
 	enum hash_function hash;
 	/*
-	 * If nonzero, a key is padded with zeros to a multiple of this size before it is wrapped.
+	 * Before a key is wrapped, it is padded with zeros to a multiple of this size. A value of 0
+	 * means no padding.
 	 */
 	unsigned block;
 	bool hashes_data; /* True if the mechanism hashes the data before signing it. */
 	bool is_non_fips;
 };
 extern const struct luna_mechanism luna_mechanisms[];
-/* Returns false if the HSM is in FIPS mode and the mechanism isn't FIPS-approved. */
+/*
+ * Returns true if the partition allows the mechanism. In FIPS mode, only FIPS-approved mechanisms
+ * are allowed.
+ */
 bool luna_supports(const struct luna_partition *partition, const struct luna_mechanism *mechanism);
 
 struct luna_key_sizes {
@@ -239,7 +251,7 @@ const struct luna_key_sizes *luna_key_sizes(uint32_t type);
 
 /* Parameters of a cryptographic operation. The caller owns all memory that the fields point to. */
 struct luna_call {
-	const char *mechanism; /* For example, "CKM_SHA256_RSA_PKCS". */
+	const char *mechanism; /* Mechanism name, such as "CKM_SHA256_RSA_PKCS". */
 	uint64_t key;
 	/* A 16-byte IV for CBC mode, or NULL for an all-zero IV. 3DES uses the first 8 bytes. */
 	const unsigned char *iv;

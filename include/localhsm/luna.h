@@ -4,12 +4,15 @@
  * assigned to them. For the keys in a partition, see luna-object.h.
  *
  * To set up an appliance, call luna_appliance_create(), luna_hsm_init(), luna_so_login(),
- * luna_partition_create(), luna_client_register(), and luna_client_assign(), in that order. Pass
- * the store that estate_store() returns. Appliances and partitions are identified by serial number.
+ * luna_partition_create(), luna_client_register(), and luna_client_assign(), in that order. Get the
+ * 'store' argument from estate_store(). Appliances and partitions are identified by serial number.
  *
- * Each function joins the caller's transaction, or starts its own if none is open. Call functions
- * that check a password outside a transaction, because a rollback would undo their count of failed
- * logins. The structs own no memory. Free the arrays that list functions return with free().
+ * Each function uses the caller's transaction, or starts its own if none is open. However, no
+ * transaction should be open when a function checks a password, because a rollback would undo the
+ * count of failed logins.
+ *
+ * The structs in this header don't need cleanup. Arrays that the list functions return must be
+ * freed with free().
  */
 #ifndef LOCALHSM_LUNA_H
 #define LOCALHSM_LUNA_H
@@ -48,7 +51,8 @@ enum luna_hsm_policy {
 };
 enum luna_partition_policy {
 	LUNA_PRIVATE_CLONING = 0,
-	LUNA_PRIVATE_WRAPPING = 1, /* This policy can't be turned on. */
+	/* Allows private keys to be wrapped. This policy can't be turned on. */
+	LUNA_PRIVATE_WRAPPING = 1,
 	LUNA_PRIVATE_UNWRAPPING = 2,
 	LUNA_SECRET_CLONING = 4,
 	LUNA_SECRET_WRAPPING = 5,
@@ -56,20 +60,21 @@ enum luna_partition_policy {
 	LUNA_MULTIPURPOSE_KEYS = 10,
 	LUNA_CHANGE_ATTRIBUTES = 11,
 	LUNA_MAX_FAILED_LOGINS = 20,
-	LUNA_MIN_PIN_INVERTED = 25, /* The value is 255 minus the minimum PIN length. */
+	/* The minimum PIN length. Luna stores this policy as 255 minus the length. */
+	LUNA_MIN_PIN_INVERTED = 25,
 };
 #define LUNA_POLICY_CODES 40
 
 struct luna_policy {
 	const char *description; /* NULL marks the end of a policy table. */
 	unsigned char code;
-	unsigned char min, max; /* Allowed range. A new HSM or partition starts with 'max'. */
+	unsigned char min, max; /* The range of allowed values. The default value is 'max'. */
 	bool is_destructive;    /* True if changing the policy erases all partitions. */
 };
 extern const struct luna_policy luna_hsm_policies[], luna_partition_policies[];
 /*
- * Looks up a policy by code. Returns ERR_LUNA_INPUT if the code is unknown, or if 'value' is
- * outside the policy's range.
+ * Looks up a policy by its code, and checks that 'value' is valid for that policy. Returns
+ * ERR_LUNA_INPUT if the code is unknown or the value is out of range.
  */
 MUST_CHECK int luna_policy_find(const struct luna_policy *table, uint64_t code, uint64_t value,
     const struct luna_policy **policy, struct error *err);
@@ -81,7 +86,7 @@ const char *luna_firmware_name(enum luna_firmware firmware);
 
 struct luna_appliance {
 	int64_t row;
-	uint64_t serial; /* A six-digit number. */
+	uint64_t serial; /* The six-digit serial number. */
 	char address[LUNA_ADDRESS_MAX + 1];
 	char label[LUNA_LABEL_MAX + 1];
 	enum luna_firmware firmware;
@@ -89,7 +94,8 @@ struct luna_appliance {
 	bool was_reset;      /* True if a factory reset zeroized the HSM. */
 	bool has_auditor;
 	bool is_reachable;
-	bool is_cut_off; /* True while an injected LUNA_FAULT_UNREACHABLE fault is active. */
+	/* True while a simulated network failure (LUNA_FAULT_UNREACHABLE) is active. */
+	bool is_cut_off;
 	unsigned so_attempts_left;
 	/*
 	 * A counter that is incremented to invalidate all logins, for example when the appliance
@@ -100,8 +106,8 @@ struct luna_appliance {
 };
 
 /*
- * Creates an appliance with an uninitialized (zeroized) HSM. The appliance is unreachable until the
- * store_monotonic_now() clock reaches 'ready'. Pass 0 to make it reachable immediately.
+ * Creates an appliance with an uninitialized HSM. 'ready' is the time at which the appliance
+ * becomes reachable, as measured by store_monotonic_now(). Pass 0 to make it reachable immediately.
  */
 MUST_CHECK int luna_appliance_create(struct store *store, const char *address, int64_t ready,
     struct luna_appliance *appliance, struct error *err);
@@ -110,8 +116,9 @@ MUST_CHECK int luna_appliance_delete(struct store *store, uint64_t serial, struc
 MUST_CHECK int luna_appliance_move(
     struct store *store, uint64_t serial, const char *address, struct error *err);
 /*
- * The get, find, and list functions also return unreachable appliances. The get and find functions
- * return ERR_LUNA_MISSING if there is no match.
+ * Gets an appliance by serial number. This function and the next two also return appliances that
+ * are unreachable. luna_appliance_get() and luna_appliance_find() return ERR_LUNA_MISSING if there
+ * is no match.
  */
 MUST_CHECK int luna_appliance_get(
     struct store *store, uint64_t serial, struct luna_appliance *appliance, struct error *err);
@@ -132,8 +139,9 @@ MUST_CHECK int luna_appliance_check_reachable(
 
 enum luna_fault { LUNA_FAULT_NONE, LUNA_FAULT_UNREACHABLE, LUNA_FAULT_TAMPER };
 /*
- * Injects a failure. LUNA_FAULT_TAMPER erases the HSM and restarts the appliance, which takes 10
- * minutes. LUNA_FAULT_NONE restores the network link.
+ * Simulates a failure of a Luna appliance. LUNA_FAULT_UNREACHABLE disconnects the appliance from
+ * the network, and LUNA_FAULT_NONE reconnects it. LUNA_FAULT_TAMPER erases the HSM and starts a
+ * 10-minute reboot.
  */
 MUST_CHECK int luna_appliance_fault(
     struct store *store, uint64_t serial, enum luna_fault fault, struct error *err);
@@ -146,7 +154,11 @@ MUST_CHECK int luna_appliance_fault(
  */
 struct luna_so {
 	uint64_t serial;
-	uint64_t epoch; /* The appliance's 'epoch' counter at login time, or 0 if not logged in. */
+	/*
+	 * A copy of the appliance's 'epoch' counter, taken at login, or 0 if not logged in. The
+	 * login becomes invalid when the counter changes.
+	 */
+	uint64_t epoch;
 };
 /*
  * Checks that the security officer is still logged in. Returns ERR_LUNA_ZEROIZED if the HSM is
@@ -167,15 +179,20 @@ MUST_CHECK int luna_so_login(struct store *store, uint64_t serial, const struct 
 MUST_CHECK int luna_so_set_password(struct store *store, const struct luna_so *so,
     const struct secret *password, struct error *err);
 /*
- * Initializes the HSM. If the HSM is zeroized, this sets the security officer's password and the
- * cloning domain. Otherwise, 'password' must be the current password, 'domain' is ignored and may
- * be NULL, and all partitions are erased.
+ * Initializes the HSM. On a new or zeroized HSM, this function sets the security officer's password
+ * and the cloning domain.
+ *
+ * On an HSM that is already initialized, it erases all partitions. In that case, 'password' must be
+ * the current password, and 'domain' is ignored and may be NULL.
  */
 MUST_CHECK int luna_hsm_init(struct store *store, uint64_t serial, const char *label,
     const struct secret *password, const struct secret *domain, struct error *err);
 /* Erases (zeroizes) the HSM, but keeps its policies, its auditor, and the registered clients. */
 MUST_CHECK int luna_hsm_factory_reset(struct store *store, uint64_t serial, struct error *err);
-/* Sets an HSM policy. Changing a destructive policy erases all partitions and ends all logins. */
+/*
+ * Sets an HSM policy. If the policy is marked as destructive, changing it erases all partitions and
+ * ends all logins.
+ */
 MUST_CHECK int luna_hsm_set_policy(struct store *store, const struct luna_so *so, uint64_t code,
     uint64_t value, struct error *err);
 /*
@@ -194,20 +211,24 @@ MUST_CHECK int luna_auditor_login(
 /* Partitions */
 
 struct luna_partition {
-	int64_t row;     /* Database row ID, which the partition's objects use as their parent. */
+	/* The partition's database row ID. Objects in the partition refer to it by this ID. */
+	int64_t row;
 	uint64_t serial; /* The appliance's serial number, followed by three more digits. */
 	char name[LUNA_NAME_MAX + 1];
 	uint64_t size;  /* Number of bytes available for objects. */
 	bool is_locked; /* True if the Crypto Officer is locked out. */
 	unsigned attempts_left;
 	bool has_crypto_user;
-	/* MAC of the cloning domain. Partitions in the same domain have the same MAC. */
+	/*
+	 * A message authentication code of the cloning domain. Partitions in the same domain have
+	 * the same value.
+	 */
 	unsigned char domain[32];
 	unsigned char policies[LUNA_POLICY_CODES];
 	struct luna_appliance appliance;
 };
 
-/* Bytes of HSM storage that each partition uses in addition to its 'size'. */
+/* Storage overhead of each partition, in bytes. It isn't included in the partition's size. */
 #define LUNA_PARTITION_OVERHEAD 2156
 /* Pass this value as a partition size to use all of the HSM's remaining storage. */
 #define LUNA_ALL_FREE_STORAGE UINT64_MAX
@@ -216,7 +237,8 @@ struct luna_new_partition {
 	const char *name;
 	const struct secret *password;
 	const struct secret *domain; /* Cloning domain, or NULL to use the HSM's domain. */
-	uint64_t size; /* Size in bytes, or 0 for one twentieth of the HSM's storage. */
+	/* Size in bytes, or 0 for the default, which is 1/20 of the HSM's storage. */
+	uint64_t size;
 };
 MUST_CHECK int luna_partition_create(struct store *store, const struct luna_so *so,
     const struct luna_new_partition *wanted, struct luna_partition *partition, struct error *err);
@@ -231,8 +253,8 @@ MUST_CHECK int luna_partition_clear(
     struct store *store, uint64_t serial, const struct secret *password, struct error *err);
 
 /*
- * The next four functions work even if the appliance is unreachable. The get and find functions
- * return ERR_LUNA_MISSING if the partition doesn't exist.
+ * The next four functions work even if the appliance is unreachable. luna_partition_get() and
+ * luna_partition_find() return ERR_LUNA_MISSING if the partition doesn't exist.
  */
 MUST_CHECK int luna_partition_get(
     struct store *store, uint64_t serial, struct luna_partition *partition, struct error *err);
@@ -245,8 +267,8 @@ MUST_CHECK int luna_partition_usage(struct store *store, const struct luna_parti
     uint64_t *objects, uint64_t *bytes, struct error *err);
 
 /*
- * Login roles, in the order of ckdemo's login menu. The security officer (SO) and the auditor
- * belong to the HSM, and the other two roles belong to a partition.
+ * Login roles, in the order in which Luna's ckdemo tool lists them. The security officer (SO) and
+ * the auditor log in to the HSM. The Crypto Officer and the Crypto User log in to a partition.
  */
 enum luna_role { LUNA_SO, LUNA_CRYPTO_OFFICER, LUNA_CRYPTO_USER, LUNA_AUDITOR };
 
@@ -257,8 +279,8 @@ enum luna_role { LUNA_SO, LUNA_CRYPTO_OFFICER, LUNA_CRYPTO_USER, LUNA_AUDITOR };
 MUST_CHECK int luna_partition_login(struct store *store, uint64_t serial, enum luna_role role,
     const struct secret *pin, struct error *err);
 /*
- * Changes a role's PIN. Fails like luna_partition_login() if 'old_pin' isn't accepted, and returns
- * ERR_LUNA_PIN_LENGTH if 'new_pin' is too short or too long.
+ * Changes a role's PIN. If 'old_pin' is rejected, returns the same errors as
+ * luna_partition_login(). Returns ERR_LUNA_PIN_LENGTH if 'new_pin' is too short or too long.
  */
 MUST_CHECK int luna_partition_change_pin(struct store *store, uint64_t serial, enum luna_role role,
     const struct secret *old_pin, const struct secret *new_pin, struct error *err);
@@ -299,13 +321,14 @@ MUST_CHECK int luna_client_list(struct store *store, uint64_t appliance,
     struct luna_client **clients, size_t *count, struct error *err);
 
 /*
- * Returns the host name by which appliances identify this process. The name is the value of
- * LOCALHSM_LUNA_CLIENT, or "localhost" by default.
+ * Returns the host name that this process presents to Luna appliances. The name comes from the
+ * LOCALHSM_LUNA_CLIENT environment variable, and defaults to "localhost".
  */
 const char *host_luna_client(void);
 /*
- * Lists the partitions that 'host' can use on all reachable appliances. The first partition is PKCS
- * #11 slot 1. If 'host' is NULL, lists all partitions, as the appliance's own shell requires.
+ * Lists the partitions that the client machine 'host' can use on all reachable appliances. The
+ * first partition in the list is PKCS #11 slot 1. The appliance's own shell passes NULL for 'host'
+ * to list all partitions.
  */
 MUST_CHECK int luna_client_slots(struct store *store, const char *host,
     struct luna_partition **partitions, size_t *count, struct error *err);

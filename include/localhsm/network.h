@@ -1,7 +1,7 @@
 /*
- * This header lets users declare their own VPCs, subnets, and security groups. New clusters then
- * use IDs that also exist in EC2 or in an EC2 emulator. Each function runs in its own transaction,
- * unless its comment says otherwise.
+ * Lets users add their own VPCs, subnets, and security groups to the simulation. New clusters can
+ * then use the IDs of resources that exist in EC2 or in an EC2 emulator. Each function runs in its
+ * own transaction, unless its comment says otherwise.
  */
 #ifndef LOCALHSM_NETWORK_H
 #define LOCALHSM_NETWORK_H
@@ -23,20 +23,24 @@ bool network_region_of_zone(const char *zone, char region[REGION_MAX + 1]);
 char network_last_zone(const char *region);
 
 /*
- * Declares a subnet. The caller must have validated the IDs and the zone. Returns ERR_LAB if the
- * subnet already exists in another zone or VPC, or if the VPC is in another Region.
+ * Adds a user-defined subnet to the simulation. The caller must have validated the IDs and the
+ * Availability Zone. Returns ERR_LAB if the subnet already exists in another zone or VPC, or if the
+ * VPC is in another Region.
  */
 MUST_CHECK int network_declare_subnet(struct estate *estate, const char *subnet_id,
     const char *zone, const char *vpc_id, bool *is_new, struct error *err);
 /*
- * Sets the security group for future clusters in a declared VPC. 'before' receives the previous
- * group, or "" if each cluster got a new group. Returns ERR_LAB if the group belongs to another
- * VPC.
+ * Sets the security group that new clusters in a user-defined VPC will use. The ID of the
+ * previously configured group is stored in 'before', which is empty if there was none. Returns
+ * ERR_LAB if the group belongs to another VPC.
  */
 MUST_CHECK int network_declare_group(struct estate *estate, const char *vpc_id, const char *group,
     char before[32], struct error *err);
 
-/* Sets *is_known if the subnet is predefined, was declared, or has been used by a cluster. */
+/*
+ * Sets *is_known to true if the subnet is predefined, was added by the user, or has been used by a
+ * cluster.
+ */
 MUST_CHECK int network_knows_subnet(
     struct estate *estate, const char *subnet_id, bool *is_known, struct error *err);
 /* Raises ERR_API_NOT_FOUND with AWS's message for a subnet that doesn't exist. */
@@ -51,9 +55,13 @@ struct subnet_choice {
 	size_t count;
 };
 /*
- * Chooses subnets for a new cluster when the user hasn't specified any. Uses 'vpc_id' if that VPC
- * is declared in the Region, then the Region's most recently declared VPC, and then the predefined
- * subnets. 'vpc_id' can be NULL. Must be called inside a transaction or a bundle.
+ * Chooses subnets for a new cluster when the user hasn't specified any. The subnets come from the
+ * first of these sources that exists in the Region:
+ * 1. The user-defined VPC 'vpc_id', unless 'vpc_id' is NULL
+ * 2. The VPC that the user added most recently
+ * 3. The predefined subnets
+ *
+ * Must be called inside a transaction, such as one that estate_bundle_begin() started.
  */
 MUST_CHECK int network_choose_subnets(
     struct estate *estate, const char *vpc_id, struct subnet_choice *choice, struct error *err);

@@ -25,10 +25,11 @@ char *openssl_config_path(void);
 struct openssl_module {
 	enum openssl_kind kind;
 	const char *name, *section;
-	const char *path; /* NULL if OpenSSL searches its default directory for 'name' */
+	/* Path of the module, or NULL if OpenSSL looks it up by name in the default directory. */
+	const char *path;
 	/*
-	 * True if the module is listed in [provider_sect], but the configuration never refers to
-	 * that section.
+	 * True if OpenSSL ignores the module. This happens when the module is listed in
+	 * [provider_sect], but nothing in the configuration refers to that section.
 	 */
 	bool is_ignored;
 };

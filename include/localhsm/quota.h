@@ -1,6 +1,4 @@
-/*
- * This header provides the cluster and HSM quotas to callers that already have a transaction open.
- */
+/* Gets the cluster and HSM quotas from inside a transaction that is already open. */
 #ifndef LOCALHSM_QUOTA_H
 #define LOCALHSM_QUOTA_H
 

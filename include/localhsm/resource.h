@@ -1,7 +1,6 @@
 /*
- * This header declares the control plane operations for tags and for the resource policies of
- * backups. Like the operations in estate.h, they apply to one Region and fail with an ERR_API_*
- * code.
+ * Declares the CloudHSM API operations that manage tags and the resource policies of backups. Like
+ * the operations in estate.h, they apply to one Region and return an ERR_API_* code on failure.
  */
 #ifndef LOCALHSM_RESOURCE_H
 #define LOCALHSM_RESOURCE_H
@@ -29,7 +28,7 @@ MUST_CHECK int estate_set_account(struct estate *estate, const char *account, st
 
 struct list_tags_request {
 	const char *resource_id; /* Required. The ID of a cluster or a backup. */
-	uint64_t max_results;    /* At most 100, or 0 if omitted. */
+	uint64_t max_results;    /* Page size (at most 100), or 0 for the default. */
 	const char *next_token;
 };
 /*

@@ -16,7 +16,11 @@ enum sdk3_attribute_flag {
 struct sdk3_attribute {
 	const char *name; /* The name without the "OBJ_ATTR_" prefix. */
 	uint32_t number;
-	enum key_attribute attribute; /* ATTR_COUNT in the entry for SDK3_ATTRIBUTE_ALL. */
+	/*
+	 * The equivalent localhsm attribute. SDK3_ATTRIBUTE_ALL has no equivalent, so its entry
+	 * uses ATTR_COUNT.
+	 */
+	enum key_attribute attribute;
 	unsigned flags;
 };
 

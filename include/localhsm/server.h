@@ -1,9 +1,9 @@
 /*
- * This module is an HTTP endpoint for the AWS CLI and SDKs. It serves the cloudhsmv2, kms, and
- * cloudhsm APIs in JSON, and the first two also in CBOR.
+ * Implements an HTTP endpoint for the AWS CLI and SDKs. The endpoint serves the cloudhsmv2, kms,
+ * and cloudhsm APIs in JSON. It also supports CBOR for cloudhsmv2 and kms.
  *
  * Build the address list with server_addresses_add(), and then call server_start(). The server runs
- * in its own threads, which block all signals, until you call server_stop().
+ * in its own threads until you call server_stop(). These threads block all signals.
  */
 #ifndef LOCALHSM_SERVER_H
 #define LOCALHSM_SERVER_H
@@ -33,8 +33,8 @@ struct server_address {
 	/* TCP port. All addresses with port 0 share one automatically chosen port. */
 	uint16_t port;
 	/*
-	 * True if this is the ::1 address that "localhost" implies. It is skipped on machines
-	 * without IPv6.
+	 * True if this is the IPv6 address ::1, and it was added automatically for "localhost". The
+	 * server skips such an address on machines without IPv6.
 	 */
 	bool is_implied;
 };
@@ -83,10 +83,11 @@ struct server_access {
 int server_check_library(struct error *err);
 
 /*
- * Starts serving the host's estate (simulated AWS account). The host's home directory must already
- * be resolved, and the caller must not use 'host' again until server_stop() returns. Replaces each
- * port 0 in 'addresses' with the port that was chosen. Also tunes malloc() for the whole process.
- * Returns ERR_SERVE if the server can't start.
+ * Starts the HTTP endpoint for the simulated AWS account in 'host'. Call host_find() first, and
+ * don't use 'host' again until server_stop() returns. Returns ERR_SERVE if the server can't start.
+ *
+ * If an entry in 'addresses' has port 0, it is updated with the port that was chosen. This function
+ * also changes the malloc() settings of the whole process.
  */
 MUST_CHECK int server_start(struct host *host, struct server_addresses *addresses,
     const struct server_access *access, struct server **server, struct error *err);

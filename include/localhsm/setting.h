@@ -1,4 +1,4 @@
-/* This header reads the settings that 'localhsm set' changes. */
+/* Declares functions that read the settings that 'localhsm set' changes. */
 #ifndef LOCALHSM_SETTING_H
 #define LOCALHSM_SETTING_H
 
@@ -12,9 +12,9 @@ struct host;
 #define SETTING_VALUE_SIZE 32
 
 /*
- * Gets the value of a setting. 'name' is a setting of estate_set(), "journal", "caller", or
- * "account-id". If 'estate' is NULL, gets the default value. Returns ERR_LAB if the name is
- * unknown.
+ * Gets the value of a simulator setting. 'name' can be "journal", "caller", "account-id", or any
+ * name that estate_set() accepts. If 'estate' is NULL, gets the default value. Returns ERR_LAB if
+ * the name is unknown.
  */
 MUST_CHECK int estate_get_setting(
     struct estate *estate, const char *name, char value[SETTING_VALUE_SIZE], struct error *err);

@@ -1,10 +1,10 @@
 /*
- * This header lets several machines share an estate (a simulated AWS account) in a PostgreSQL
- * database. A machine joins with an invitation, which is a JSON file that contains the database
- * address, the estate's name, and its encryption key.
+ * Lets several machines share an estate (a simulated AWS account) that is stored in a PostgreSQL
+ * database. A machine joins by using an invitation file. This JSON file contains the database
+ * address, the estate's name, and the estate's encryption key.
  *
- * Error messages and views never contain the database password. Functions that connect to the
- * database can fail with ERR_DATABASE or another ERR_DATABASE_ code.
+ * The database password never appears in error messages or in a struct share_view. Functions that
+ * connect to the database can fail with any of the ERR_DATABASE* codes.
  */
 #ifndef LOCALHSM_SHARE_H
 #define LOCALHSM_SHARE_H
@@ -24,23 +24,29 @@ struct secret;
 #define SHARE_SERVER_SIZE 256
 
 struct share_view {
-	bool is_shared; /* If false, the other fields are empty. */
+	/*
+	 * True if the simulated account is stored in a shared database. If false, the other fields
+	 * are empty.
+	 */
+	bool is_shared;
 	char name[SHARE_NAME_SIZE];
 	/*
-	 * For example, "db.example.com:5432/lab". The value is "unknown" if libpq isn't installed.
+	 * The database's location, such as "db.example.com:5432/lab", or "unknown" if libpq isn't
+	 * installed.
 	 */
 	char server[SHARE_SERVER_SIZE];
 	bool uses_tcp, has_password, has_variable_password;
 	/*
-	 * The libpq environment variables, such as PGHOST, that are set and could affect the
-	 * connection. localhsm honors those in 'followed', but not those in 'ignored'.
+	 * The libpq environment variables, such as PGHOST, that are currently set. 'followed' lists
+	 * the variables that localhsm applies to the connection, and 'ignored' lists the ones that
+	 * it ignores.
 	 */
 	char followed[SHARE_SERVER_SIZE], ignored[SHARE_SERVER_SIZE];
 };
 
 /*
- * Describes how the estate in 'home' is shared. Only reads local files, and doesn't connect to the
- * database.
+ * Describes how the simulated AWS account in the directory 'home' is shared with other machines.
+ * This function reads only local files, and doesn't connect to the database.
  */
 MUST_CHECK int share_describe(const char *home, struct share_view *view, struct error *err);
 
@@ -49,53 +55,66 @@ struct share_request {
 	const char *home;
 	const struct file_owner *owner;
 	const struct ports *ports;
-	const char *invitation; /* Path of the invitation file. */
 	/*
-	 * The database address, or NULL to use the address of the shared estate or of the
-	 * invitation.
+	 * Path of the invitation file, which contains the connection details that other machines
+	 * need.
+	 */
+	const char *invitation;
+	/*
+	 * The address of the PostgreSQL database. If it is NULL, share_join() uses the address in
+	 * the invitation file, and share_estate() uses the address at which the account is already
+	 * shared.
 	 */
 	const struct secret *database;
-	/* Name for share_estate(), or NULL to use the current name or the default. */
+	/*
+	 * The name under which share_estate() stores the simulated account in the database. If it
+	 * is NULL, the name defaults to SHARE_DEFAULT_NAME, or to the current name if the account
+	 * is already shared.
+	 */
 	const char *name;
-	bool replace; /* Lets share_estate() overwrite an existing file. */
+	bool replace; /* If true, share_estate() may overwrite an existing invitation file. */
 };
 
 /*
- * Moves a local estate to the database, and writes an invitation file. The estate is first
- * verified, and a snapshot of it is saved in 'home'. If there is no estate, an empty one is shared.
- * If the estate is already shared, only the invitation is written.
+ * Moves a simulated AWS account from local storage to a PostgreSQL database, and writes an
+ * invitation file that other machines can use to connect. Before the move, the account is verified
+ * and a snapshot of it is saved in request->home. If there is no local account, an empty one is
+ * created in the database. If the account is already shared, only the invitation file is written.
  *
- * *snapshot receives the path of the snapshot, which the caller frees, or NULL if none was saved.
- * On failure, the estate is still local and no files were created, unless the error message says
- * otherwise.
+ * *snapshot receives the path of the snapshot, or NULL if none was saved. The caller frees the
+ * path. On failure, the account remains local and no files are created, unless the error message
+ * says otherwise.
  */
 MUST_CHECK int share_estate(const struct share_request *request, struct share_view *view,
     char **snapshot, struct error *err);
 
 enum share_change { SHARE_UNCHANGED, SHARE_JOINED, SHARE_READDRESSED };
 /*
- * Checks that the invitation's estate can be opened, and then configures 'home' to use it. Errors
- * include ERR_JOIN and ERR_FILE_READ.
+ * Configures this machine to use a simulated AWS account that another machine has shared. The
+ * connection details come from an invitation file. They are saved in request->home only if the
+ * account can be opened. Errors include ERR_JOIN and ERR_FILE_READ.
  */
 MUST_CHECK int share_join(const struct share_request *request, struct share_view *view,
     enum share_change *change, struct error *err);
 
 /*
- * Removes the database address and the key from 'home', without connecting to the database. Returns
- * ERR_SHARE if the estate isn't shared.
+ * Disconnects this machine from a shared simulated account, by removing the database address and
+ * the encryption key from the directory 'home'. The database isn't contacted. Returns ERR_SHARE if
+ * the account isn't shared.
  */
 MUST_CHECK int share_leave(const char *home, struct error *err);
 
 /*
- * Checks the PostgreSQL tables for the problems that share_upgrade() repairs: a missing replica
- * identity, and a table that doesn't belong to the owner of the schema.
+ * Checks the PostgreSQL tables for two problems that share_upgrade() can repair. Sets
+ * *lacks_identity if a table has no REPLICA IDENTITY. Sets *has_other_owner if a table and its
+ * schema have different owners.
  */
 MUST_CHECK int share_inspect(
     struct estate *estate, bool *lacks_identity, bool *has_other_owner, struct error *err);
 
 /*
- * Upgrades a shared database to the current schema version. *from equals *to if the schema was
- * already current.
+ * Upgrades a shared database to the current schema version. Stores the old version in *from and the
+ * new version in *to. They are equal if no upgrade was needed.
  */
 MUST_CHECK int share_upgrade(
     const char *home, const struct ports *ports, int *from, int *to, struct error *err);

@@ -1,10 +1,10 @@
 /*
- * This header saves an estate (a simulated AWS account) to a snapshot file, restores it, and
- * destroys it.
+ * Declares functions that save, restore, and delete an estate (a simulated AWS account).
  *
- * A snapshot consists of the line "localhsm snapshot 1", the estate's encryption key, the database,
- * and a SHA-256 digest of everything before it. Because the key is included, anyone who can read
- * the file can read every secret in every HSM. Client configurations and CA files aren't included.
+ * A snapshot file consists of the line "localhsm snapshot 1", the estate's encryption key, the
+ * database, and a SHA-256 digest of the preceding data. Because the key is included, anyone who can
+ * read the file can read every secret in every HSM. Client configurations and CA files aren't
+ * included.
  */
 #ifndef LOCALHSM_SNAPSHOT_H
 #define LOCALHSM_SNAPSHOT_H
@@ -30,16 +30,17 @@ MUST_CHECK int snapshot_save(struct estate *estate, const char *path, bool repla
 
 /* A summary of a snapshot that was loaded. */
 struct snapshot_contents {
-	/* The counts include deleted resources that are still listed. */
+	/* Resource counts, including deleted resources that the AWS API still lists. */
 	size_t clusters, hsms, backups;
-	bool replaced; /* True if the snapshot replaced an existing estate. */
+	bool replaced; /* True if the snapshot replaced an existing simulated account. */
 };
 /*
- * Replaces the estate in 'home' with a snapshot. First verifies the file's digest, the schema, the
- * encryption key, the MAC of each row, and every HSM key. The old estate remains intact until the
- * call succeeds. After that, processes that have it open get ERR_ESTATE_REPLACED.
+ * Restores a snapshot of a simulated AWS account into the directory 'home'. Before changing
+ * anything, this function verifies the file's digest, the schema, the encryption key, the MAC of
+ * each row, and every HSM key. An existing account is left intact if the call fails. If the call
+ * succeeds, processes that still have the old account open get ERR_ESTATE_REPLACED.
  *
- * Returns ERR_LAB if the file is invalid, or if an estate exists and 'replace' is false. Other
+ * Returns ERR_LAB if the file is invalid, or if an account exists and 'replace' is false. Other
  * errors are ERR_FILE_READ, ERR_ESTATE_BUSY, and ERR_ESTATE_WRITE.
  */
 MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
@@ -47,9 +48,9 @@ MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
     struct error *err);
 
 /*
- * A temporary estate that snapshot_copy_open() loads from a snapshot into a subdirectory of 'home'.
- * Call snapshot_copy_close() even if opening fails. The errors are those of snapshot_load() and
- * estate_open().
+ * A temporary simulated account that was restored from a snapshot. snapshot_copy_open() creates it
+ * in a subdirectory of 'home', and returns any error from snapshot_load() or estate_open(). Always
+ * call snapshot_copy_close() afterward, even on failure.
  */
 struct snapshot_copy {
 	struct estate *estate;
@@ -60,15 +61,16 @@ MUST_CHECK int snapshot_copy_open(const char *home, const char *path,
     struct error *err);
 void snapshot_copy_close(struct snapshot_copy *copy);
 
-/* Sets *known if the cluster exists in any Region, or existed before it was deleted. */
+/* Sets *known to true if the cluster is found in any Region, even if it has been deleted. */
 MUST_CHECK int estate_knows_cluster(
     struct estate *estate, const char *cluster_id, bool *known, struct error *err);
 /* Sets *exists if the cluster exists in any Region and hasn't been deleted. */
 MUST_CHECK int estate_has_cluster(
     struct estate *estate, const char *cluster_id, bool *exists, struct error *err);
 /*
- * Deletes the estate's files from 'home', even if the estate can't be opened. Other files in the
- * directory are kept. Errors are ERR_ESTATE_MISSING, ERR_ESTATE_BUSY, and ERR_ESTATE_WRITE.
+ * Deletes a simulated AWS account from the directory 'home', even if the account can't be opened.
+ * Unrelated files in the directory are kept. Errors are ERR_ESTATE_MISSING, ERR_ESTATE_BUSY, and
+ * ERR_ESTATE_WRITE.
  */
 MUST_CHECK int estate_destroy(
     const char *home, const struct file_owner *owner, const struct ports *ports, struct error *err);

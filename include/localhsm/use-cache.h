@@ -1,7 +1,7 @@
 /*
- * This header declares a cache of open keys, because applications use the same few keys repeatedly.
- * The owner must clear the cache whenever the database changes, so that the HSM checks permissions
- * again.
+ * Caches keys that are ready for use, because applications use the same few keys repeatedly.
+ * Permissions are checked only when a key is added, so the caller must clear the cache whenever the
+ * database changes.
  */
 #ifndef LOCALHSM_USE_CACHE_H
 #define LOCALHSM_USE_CACHE_H
@@ -13,11 +13,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Identifies a key and the operation that it is opened for. */
+/* Identifies a key and the operation that the caller wants to perform with it. */
 struct key_wanted {
 	uint64_t handle;
 	enum key_purpose purpose;
-	/* The cipher, or CIPHER_MECHANISMS to sign or verify with the parameters in 'sign'. */
+	/*
+	 * The cipher mechanism. The special value CIPHER_MECHANISMS means that no cipher is used,
+	 * and that 'sign' specifies a signature algorithm instead.
+	 */
 	enum cipher_mechanism cipher;
 	struct sign_parameters sign;
 };
@@ -35,9 +38,12 @@ struct use_cache {
 };
 
 /*
- * Opens a key, or returns it from the cache. Release *use with key_use_free(). The checks and
- * errors are those of key_sign() and key_verify(), and a key that requires quorum approval is
- * rejected. A key that differs between HSMs isn't cached.
+ * Looks up a key and prepares it for use, or returns it from the cache. Release *use with
+ * key_use_free().
+ *
+ * This function makes the same checks and returns the same errors as key_sign() and key_verify().
+ * It also rejects keys that require quorum approval. A key isn't cached if its copies differ
+ * between HSMs.
  */
 MUST_CHECK int use_cache_open(struct use_cache *cache, struct connection *connection,
     const struct key_wanted *wanted, struct key_use **use, struct error *err);

@@ -1,7 +1,7 @@
 /*
- * A key_use is an open key, for applications that use the same key many times. The key is looked up
- * and its permissions are checked only once. After that, any number of threads can use it
- * concurrently, without involving the client.
+ * A struct key_use represents a key that has been prepared for repeated use. The key lookup and the
+ * permission checks happen only once. After that, any number of threads can use the key
+ * concurrently, without locking the client.
  */
 #ifndef LOCALHSM_USE_H
 #define LOCALHSM_USE_H
@@ -23,7 +23,7 @@ void key_use_free(struct key_use *use); /* Accepts NULL. */
 
 /* Returns the length of the key's signatures in bytes. */
 size_t key_use_length(const struct key_use *use);
-/* Signs the data, and appends the result to 'signature'. Fails like key_sign(). */
+/* Signs the data, and appends the result to 'signature'. Returns the same errors as key_sign(). */
 MUST_CHECK int key_use_sign(const struct key_use *use, const void *data, size_t len,
     struct bytes *signature, struct error *err);
 MUST_CHECK int key_use_verify(const struct key_use *use, const void *data, size_t len,

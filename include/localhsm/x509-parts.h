@@ -1,4 +1,4 @@
-/* Extracts the fields of X.509 certificates, for code that stores them. */
+/* Parses X.509 certificates and extracts their fields. */
 #ifndef LOCALHSM_X509_PARTS_H
 #define LOCALHSM_X509_PARTS_H
 
@@ -11,7 +11,7 @@ struct error;
 
 struct x509_parts {
 	struct bytes whole, subject, issuer, serial; /* all DER-encoded */
-	char common_name[257];                       /* empty if the subject has no common name */
+	char common_name[257]; /* The subject's common name, or "" if it has none. */
 	/* The MD5 fingerprint in the format that Luna tools print, such as "0A:1B:...". */
 	char fingerprint[X509_FINGERPRINT_SIZE];
 };
@@ -23,8 +23,9 @@ MUST_CHECK int x509_read(const void *data, size_t len, struct x509_parts *parts,
 void x509_parts_done(struct x509_parts *parts);
 
 /*
- * Parses a public key in PEM or DER format, and appends its SubjectPublicKeyInfo to 'spki'. On
- * failure, the error explains what the file at 'path' contains instead.
+ * Parses a public key in PEM or DER format, and appends its SubjectPublicKeyInfo to 'spki'. If the
+ * data isn't a public key, the error message says what it is instead. 'path' is the file name to
+ * show in that message.
  */
 MUST_CHECK int x509_read_public_key(
     const char *path, const void *data, size_t len, struct bytes *spki, struct error *err);

@@ -3,8 +3,9 @@
  * header, so source code that was written for AWS's header also compiles with this one. It includes
  * pkcs11.h unless a standard PKCS #11 header has already been included.
  *
- * Values that don't appear in documentation or logs are marked as unconfirmed. If your program uses
- * such a value, recompile it with AWS's header before you run it on AWS.
+ * Some numeric values don't appear in any documentation or logs, so they may differ from AWS's
+ * values. The comments below identify them. If your program uses such a value, recompile it with
+ * AWS's header before you run it on AWS.
  */
 #ifndef CLOUDHSM_PKCS11_VENDOR_DEFS_H
 #define CLOUDHSM_PKCS11_VENDOR_DEFS_H
@@ -29,7 +30,10 @@
 #define CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (CKM_VENDOR_DEFINED | 0x0000216fUL)
 #define CKM_DES3_NIST_WRAP (CKM_VENDOR_DEFINED | 0x00008000UL)
 
-/* ANSI X9.63 key derivation functions for CKM_ECDH1_DERIVE. These values are unconfirmed. */
+/*
+ * ANSI X9.63 key derivation functions for CKM_ECDH1_DERIVE. The numeric values are unconfirmed, and
+ * may differ from those in AWS's header.
+ */
 #define CKD_CLOUDHSM_X963_SHA1_KDF (CKM_VENDOR_DEFINED | 0x00000002UL)
 #define CKD_CLOUDHSM_X963_SHA224_KDF (CKM_VENDOR_DEFINED | 0x00000005UL)
 #define CKD_CLOUDHSM_X963_SHA256_KDF (CKM_VENDOR_DEFINED | 0x00000006UL)
@@ -38,7 +42,8 @@
 
 /*
  * The attribute that selects an ML-DSA parameter set, followed by its possible values. The numeric
- * value of CKA_CLOUDHSM_PARAMETER_SET is unconfirmed.
+ * value of CKA_CLOUDHSM_PARAMETER_SET is unconfirmed, and may differ from the value in AWS's
+ * header.
  */
 #define CKA_CLOUDHSM_PARAMETER_SET (CKM_VENDOR_DEFINED | 0x0000061dUL)
 #define CKP_CLOUDHSM_ML_DSA_44 0x00000001UL
@@ -51,8 +56,8 @@ typedef CK_ULONG CK_PRF_DATA_TYPE;
 typedef CK_MECHANISM_TYPE CK_PRF_TYPE;
 
 /*
- * Field types for the fixed layout of the KDF input. In this layout, the input is always counter ||
- * label || 0x00 || context || length, regardless of the order of the fields.
+ * Field types for a KDF input with the fixed layout. The input is always (counter || label || 0x00
+ * || context || length), regardless of the order in which the application lists the fields.
  */
 #define SP800_108_COUNTER_FORMAT 0x0004
 #define SP800_108_PRF_LABEL 0x0005
@@ -61,9 +66,9 @@ typedef CK_MECHANISM_TYPE CK_PRF_TYPE;
 #define SP800_108_BYTE_ARRAY 0x0008
 
 /*
- * Field types for a custom layout of the KDF input, in which the fields are concatenated in the
- * order that the application lists them. The numbering differs from PKCS #11 3.0, so any existing
- * definitions are replaced.
+ * Field types for a KDF input with a custom layout. The fields are concatenated in the order in
+ * which the application lists them. PKCS #11 3.0 defines the same names with different values, so
+ * any existing definitions are replaced.
  */
 #undef CK_SP800_108_ITERATION_VARIABLE
 #undef CK_SP800_108_DKM_LENGTH

@@ -57,7 +57,10 @@ static const struct known_prefix invalid_tokens[] = {
     {"\xc2\xab", TYPOGRAPHIC},
     {"\xc2\xbb", TYPOGRAPHIC},
     {"\xc2\xa0", SPECIAL_SPACE},
-    /* U+2000 to U+203F, except for the curly quotes, which are matched above. */
+    /*
+     * This prefix matches U+2000 to U+203F. The curly quotes in that range are matched by earlier
+     * entries.
+     */
     {"\xe2\x80", SPECIAL_SPACE},
     {"\xe3\x80\x80", SPECIAL_SPACE}, /* U+3000, the ideographic space */
     {"\xef\xbb\xbf", "a byte-order mark is allowed only at the start of the file. Remove this one"},
@@ -169,7 +172,9 @@ static const char *cause_at_comma(const struct json_mistake *mistake, char c)
 	return "expected a comma or a closing bracket";
 }
 
-/* Returns a generic error message, based on the token that the parser expected. */
+/*
+ * Returns a generic message for a JSON syntax error, based on the token that the parser expected.
+ */
 static const char *cause_at(const struct json_mistake *mistake)
 {
 	char c = mistake->text[mistake->at];

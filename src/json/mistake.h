@@ -9,7 +9,7 @@ enum json_wanted {
 	WANTED_VALUE,
 	WANTED_NAME,
 	WANTED_COLON,
-	WANTED_COMMA, /* a comma or a closing bracket */
+	WANTED_COMMA, /* The parser expected a comma or a closing bracket. */
 	WANTED_END,
 };
 
@@ -23,9 +23,12 @@ struct json_mistake {
 	 * position.
 	 */
 	const char *what;
-	/* The closing bracket of the innermost open object or array, or NUL at the top level. */
+	/*
+	 * The character that would close the innermost open object or array, or NUL if none is
+	 * open.
+	 */
 	char closer;
-	size_t opened; /* offset of the innermost opening bracket */
+	size_t opened; /* Offset of the bracket that starts the innermost open object or array. */
 };
 
 /*

@@ -26,7 +26,7 @@ static void write_double(struct json_writer *writer, const char *name, double va
 		if (!islessgreater(strtod(text, NULL), value))
 			break;
 	}
-	/* Print integers below 2^53, which a double represents exactly, without an exponent. */
+	/* A double represents integers below 2^53 exactly, so print them without an exponent. */
 	if (fabs(value) < 9007199254740992.0 && !islessgreater((double)(int64_t)value, value))
 		(void)snprintf(text, sizeof(text), "%.0f", value);
 	json_write_raw(writer, name, text);

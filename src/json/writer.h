@@ -19,7 +19,8 @@ struct json;
 #define JSON_WRITER_DEPTH 32
 
 struct json_writer {
-	struct bytes *out; /* the text output, or NULL when building a tree */
+	/* The buffer that receives JSON text, or NULL if the writer builds a tree. */
+	struct bytes *out;
 	unsigned indent, depth;
 	bool has_elements[JSON_WRITER_DEPTH];
 	char closers[JSON_WRITER_DEPTH];
@@ -29,8 +30,9 @@ struct json_writer {
 	 */
 	bool failed;
 	/*
-	 * An optional callback that receives the name and first character of each value. 'first' is
-	 * 0 at the end of an object or array.
+	 * An optional callback that is called for each value that is written. It receives the
+	 * member name and the first character of the value's JSON text. It is also called at the
+	 * end of each object or array, with 'first' set to 0.
 	 */
 	void (*observe)(void *observer, const char *name, char first);
 	void *observer;

@@ -38,11 +38,14 @@ struct json *json_evaluation_fail(
 struct json *json_evaluation_no_memory(struct json_evaluation *evaluation);
 
 struct json *json_evaluation_copy(struct json_evaluation *evaluation, const struct json *json);
-/* Returns the newly allocated node 'json'. If it is NULL, also records an out-of-memory error. */
+/*
+ * Checks the result of allocating a JSON node. Records an out-of-memory error if 'json' is NULL,
+ * and returns 'json' in either case.
+ */
 struct json *json_evaluation_made(struct json_evaluation *evaluation, struct json *json);
 /*
- * These functions append 'value' to an array and take ownership of it. If 'value' is NULL, the
- * first function appends a JSON null, and the second appends nothing.
+ * These functions append 'value' to an array and take ownership of the value. If 'value' is NULL,
+ * json_evaluation_append() appends a JSON null, and json_evaluation_append_some() appends nothing.
  */
 void json_evaluation_append(
     struct json_evaluation *evaluation, struct json *array, struct json *value);

@@ -11,16 +11,24 @@ struct json;
 struct json_function;
 
 enum expression_kind {
-	EXPRESSION_CURRENT,    /* the current node, written as @ */
-	EXPRESSION_FIELD,      /* the object member called 'name' */
-	EXPRESSION_INDEX,      /* the array element at index 'slice.start' */
-	EXPRESSION_SLICE,      /* the array elements that 'slice' selects */
-	EXPRESSION_LITERAL,    /* the constant in 'literal' */
-	EXPRESSION_CHAIN,      /* 'right' applied to the result of 'left' (. and |) */
-	EXPRESSION_FLATTEN,    /* the array 'left', flattened by one level */
-	EXPRESSION_VALUES,     /* the values of the object 'left' (.*) */
-	EXPRESSION_PROJECTION, /* 'right' applied to each element of 'left' */
-	EXPRESSION_FILTER,     /* a projection of the elements that match 'condition' */
+	EXPRESSION_CURRENT, /* The current node, written as @. */
+	EXPRESSION_FIELD,   /* Selects an object member by name. */
+	EXPRESSION_INDEX,   /* Selects an array element. The index is in slice.start. */
+	EXPRESSION_SLICE,   /* Selects a range of array elements. */
+	EXPRESSION_LITERAL, /* A literal JSON value. */
+	/*
+	 * The "." or "|" operator, which evaluates the right operand on the result of the left
+	 * operand.
+	 */
+	EXPRESSION_CHAIN,
+	EXPRESSION_FLATTEN, /* The "[]" operator, which flattens an array by one level. */
+	EXPRESSION_VALUES,  /* The ".*" wildcard, which lists the values of an object. */
+	/*
+	 * Evaluates the right operand on each element of the array that the left operand returns.
+	 */
+	EXPRESSION_PROJECTION,
+	/* A projection that skips the array elements for which the filter condition is false. */
+	EXPRESSION_FILTER,
 	EXPRESSION_EQUAL,
 	EXPRESSION_UNEQUAL,
 	EXPRESSION_LESS,
@@ -29,17 +37,21 @@ enum expression_kind {
 	EXPRESSION_GREATER_EQUAL,
 	EXPRESSION_OR,
 	EXPRESSION_AND,
-	EXPRESSION_NOT, /* logical negation of 'left' */
-	/* A multi-select list. Each element is in 'right', and 'next' links the elements. */
+	EXPRESSION_NOT, /* Logical negation of the left operand. */
+	/*
+	 * One element of a JMESPath multi-select list, such as [a, b]. 'right' is the element's
+	 * expression, and 'next' points to the next element.
+	 */
 	EXPRESSION_LIST,
 	/*
-	 * A multi-select hash. Each entry is in 'name' and 'right', and 'next' links the entries.
+	 * One entry of a JMESPath multi-select hash, such as {x: a}. 'name' is the key, 'right' is
+	 * the value's expression, and 'next' points to the next entry.
 	 */
 	EXPRESSION_OBJECT,
-	/* A function call. 'left' is the first argument, and 'next' links the arguments. */
+	/* A function call. The arguments form a linked list that starts at 'left'. */
 	EXPRESSION_CALL,
-	EXPRESSION_ARGUMENT, /* a function argument whose value is 'right' */
-	/* A function argument that passes 'right' unevaluated, written as &expression. */
+	EXPRESSION_ARGUMENT, /* An ordinary function argument. Its expression is in 'right'. */
+	/* A function argument of the form &expression, which is passed without being evaluated. */
 	EXPRESSION_REFERENCE,
 };
 
@@ -55,13 +67,13 @@ struct json_slice {
 struct json_expression {
 	enum expression_kind kind;
 	struct json_expression *left, *right, *condition;
-	/* The next element of a list, entry of an object, or argument of a call. */
+	/* Links to the next sibling in a list, an object, or a function's arguments. */
 	struct json_expression *next;
 	char *name;
 	struct json_slice slice;
 	struct json *literal;
 	const struct json_function *function;
-	size_t place; /* 1-based position in the query, for error messages */
+	size_t place; /* Position in the query, starting at 1, for use in error messages. */
 };
 
 /*

@@ -12,8 +12,8 @@ struct json_evaluation;
 struct json_expression;
 
 /*
- * Flags for the types that a function argument accepts. TAKES_NUMBERS and TAKES_STRINGS are arrays
- * of those types, and TAKES_REFERENCE is an unevaluated expression.
+ * Flags for the types that a function argument accepts. TAKES_NUMBERS means an array of numbers,
+ * TAKES_STRINGS means an array of strings, and TAKES_REFERENCE means an unevaluated expression.
  */
 enum json_takes {
 	TAKES_NULL = 1U << JSON_NULL,

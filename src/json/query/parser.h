@@ -29,7 +29,7 @@ enum json_token {
 	TOKEN_OR,
 	TOKEN_AND,
 	TOKEN_PIPE,
-	TOKEN_SIGN, /* any other character, stored in 'sign' */
+	TOKEN_SIGN, /* Any other character. The parser stores the character in its 'sign' field. */
 };
 
 struct json_parser {

@@ -1,6 +1,6 @@
 /*
- * Implements JMESPath's rules for truth and comparison. A NULL pointer represents JSON null. This
- * header is private to src/json.
+ * Implements JMESPath's rules for truth values and comparisons. A NULL pointer represents JSON
+ * null. This header is private to src/json.
  */
 #ifndef LOCALHSM_JSON_QUERY_VALUE_H
 #define LOCALHSM_JSON_QUERY_VALUE_H
@@ -13,7 +13,8 @@
 
 enum json_type json_type_of_value(const struct json *json);
 /*
- * Returns false for null, false, and empty strings, arrays, or objects. All other values are true.
+ * Returns true if JMESPath treats the value as true. The false values are null, false, "", [], and
+ * {}.
  */
 bool json_is_true(const struct json *json);
 bool json_is_equal(const struct json *a, const struct json *b);
