@@ -33,7 +33,7 @@ find_python() {
 			return
 		fi
 	done
-	fail "This script needs Python 3.7 or later, but found no such version on the PATH. Install Python, for example" \
+	fail "This script needs Python 3.7 or later, but didn't find it on the PATH. Install Python, for example" \
 		"with 'apt install python3' or 'dnf install python3.12'. Then run the same command again."
 }
 
@@ -50,7 +50,7 @@ check_package() {
 	done
 	for name in $modules; do
 		[ -f "$1/$name" ] ||
-			fail "$1/$name is missing. Copy the whole directory that 'localhsm plan --runbook' wrote."
+			fail "$1/$name is missing. Copy the entire directory that 'localhsm plan --runbook' created."
 	done
 }
 

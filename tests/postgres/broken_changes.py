@@ -273,7 +273,7 @@ class Applying(Trial):
     """Each item of the file is a change. The cut meets the key, and the answer counts the cluster and the user."""
 
     last = NEW_KEY
-    refusal = "was lost, and with it any login and session keys. Earlier changes were kept"
+    refusal = "was lost, so any logins and session keys were discarded. Earlier changes were kept"
     KEY = {"key-type": "aes", "label": "key", "owner": "alice", "key-length-bytes": 16}
     ALICE = {"username": "alice", "role": "crypto-user", "password": PASSWORD}
 

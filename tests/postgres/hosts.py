@@ -15,7 +15,7 @@ import postgres
 from lab import ALICE, Estate, Lab
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-LOST = "was lost, and with it any login and session keys. Try again. Nothing was changed"
+LOST = "was lost, so any logins and session keys were discarded. Try again. Nothing was changed"
 DOUBT = "The change may have been made anyway"
 NUMBERS = itertools.count(1)
 

@@ -20,7 +20,7 @@ IS_ISOLATED = network.isolate()
 SERVER_PROGRAMS = "/usr/sbin"
 CROWDED_JOINS = 20
 SECRET = "s3cr3t-of-the-role"
-CONNECT = "Cannot connect to the database .*{}.*Check that the server runs"
+CONNECT = "Cannot connect to the database .*{}.*Check that the server is running"
 REPLACED = "was removed or replaced while it was open"
 NO_ESTATE = "has no estate '{}' that this role may use. .*destroyed"
 
@@ -57,7 +57,7 @@ class AddressTest(RefusalTest):
                     f"postgresql://team:{SECRET}@/lab?colour=red", f"mysql://team:{SECRET}@/lab",
                     f"host=/nonexistent password={SECRET} lab"):
             with self.subTest(url):
-                self.refuses_address("The address of the database .* Write it as postgresql://", url)
+                self.refuses_address("The database URL .* Use the format postgresql://", url)
 
     def test_no_server(self):
         self.refuses_address(CONNECT.format("No such file"), f"postgresql://team:{SECRET}@/lab?host=/nonexistent")
@@ -96,7 +96,7 @@ class AddressTest(RefusalTest):
     def test_a_role_without_rights(self):
         self.server.sql("CREATE ROLE guest LOGIN")
         url, local = self.url_of("guest"), self.team.host(self.snapshot)
-        self.refuses("refused a request: permission denied for database.* Check the role.s privileges",
+        self.refuses("rejected a request: permission denied for database.* Check the role.s privileges",
                      local.run("localhsm", "share", "--database", url, "--invitation", "team.json"))
         self.assertTrue(os.path.exists(local.database()))
         self.refuses(NO_ESTATE.format(self.team.name),
@@ -104,7 +104,7 @@ class AddressTest(RefusalTest):
         self.server.sql(f"GRANT USAGE ON SCHEMA {self.team.schema} TO guest;"
                         f"GRANT SELECT ON ALL TABLES IN SCHEMA {self.team.schema} TO guest")
         reader = self.team.join(url)
-        self.refuses("refused a request: permission denied.* Nothing was changed",
+        self.refuses("rejected a request: permission denied.* Nothing was changed",
                      reader.cli(*make_key("key"), as_user=ALICE))
         self.assertEqual(keys_of(self.host), [])
 
@@ -218,7 +218,7 @@ class EstateTest(RefusalTest):
 
     def test_a_newer_schema(self):
         version = self.add_to_version(1)
-        newer = f"has schema version {version}, and this localhsm has {version - 1}. .*newer"
+        newer = f"has schema version {version}, but this version of localhsm uses schema version {version - 1}. .*newer"
         self.all_refuse(newer)
         self.refuses(newer, self.host.run("localhsm", "upgrade"))
         self.add_to_version(-1)
@@ -227,7 +227,7 @@ class EstateTest(RefusalTest):
     def test_an_older_schema(self):
         """Only upgrade changes it."""
         self.server.sql(f"UPDATE {self.team.schema}.head SET version = 9")
-        self.all_refuse("has schema version 9, and this localhsm has .* 'localhsm upgrade'")
+        self.all_refuse("has schema version 9, but this version of localhsm uses schema version .* 'localhsm upgrade'")
         self.assertEqual(self.add_to_version(0), 9)
         self.host.lab_command("upgrade")
         self.assertGreater(self.add_to_version(0), 9)

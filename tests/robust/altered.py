@@ -124,10 +124,10 @@ class AlteredTest(LabTest):
                 self.estate.restore()
                 self.overwrite("estate.key", data)
                 self.refuse(self.estate.cli("key", "list", as_user=ALICE),
-                            re.compile("key of the estate|altered"))
+                            re.compile("estate's encryption key|altered"))
         self.estate.restore()
         os.remove(os.path.join(self.estate.home, "estate.key"))
-        self.assertStartError(self.estate.cli("user", "list"), re.compile("key of the estate"))
+        self.assertStartError(self.estate.cli("user", "list"), re.compile("estate's encryption key"))
 
     def test_no_estate(self):
         os.rename(self.estate.home, self.estate.home + ".away")
@@ -215,7 +215,7 @@ class ConfigTest(LabTest):
 
     def test_an_unknown_cluster(self):
         self.assertStartError(self.estate.cli("user", "list", "--cluster-id", "cluster-aaaaaaaaaaa"),
-                              re.compile("no cluster cluster-aaaaaaaaaaa in the configuration file, and none in the estate"))
+                              re.compile("no cluster cluster-aaaaaaaaaaa in the configuration file or in the estate"))
 
     def test_half_credentials(self):
         self.assertStartError(

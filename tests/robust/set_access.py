@@ -42,8 +42,8 @@ class SetAccessTest(lab.LabTest):
     def assertFailsWhole(self, command, path):
         before = self.rights()
         refused = self.run_as(OWNER, command, check=False)
-        self.assertRegex(refused.data, f"^The access to .*/{path} cannot be changed")
-        self.assertIn(". You must own it and be a member of the group, or use sudo -E. Nothing was changed",
+        self.assertRegex(refused.data, f"^Cannot change the permissions of .*/{path}: ")
+        self.assertIn(". You must be its owner and a member of the group, or use sudo -E. Nothing was changed",
                       refused.data)
         self.assertEqual(self.rights(), before)
         self.run_as(OWNER, USE)

@@ -173,8 +173,8 @@ status=0
 ann env LOCALHSM_HOME="$lab/ann/second one" sudo /opt/cloudhsm/bin/localhsm status 2>err.txt || status=$?
 same 'exit status' 1 "$status"
 # Check the fixed parts of the error message.
-for part in 'sudo has dropped' \
-	'so a different estate or client host would be used. Run the command with sudo -E, or with sudo'; do
+for part in 'sudo removed' \
+	'so localhsm would use a different estate or client configuration. Run the command with sudo -E, or with sudo'; do
 	grep -qF "$part" err.txt || fail "$(cat err.txt)"
 done
 advice=$(sed -n "s/.* or with \(sudo .*\)\"$/\1/p" err.txt)

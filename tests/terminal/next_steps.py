@@ -248,7 +248,7 @@ class NextStepTest(LabTest):
         with open(self.estate.config_path(), "w", encoding="utf-8") as file:
             file.write("{}")
         result = self.on_terminal(*LIST)
-        self.assertIn("is not valid: clusters is missing. Fix it, or move it away", result.stderr)
+        self.assertIn("is not valid: clusters is missing. Fix the file, or rename it", result.stderr)
         os.remove(self.estate.config_path())
         self.take(self.steps_of(result, {"<CLUSTER ID>": cluster}), LIST, None)
 

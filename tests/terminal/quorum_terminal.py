@@ -366,7 +366,7 @@ class SingleCommandTest(QuorumLab):
         self.assertEqual(self.factors("alice"), ([], []))
 
     def test_without_a_terminal_it_fails_at_once(self):
-        text = "No terminal to ask for a path on. Run the command in an interactive session"
+        text = "Cannot prompt for a file path, because there is no terminal. Run the command in an interactive session"
         words = ("user", "change-mfa", "token-sign", "--username", "alice", "--role", "crypto-user", "--token",
                  "mfa.token", "--change-password", NEW)
         self.assertRefused(self.estate.cli(*words, as_user=ALICE, stdin="mfa.token\n"), text)

@@ -98,7 +98,7 @@ class PromptTest(TerminalLab):
     def test_without_a_terminal_it_fails_at_once(self):
         self.assertRefused(self.estate.cli("user", "create", "--username", "carol", "--role",
                                            "crypto-user", as_user=ADMIN),
-                           "No terminal to ask for the password on. Use --password")
+                           "Cannot prompt for the password, because there is no terminal. Use --password")
 
     def test_standard_input_is_no_place_for_a_password(self):
         with self.terminal("sh", "-c", "echo wrong-password | cloudhsm-cli login --username alice"

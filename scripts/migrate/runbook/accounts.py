@@ -82,7 +82,7 @@ class Account:
                                  *(["--starting-token", token] if token else []))
             except Failure as failure:
                 error = PermanentFailure if isinstance(failure, PermanentFailure) else Failure
-                raise error(f"Can't list the keys of {self.name} on the {self.cluster.side}. {failure}") from None
+                raise error(f"Can't list the keys of user {self.name} on the {self.cluster.side}. {failure}") from None
             totals.add(page["total_key_count"].integer())
             for entry in page["matched_keys"].array_or_empty():
                 references.append(read_reference(entry))
@@ -91,7 +91,8 @@ class Account:
             if token in ("", previous_token):
                 break
         if totals - {len(references)} or len(set(references)) != len(references):
-            raise Failure(f"The keys of {self.name} on the {self.cluster.side} changed while they were being listed.")
+            raise Failure(f"The keys of user {self.name} on the {self.cluster.side} cluster changed while the script "
+                          "was listing them.")
 
     def list_labels(self, *options: str) -> dict[str, str]:
         """Returns the labels of all keys that the user can see, by reference. An admin can't see anything more."""
@@ -119,7 +120,7 @@ class Account:
     def require_login(self) -> Login:
         """Fails unless the password is known to work. Doesn't contact the cluster."""
         if not self.can_log_in or not self._login:
-            raise PermanentFailure(f"{self.name} can't log in to the {self.cluster.side}. {self.obstacle}")
+            raise PermanentFailure(f"User {self.name} can't log in to the {self.cluster.side}. {self.obstacle}")
         # The selector changes if a second cluster is added to the client.
         return replace(self._login, selector=self.cluster.selector)
 
@@ -161,7 +162,8 @@ class Account:
             raise Failure("AWS KMS controls this user's password while a custom key store is connected. Disconnect the "
                           "key store, and add the user to the credentials file.")
         if not self.password:
-            raise Failure(f"The credentials file has no line '{user.role} {self.name}:PASSWORD'.")
+            raise Failure("The credentials file has no password for this user. Add the line "
+                          f"'{user.role} {self.name}:PASSWORD'.")
         if not user.is_on_every_hsm:
             raise Failure("The user is missing from some HSMs. The script didn't try to log in, because a failed login "
                           "counts toward a lockout.")
@@ -169,16 +171,16 @@ class Account:
             raise Failure("The user is locked out. An admin can unlock the user with 'user change-password'.")
         if tools.rejected.contains(self.cluster.id, self.name, self._fingerprint()):
             self.was_rejected = True
-            raise Failure("The login failed in an earlier run. To avoid a lockout, the password won't be tried again "
-                          "until you change it in the credentials file. To try the same password again, delete the "
-                          f"file that records the failed login: {tools.rejected.path(self.cluster.id, self.name)}.")
+            raise Failure("The login failed in an earlier run. To avoid a lockout, the script won't try again until "
+                          "you correct the password in the credentials file. To try the same password again, delete "
+                          f"the file that records the failed login: {tools.rejected.path(self.cluster.id, self.name)}.")
         mfa_key = self._mfa_key()
         if user.has_mfa and not mfa_key:
             raise Failure(f"The user has MFA enabled. Put the user's private key {self.name}.pem in the --signing-keys "
                           "directory, or disable MFA during the migration.")
         if user.has_mfa and not tools.client.capabilities.has_sessions:
-            raise Failure("The user has MFA enabled, which requires an interactive cloudhsm-cli session, but "
-                          f"{tools.client.capabilities.session_problem}. Disable MFA during the migration.")
+            raise Failure("The user has MFA enabled, and an MFA login requires an interactive cloudhsm-cli session. "
+                          f"{tools.client.capabilities.session_problem} Disable MFA during the migration.")
         if mfa_key:
             tools.signer.unlock(mfa_key)
         return Login(self.cluster.side, self.cluster.selector, self.name, user.role, self.password, mfa_key)
@@ -219,12 +221,13 @@ class Account:
             if not (self.can_log_in or self.user.has_conflicts or isinstance(cause, (Throttled, Silence))):
                 self._remember_rejection()
         self.can_log_in, self.was_rejected = False, True
-        self.obstacle = f"The login failed, and won't be retried, to avoid a lockout. {cause} {advice}"
+        self.obstacle = f"The login failed. To avoid a lockout, the script won't try it again. {cause} {advice}"
         self.require_login()
 
     def _outage_ends(self) -> bool:
         try:
-            self._tools.waiter.for_hsms(f"the {self.cluster.side} to respond", self.cluster.list_users)
+            self._tools.waiter.for_hsms(f"Waiting for the {self.cluster.side} cluster to respond",
+                                        self.cluster.list_users)
         except Failure:
             return False
         return True
@@ -239,8 +242,8 @@ class Account:
             return ("This user's settings differ between the HSMs, which can make a login fail even with the correct "
                     "password.")
         if self.user.has_mfa:
-            return (f"Check the password. Also check that {self.name}.pem in the --signing-keys directory is the "
-                    "user's MFA key.")
+            return (f"Check the password. Also check that the file {self.name}.pem in the --signing-keys directory "
+                    "contains the user's MFA private key.")
         if self.cluster.side == "source":
             return "Correct the password in the credentials file."
         return "Specify the correct password with --destination-credentials."
@@ -254,9 +257,9 @@ class Account:
             self._tools.rejected.add(self.cluster.id, self.name, self._fingerprint())
         except OSError as error:
             self._tools.report.warn(
-                f"Can't write {self._tools.rejected.path(self.cluster.id, self.name)}: {error.strerror}. Without that "
-                f"file, the next run won't know that the password for {self.name} was rejected, and will try it again. "
-                "Each failed login counts toward a lockout.")
+                f"Can't write {self._tools.rejected.path(self.cluster.id, self.name)}: {error.strerror}. The script "
+                f"uses that file to remember that the password for user {self.name} was rejected. Without the file, "
+                "the next run will try the same password again. Each failed login counts toward a lockout.")
 
 
 def run_as(accounts: Sequence[Account], action: Callable[[Sequence[Login]], T]) -> T:

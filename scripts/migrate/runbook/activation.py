@@ -61,7 +61,7 @@ class CertificateAuthority:
             option = "--ca-cert"
             from_certificate = self._host.output("openssl", "x509", "-in", str(self.certificate), "-noout", "-pubkey")
         except Failure as failure:
-            self._report.finding(Level.STOP, f"Can't read the {option} file. {failure}")
+            self._report.finding(Level.STOP, f"Can't read the file that you passed to {option}. {failure}")
             return
         if from_key != from_certificate:
             self._report.finding(Level.STOP, "The key in --ca-key doesn't match the certificate in --ca-cert. Specify "
@@ -74,7 +74,8 @@ class CertificateAuthority:
         if is_initialized(cluster) and not self.certificate.exists():
             return None
         if self._options.dry_run:
-            self._report.say(f"Create a CA in {self._directory}, unless that directory already has one.")
+            self._report.say(f"Create a certificate authority (CA) in the directory {self._directory}, if it doesn't "
+                             "already contain one.")
             return self.certificate
         self._report.note(f"The new cluster's CA is in {self._directory}. Every client needs customerCA.crt. Move "
                           "customerCA.key to secure storage, and don't lose it.")
@@ -99,8 +100,9 @@ class CertificateAuthority:
         if is_complete_pem(self.key):
             return
         if not self.key.exists() and is_complete_pem(self.certificate):
-            raise Failure("That directory has a certificate without its private key. Restore customerCA.key to that "
-                          "directory. Alternatively, rename the directory, and the next run will create a new CA.")
+            raise Failure("The CA directory contains a certificate, but the private key is missing. Restore "
+                          "customerCA.key to that directory. To have the next run create a new CA instead, rename the "
+                          "directory.")
         for path in self.key, self.certificate:  # A crash left these files, and this cluster doesn't use them yet.
             if path.exists():
                 path.rename(path.with_name(f"{path.name}.damaged-{secrets.token_hex(4)}"))
@@ -121,14 +123,14 @@ class CertificateAuthority:
             raise Fatal(f"{problem} No client can connect without the CA certificate. Restore the CA files from a "
                         f"backup. If you have no backup, delete cluster {cluster.id}, and the next run will create a "
                         "new cluster.")
-        self._report.note(f"{problem} Don't delete {configuration.ca_file}, because it may be the only intact copy of "
-                          "the CA certificate.")
+        self._report.note(f"{problem} Don't delete the file {configuration.ca_file}, because it may be the only intact "
+                          "copy of the CA certificate.")
 
     def sign(self, request: str) -> Path:
         """Signs a cluster's certificate signing request, and returns the certificate file."""
         request_file, certificate = self._host.scratch / "cluster.csr", self._host.scratch / "cluster.crt"
         if self._options.dry_run:
-            self._report.say(f"Sign the cluster's certificate signing request with {self.key}.")
+            self._report.say(f"Sign the cluster's certificate signing request with the CA's private key {self.key}.")
             return certificate
         request_file.write_text(request)
         for path in self.key, self.certificate:  # The operator or an earlier version may have just written them.
@@ -149,7 +151,7 @@ def initialize(cluster: Cluster, authority: CertificateAuthority, aws: Aws, wait
                    "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{authority.certificate}")
     except Failure as failure:
         raise Fatal(f"Can't initialize {cluster.id}. {failure}") from None
-    waiter.for_aws(f"{cluster.id} to be initialized", 60,
+    waiter.for_aws(f"Waiting for {cluster.id} to be initialized", 60,
                    lambda: cluster.is_idle() and cluster.description.state == "INITIALIZED")
 
 
@@ -158,7 +160,8 @@ def choose_first_password(source: Cluster, cluster: Cluster, users: Users, repor
     admin = source.find_admin()
     if (FIRST_ADMIN, ADMIN) not in cluster.passwords and admin:
         cluster.passwords[FIRST_ADMIN, ADMIN] = cluster.passwords[admin.name, ADMIN]
-        report.note(f"The user {FIRST_ADMIN} on the new cluster has the same password as {admin.name}.")
+        report.note(f"The user {FIRST_ADMIN} on the new cluster has the same password as the source cluster's admin "
+                    f"user {admin.name}.")
     try:
         users.check_new_password(FIRST_ADMIN, ADMIN)
     except Failure as failure:
@@ -177,5 +180,5 @@ def activate(cluster: Cluster, users: Users, waiter: Waiter) -> None:
             if cluster.user(FIRST_ADMIN).role != ADMIN:
                 raise Fatal(f"Can't activate {cluster.id}. {failure}") from None
         users.client.close_sessions()
-    waiter.for_aws(f"{cluster.id} to become active", 60,
+    waiter.for_aws(f"Waiting for {cluster.id} to become active", 60,
                    lambda: cluster.is_idle() and cluster.description.state == "ACTIVE")

@@ -27,9 +27,9 @@ def registered_approvers(candidates: Sequence[Account], required: int) -> list[A
     """Returns the candidates who have registered a signing key, or fails if there are too few."""
     approvers = [account for account in candidates if account.user.is_registered]
     if len(approvers) < required:
-        raise Failure(f"This step requires {required} approvals on the {candidates[0].cluster.side}, but only "
-                      f"{len(approvers)} of the possible approvers registered a signing key. The possible approvers "
-                      f"are: {listing(each.name for each in candidates)}. Ask those who have no signing key to "
+        raise Failure(f"This step requires {required} approvals on the {candidates[0].cluster.side} cluster, but only "
+                      f"{len(approvers)} of the eligible approvers have registered a signing key. These users are "
+                      f"eligible: {listing(each.name for each in candidates)}. Each user who has no signing key can "
                       "register one with 'user change-quorum token-sign register'. Then run the same command again.")
     return approvers
 
@@ -51,8 +51,8 @@ class Approvals:
                details: Sequence[str], token_options: Sequence[str]) -> str:
         """Has a new token signed, and returns the path of the signed token file.
 
-        The purpose completes the sentence "Approval is required to ...". The token is valid for one command, and only
-        in the requester's current session.
+        The purpose is a sentence that tells the approvers what they are approving. The token is valid for one command,
+        and only in the requester's current session.
         """
         approvers = registered_approvers(candidates, required)
         self._signature_names.update(f"{name}.sig" for name in requester.cluster.users)
@@ -66,10 +66,10 @@ class Approvals:
             document = Json.load(token_file)
             token = decode_base64(document["token"])
             request = "\n  ".join([
-                f"Approval is required on the {requester.cluster.side} to {purpose}.", *details,
+                purpose, *details,
                 f"Token: {token.hex()}",
-                "The token can be used once. The HSM would also accept the token for a different command, so sign it "
-                "only if you trust the requester."])
+                "The token can be used once. Sign it only if you trust the requester, because the HSM would also "
+                "accept it as approval for a different command."])
             directory = self._publish(token_file, token, request)
             self._sign_with_own_keys(directory, approvers, required, token)
             signatures = self._await_signatures(directory, approvers, required, request, deadline)
@@ -78,8 +78,8 @@ class Approvals:
             self._client.close_sessions()  # Logging out discards the unused token.
             if time.monotonic() >= deadline:
                 self._seconds = 0  # Nobody is responding, so don't wait for later approvals.
-                raise Failure(f"The required {required} approvals (from {names}) didn't arrive in time. Run the same "
-                              "command again when the approvers are available, or pass --signing-keys.")
+                raise Failure(f"The script timed out waiting for {required} approvals from these users: {names}. Run "
+                              "the same command again when the approvers are available, or pass --signing-keys.")
             self._report.say("The token has expired. The script will generate a new token, and the approvers must sign "
                              "again.")
         self._report.log(f"{request}\n  Signed by: {' '.join(signature['username'] for signature in signatures)}")
@@ -128,8 +128,8 @@ class Approvals:
             self._report.say(
                 f"{request}\n"
                 f"The token needs signatures from {required} of these users: "
-                f"{listing(approver.name for approver in approvers)}. The script will wait for "
-                f"{plural(round(deadline - time.monotonic()), 'second')}. To sign the token, run:\n"
+                f"{listing(approver.name for approver in approvers)}. The script will wait up to "
+                f"{plural(round(deadline - time.monotonic()), 'second')} for the signatures. To sign the token, run:\n"
                 "  openssl pkeyutl -sign -inkey PRIVATE_KEY -pkeyopt digest:sha256 -in "
                 f"{shell_word(str(directory / 'token.bin'))} -out {shell_word(str(directory))}/USERNAME.sig")
         while len(signatures) < required and time.monotonic() < deadline:

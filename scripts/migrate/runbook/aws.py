@@ -126,7 +126,7 @@ class Aws:
         require_read_only(READ_ONLY_AWS, words)
         response = self._run_for_json(region, words)
         if response["NextToken"].is_set:
-            raise Failure(f"'aws {words[0]} {words[1]}' returned only the first page of its results.")
+            raise Failure(f"The command 'aws {words[0]} {words[1]}' returned only the first page of its results.")
         return response
 
     def read_words(self, region: str, *words: str) -> list[str]:
@@ -154,7 +154,7 @@ class Aws:
     def describe(self, region: str, cluster_id: str) -> Description:
         clusters = self.list_clusters(region, "--filters", f"clusterIds={cluster_id}")
         if not clusters:
-            raise Failure(f"This AWS account has no cluster {cluster_id} in {region}.")
+            raise Failure(f"Cluster {cluster_id} doesn't exist in Region {region} of this AWS account.")
         return clusters[0]
 
     def extend_old_api_model(self, region: str) -> None:

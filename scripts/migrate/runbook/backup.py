@@ -82,9 +82,9 @@ class Backups:
                 # A subnet has at least 16 addresses, so it contains the block of 16 around an HSM's address.
                 addresses = [f"{match[1]}.{int(match[2]) // 16 * 16 + offset}" for offset in range(14, 7, -1)]
                 return hsm.zone, [address for address in addresses if all(address != each.address for each in hsms)]
-        raise Fatal(f"Can't add a temporary HSM in Availability Zone {self._zone}, as the plan specifies. The script "
-                    "chooses the new HSM's IP address based on an existing HSM, but the source has no HSM in that "
-                    f"zone. {REPLAN}")
+        raise Fatal(f"Can't add a temporary HSM in the planned Availability Zone, {self._zone}. The script chooses an "
+                    "IP address near that of an existing HSM, but the source cluster has no HSM in that zone. "
+                    f"{REPLAN}")
 
     def _add_extra_hsm(self) -> str:
         zone, addresses = self._free_addresses()
@@ -104,7 +104,8 @@ class Backups:
                     continue  # The address may be in use.
                 break
             self._progress.save(EXTRA_HSM, hsm_id)
-            self._waiter.for_aws(f"{hsm_id} to become active", 60, lambda: self._source.is_idle_with_hsm(hsm_id))
+            self._waiter.for_aws(f"Waiting for {hsm_id} to become active", 60,
+                                 lambda: self._source.is_idle_with_hsm(hsm_id))
             return hsm_id
         raise Fatal(f"Can't add a temporary HSM to the source to trigger a backup. {problem} To use an existing backup "
                     "instead, pass --backup-id.")
@@ -116,7 +117,7 @@ class Backups:
                                  "--hsm-id", hsm_id)
             except Failure as failure:
                 raise Fatal(f"Can't delete the temporary HSM {hsm_id} from the source. {failure}") from None
-            self._waiter.for_aws(f"{hsm_id} to be deleted", 60, self._source.is_idle)
+            self._waiter.for_aws(f"Waiting for {hsm_id} to be deleted", 60, self._source.is_idle)
         self._progress.forget(EXTRA_HSM)
 
     def delete_extra_hsm_of_earlier_run(self) -> None:
@@ -172,9 +173,9 @@ class Backups:
         elif not self.has_started:  # A crash damaged the record.
             self._record_old_backups()
         self._delete_extra_hsm(hsm_id)
-        return self._await_backup("the backup to become ready", 60, "NEW-BACKUP", self._find_new_backup)
+        return self._await_backup("Waiting for the backup to become ready", 60, "NEW-BACKUP", self._find_new_backup)
 
-    def _await_backup(self, goal: str, minutes: int, placeholder: str, find: Callable[[], Backup | None]) -> str:
+    def _await_backup(self, activity: str, minutes: int, placeholder: str, find: Callable[[], Backup | None]) -> str:
         backup_id = placeholder
 
         def is_ready() -> bool:
@@ -183,7 +184,7 @@ class Backups:
             backup_id = backup.id if backup else placeholder
             return backup is not None and backup.state == "READY"
 
-        self._waiter.for_aws(goal, minutes, is_ready)
+        self._waiter.for_aws(activity, minutes, is_ready)
         return backup_id
 
     def _find_copy(self, original: str) -> Backup | None:
@@ -199,8 +200,8 @@ class Backups:
                 return
         except Failure as failure:
             problem = f" {failure}"
-        self._report.finding(Level.STOP, f"The source has no backup {self._options.backup_id} in the state READY."
-                             f"{problem} Specify another backup.")
+        self._report.finding(Level.STOP, "The source cluster has no backup in the READY state with the ID "
+                             f"{self._options.backup_id}.{problem} Specify another backup.")
 
     def provide(self) -> str:
         """Returns the ID of a backup of the source that is ready in the destination's Region."""
@@ -216,7 +217,7 @@ class Backups:
                                  "--tag-list", f"Key={TAG},Value={self._progress.marker}")
             except Failure as failure:
                 raise Fatal(f"Can't copy {original} to {self._region}. {failure}") from None
-        return self._await_backup(f"the backup to become ready in {self._region}", 120, "NEW-COPY",
+        return self._await_backup(f"Waiting for the backup to become ready in {self._region}", 120, "NEW-COPY",
                                   lambda: self._find_copy(original))
 
     def finish(self) -> None:

@@ -159,8 +159,8 @@ class ClusterRoute(CopyingRoute):
 
         self.for_each_owner(TRANSFER_METHODS, transfer_keys_of)
         if has_trusted_keys:
-            self.report.note("If any trusted keys have wrap or unwrap templates, those templates were not migrated. "
-                             "The script can't copy templates, because cloudhsm-cli can't read them.")
+            self.report.note("The script doesn't migrate the wrap and unwrap templates of trusted keys, because "
+                             "cloudhsm-cli can't read templates.")
 
     def clean_up(self, has_finished: bool) -> None:
         if self.new_cluster.may_exist and not self.destination.id:

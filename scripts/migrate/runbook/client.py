@@ -51,7 +51,7 @@ class LoginFailed(Failure):
 class Capabilities:
     """What this host's cloudhsm-cli supports. client_checks.py finds out."""
 
-    session_problem: str | None = "the client has not been tested yet"  # Why sessions can't be used, as a clause.
+    session_problem: str | None = "Interactive sessions haven't been tested yet."  # Why sessions can't be used.
     accepts_piped_input: bool = False  # True even if the client withholds its responses until the input ends.
     supports_quotes: bool = False
     supports_quoted_spaces: bool | None = None  # Testing this requires a login, so it follows the first one.
@@ -213,8 +213,8 @@ class Client:
                 return session
             session.close()
         if not self.capabilities.has_sessions:
-            raise Failure("This step requires an interactive cloudhsm-cli session, but "
-                          f"{self.capabilities.session_problem}.")
+            raise Failure("This step requires an interactive cloudhsm-cli session. "
+                          f"{self.capabilities.session_problem}")
         session = self.start_session(selector)
         self._sessions[slot] = logins, session
         for login in logins:

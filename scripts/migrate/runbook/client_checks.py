@@ -80,12 +80,13 @@ def test_session(source: Cluster, client: Client, seconds: float) -> tuple[bool,
 def test_interactive_mode(source: Cluster, client: Client) -> None:
     """Sets client.capabilities, using only commands that require no login."""
     capabilities = client.capabilities
-    problem = "cloudhsm-cli doesn't respond to commands that are piped to its interactive mode"
+    problem = ("Interactive sessions are unavailable, because cloudhsm-cli doesn't respond to commands that are piped "
+               "to its standard input.")
     started = time.monotonic()
     try:
         source.read("user", "list")
     except Failure:
-        problem = "the source doesn't respond"
+        problem = "Interactive sessions are unavailable, because the source doesn't respond."
     seconds = 5 + 3 * (time.monotonic() - started)
     responds, capabilities.supports_quotes = test_session(source, client, seconds)
     capabilities.session_problem = None if responds else problem
@@ -95,15 +96,15 @@ def test_interactive_mode(source: Cluster, client: Client) -> None:
     history = find_history_file(source, client) if capabilities.accepts_piped_input else None
     if history:
         capabilities.accepts_piped_input = False
-        capabilities.session_problem = ("cloudhsm-cli saves interactive commands, including passwords, in the history "
-                                        f"file {history}")
+        capabilities.session_problem = ("Interactive sessions are unsafe, because cloudhsm-cli saves interactive "
+                                        f"commands, including passwords, in the history file {history}.")
 
 
 def check_sessions(source: Cluster, client: Client, report: Report, single_commands: bool) -> None:
     if single_commands:
-        client.capabilities.session_problem = "--single-commands disables sessions"
+        client.capabilities.session_problem = "The --single-commands option disables interactive sessions."
         return
     test_interactive_mode(source, client)
     if not client.capabilities.has_sessions:
-        report.say(f"Each command will log in separately, which is slower, because "
-                   f"{client.capabilities.session_problem}.")
+        report.say(f"{client.capabilities.session_problem} The script will log in separately for each command, which "
+                   "is slower.")

@@ -41,7 +41,7 @@ class Cluster(Connection):
         admins = self.accounts(ADMIN)
         tried = [account for account in admins if account.password] or admins
         reason = f" For {tried[-1].name}: {tried[-1].obstacle}" if tried else ""
-        raise PermanentFailure(f"No admin can log in to the {self.side}.{reason}")
+        raise PermanentFailure(f"No admin can log in to the {self.side} cluster.{reason}")
 
     def find_key(self, reference: str) -> Key | None:
         """Searches the most recent key list of each user."""

@@ -14,7 +14,8 @@ from .plan import REPLAN, Plan
 from .report import Level, Report
 
 FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration. If they are marked as trusted, they can "
-                          "be used to export protected keys. Delete them unless that migration is still running.")
+                          "be used to export protected keys. If that migration is no longer running, delete these "
+                          "keys.")
 
 
 def describe_cluster(cluster: Cluster, report: Report) -> bool:
@@ -38,8 +39,8 @@ def check_type_and_mode(cluster: Cluster, report: Report) -> None:
     planned, actual = cluster.planned, cluster.description
     mode = actual.mode or planned.mode  # An old AWS CLI doesn't show the mode.
     if (actual.hsm_type, mode) != (planned.hsm_type, planned.mode):
-        report.finding(Level.STOP, f"The plan is for {planned.hsm_type} in {planned.mode} mode, but {cluster.id} is "
-                       f"{actual.hsm_type} in {mode} mode. {REPLAN}")
+        report.finding(Level.STOP, f"The plan expects the HSM type {planned.hsm_type} in {planned.mode} mode, but "
+                       f"cluster {cluster.id} uses {actual.hsm_type} in {mode} mode. {REPLAN}")
 
 
 def check_agreement(cluster: Cluster, client: Client, report: Report,
@@ -52,8 +53,8 @@ def check_agreement(cluster: Cluster, client: Client, report: Report,
                        "network route to them.")
     configuration = cluster.configuration()
     if len(cluster.description.hsms) == 1 and not (configuration and configuration.skips_availability_check):
-        report.finding(Level.STOP, f"The {cluster.side} has only one HSM. By default, the client can use a key only if "
-                       "at least two HSMs have it. Add an HSM.")
+        report.finding(Level.STOP, f"The {cluster.side} cluster has only one HSM. By default, the client can use a key "
+                       "only if at least two HSMs have it. Add an HSM.")
     for name, user in cluster.users.items():
         if user.has_conflicts and not will_repair(name):
             report.disagreement(cluster.side, f"the user {name}")
@@ -65,7 +66,8 @@ def check_agreement(cluster: Cluster, client: Client, report: Report,
             if cluster.read(*words).count(INCONSISTENT) or "Fewer approvals" in client.remarks:
                 report.disagreement(cluster.side, subject)
         except Failure as failure:
-            report.finding(Level.NOT_CHECKED, f"Can't read {subject} of the {cluster.side}. {failure} Try again.")
+            report.finding(Level.NOT_CHECKED, f"The script can't read {subject} from the {cluster.side} cluster. "
+                           f"{failure} Try again.")
 
 
 def report_login_problem(account: Account, failure: Failure, plan: Plan, report: Report) -> None:
@@ -77,8 +79,8 @@ def report_login_problem(account: Account, failure: Failure, plan: Plan, report:
         report.finding(Level.WARNING, "These users can't log in, so their keys can't be migrated or verified.",
                        str(failure))
     else:
-        report.finding(Level.NOT_CHECKED, "These users can't log in, so new or changed keys that they own may go "
-                       "unnoticed.", str(failure))
+        report.finding(Level.NOT_CHECKED, "These users can't log in, so the script might not notice if they have "
+                       "created or changed keys.", str(failure))
 
 
 def check_admins(cluster: Cluster, report: Report, is_required: bool,
@@ -99,6 +101,6 @@ def check_admins(cluster: Cluster, report: Report, is_required: bool,
 
 
 def report_foreign_temporary_key(key: Key, side: str, report: Report) -> None:
-    subject = f"{key.reference} of {key.owner} on the {side}"
+    subject = f"key {key.reference} of user {key.owner} on the {side}"
     report.finding(Level.WARNING, FOREIGN_TEMPORARY_KEYS, subject)
     report.fail(FOREIGN_TEMPORARY_KEYS, subject)

@@ -82,7 +82,7 @@ class ClientSetup:
             return
         ca = self.ca_cert or self._config.with_name("customerCA.crt")
         level = Level.WARNING if self.ca_cert else Level.STOP
-        advice = f"Specify the {cluster.side}'s CA certificate with --ca-cert."
+        advice = f"Specify the {cluster.side} cluster's CA certificate with --ca-cert."
         if not os.access(ca, os.R_OK):
             self._report.finding(level, f"Can't read {ca}. {advice}")
             return
@@ -90,12 +90,12 @@ class ClientSetup:
         certificate.write_text(cluster.description.certificate)
         outcome = self._host.run(["openssl", "verify", "-CAfile", str(ca), str(certificate)])
         if "depth lookup" in outcome.stdout + outcome.stderr:
-            self._report.finding(level, f"The {cluster.side}'s cluster certificate can't be verified with the CA "
+            self._report.finding(level, f"The {cluster.side} cluster's certificate can't be verified with the CA "
                                  f"certificate {ca}. Either a certificate has expired, or a different CA signed the "
                                  f"cluster certificate. {advice}")
         elif outcome.status != 0:
-            self._report.finding(Level.NOT_CHECKED, f"Can't tell whether the CA in {ca} signed the {cluster.side}'s "
-                                 f"cluster certificate. {outcome.error_message()}")
+            self._report.finding(Level.NOT_CHECKED, f"Can't tell whether the {cluster.side} cluster's certificate was "
+                                 f"signed by the CA in the file {ca}. {outcome.error_message()}")
 
     # Changes to this host
 
@@ -118,7 +118,8 @@ class ClientSetup:
         try:
             self._gate.change_this_host(command, run)
         except Failure as failure:
-            raise Fatal(f"Can't add the destination to {self._config}. {failure}") from None
+            raise Fatal(f"Can't add the destination cluster to the configuration file {self._config}. "
+                        f"{failure}") from None
 
     def _permanent_ca_file(self) -> Path | None:
         """Copies a CA certificate out of the runbook directory, so that the client doesn't depend on that directory."""
@@ -152,8 +153,9 @@ class ClientSetup:
             self._configure("add-cluster", "--cluster-id", self._destination.id, "--region", self._destination.region,
                             *self._tls_options, *(["--hsm-ca-cert", str(ca_file)] if ca_file else []))
             if not self._options.dry_run:
-                self._report.announce(f"{self._destination.id} was added to {self._config}, so cloudhsm-cli commands "
-                                      "on this host now need --cluster-id.")
+                self._report.announce(f"The script added cluster {self._destination.id} to the configuration file "
+                                      f"{self._config}. That file now lists more than one cluster, so cloudhsm-cli "
+                                      "commands on this host need --cluster-id.")
         if self._options.dry_run:
             self._destination.is_assumed = True
         else:
@@ -164,7 +166,8 @@ class ClientSetup:
         problem = self.connection_problem()
         if problem:
             self._report.say(f"cloudhsm-cli can't reach {self._destination.id}. {problem} {self.network_advice()}\n"
-                             f"Waiting for up to {self._options.approval_timeout} seconds.")
+                             f"The script will keep trying to connect for up to {self._options.approval_timeout} "
+                             "seconds.")
         while problem:
             sleep(2)
             problem = self.connection_problem()

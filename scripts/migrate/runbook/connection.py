@@ -115,8 +115,8 @@ class Connection:
             self.describe()  # An HSM may have been deleted.
         if reached < self.description.active_hsms:
             self._client.close_sessions()  # A new session connects to the missing HSM again.
-            raise Failure(f"The client can reach only {reached} of the {self.description.active_hsms} HSMs of the "
-                          f"{self.side}.")
+            raise Failure(f"The client can reach only {reached} of the {self.description.active_hsms} HSMs in the "
+                          f"{self.side} cluster.")
 
     def quorum_values(self) -> dict[str, int]:
         """Returns the number of admins who must approve the operations of each service."""
@@ -126,7 +126,7 @@ class Connection:
             response = self.read("quorum", "token-sign", "list-quorum-values")
             values = {service: response[service].scalar() for service in QUORUM_SERVICES}
         except Failure as failure:
-            raise Failure(f"Can't read the quorum values of the {self.side}. {failure}") from None
+            raise Failure(f"Can't read the quorum values of the {self.side} cluster. {failure}") from None
         return {service: value if isinstance(value, int) else 1 for service, value in values.items()}
 
     def quorum_value(self, service: str) -> int:

@@ -44,8 +44,8 @@ class CopyingSourceCheck(SourceCheck):
 
     def report_replaced_key(self, planned: PlannedKey) -> None:
         if not self.allow_new_keys:
-            self.report.fail("These key references have been reused for different keys since the plan was created. "
-                             f"{REPLAN}", planned.key.reference)
+            self.report.fail("These key references now identify different keys than they did when the plan was "
+                             f"created. {REPLAN}", planned.key.reference)
 
 
 def required_client_version(key: Key) -> tuple[int, int]:
@@ -101,8 +101,8 @@ class CopyingRoute(BaseRoute):
             key = self.source.find_key(planned.reference)
             if key and key.needs_approval:
                 self.report.finding(Level.WARNING, "These keys can't be migrated, because they require quorum "
-                                    "approvals. Approvals require an interactive cloudhsm-cli session, but "
-                                    f"{self.client.capabilities.session_problem}.", str(key))
+                                    "approvals. Approvals work only in an interactive cloudhsm-cli session. "
+                                    f"{self.client.capabilities.session_problem}", str(key))
 
     def _check_client_version(self) -> None:
         for key in self.pending_keys(*self.key_methods):
@@ -142,16 +142,17 @@ class CopyingRoute(BaseRoute):
 
     def check_final_state(self) -> None:
         """Reports the keys and users that the plan neither migrates nor excludes."""
-        advice = "Fix the cause and create a new plan, or exclude them with 'localhsm plan"
         for planned in self._undecided_keys():
             drift = self.source_check.drift.get(planned.key.reference)
             if not (drift and drift.is_deleted):
                 self.report.fail("These keys were not migrated, because the plan has no migration method for them. The "
-                                 f"plan marks them as 'undecided'. {advice} --leave-key'.",
+                                 "plan marks them as 'undecided'. Fix the cause and create a new plan, or exclude "
+                                 "these keys with 'localhsm plan --leave-key'.",
                                  f"{planned.key}: {printable(planned.reason)}")
         for name in self._undecided_users():
             self.report.fail("These users were not migrated, because the plan has no migration method for them. The "
-                             f"plan marks them as 'undecided'. {advice} --leave-user'.", name)
+                             "plan marks them as 'undecided'. Fix the cause and create a new plan, or exclude these "
+                             "users with 'localhsm plan --leave-user'.", name)
         for reference, planned in self.plan.keys.items():
             if planned.is_unseen:
                 key = self.source.find_key(reference)

@@ -29,19 +29,19 @@ def read_file(path: Path, report: Report) -> Passwords:
         line = line.lstrip("\ufeff \t").rstrip("\r")
         if not line or line.startswith("#"):
             continue
-        place, match = f"In {path}, line {number}", LINE.fullmatch(line)
+        match = LINE.fullmatch(line)
         if is_utf16 and re.search(r"[^\t -~]", line):
-            raise Fatal(f"{place} contains non-ASCII characters. Save the file as UTF-8.")
+            raise Fatal(f"In {path}, line {number} contains non-ASCII characters. Save the file as UTF-8.")
         if not match:
-            raise Fatal(f"{place} is not in the format ROLE USERNAME:PASSWORD. Correct that line.")
+            raise Fatal(f"In {path}, line {number} is not in the format ROLE USERNAME:PASSWORD. Correct that line.")
         role, username, password = match.groups()
         if passwords.setdefault((username.lower(), role), password) != password:
-            raise Fatal(f"{place} specifies a second password for the same user. If a user has a different password on "
-                        "the destination, put that password in a separate file, and pass the file with "
-                        "--destination-credentials.")
+            raise Fatal(f"In {path}, line {number} specifies a second password for the same user. If a user has a "
+                        "different password on the destination, put that password in a separate file, and pass the "
+                        "file with --destination-credentials.")
         if LIKELY_MISTAKE.fullmatch(password):
-            report.warn(f"{place} has spaces, quotation marks, or a comment that will be treated as part of the "
-                        "password.")
+            report.warn(f"In {path}, line {number} has spaces, quotation marks, or a comment. The script will treat "
+                        "those characters as part of the password.")
     return passwords
 
 

@@ -21,7 +21,7 @@ from .users import CREATE, Users
 
 TEMPORARY_KEYS = 3  # The transport key pair and the witness key.
 HSM1_CAPACITY, HSM2_CAPACITY = 3300, 16666
-USERS_DIFFER = "These users are missing from the destination, or have the wrong settings there."
+USERS_DIFFER = "These users are missing from the destination, or their settings there are incorrect."
 
 
 def identity(key: Key, default_label: str = "") -> tuple[object, ...]:
@@ -110,7 +110,7 @@ class DestinationCheck:
         if incoming > 0 and present + incoming + TEMPORARY_KEYS > capacity:
             self.report.finding(Level.WARNING, "The destination doesn't have enough space for the "
                                 f"{incoming + TEMPORARY_KEYS} keys that the migration will create. The cluster can "
-                                f"store {capacity} keys, and already has {present}. Delete unused keys.")
+                                f"store {capacity} keys, and it already contains {present} keys. Delete unused keys.")
 
     def check_users_can_be_added(self, except_user: str = "") -> None:
         for name, user in self.plan.users.items():
@@ -159,23 +159,23 @@ class DestinationCheck:
             elif self._has_user(name, planned.role):
                 self._compare_user(name, is_copied=planned.method in copied_methods)
             else:
-                self.report.fail(USERS_DIFFER, f"{name} is missing from one or more HSMs. "
+                self.report.fail(USERS_DIFFER, f"User {name} is missing from one or more HSMs. "
                                  f"{self.users.problems.get((CREATE, name), REPLAN)}")
 
     def _compare_user(self, name: str, is_copied: bool) -> None:
         """Only a copied user must have kept MFA and the signing key. For other users, protection.py adds a note."""
         original, user = self.source.user(name), self.destination.user(name)
         if user.is_locked and not original.is_locked:
-            self.report.fail(USERS_DIFFER, f"{name} is locked out. An admin can unlock the user with "
-                             "'user change-password'.")
+            self.report.fail(USERS_DIFFER, f"User {name} is locked out. An admin can unlock the user with 'user "
+                             "change-password'.")
         if is_copied and original.has_mfa and not user.has_mfa:
-            self.report.fail(USERS_DIFFER, f"{name} must enable MFA with 'user change-mfa token-sign'.")
+            self.report.fail(USERS_DIFFER, f"User {name} must enable MFA with 'user change-mfa token-sign'.")
         if is_copied and original.is_registered and not user.is_registered:
-            self.report.fail(USERS_DIFFER, f"{name} must register a signing key with 'user change-quorum token-sign "
-                             "register'.")
+            self.report.fail(USERS_DIFFER, f"User {name} must register a signing key with 'user change-quorum "
+                             "token-sign register'.")
         if user.has_mfa and not original.has_mfa or user.is_registered and not original.is_registered:
-            self.report.note("The destination is stricter than the source: these users have MFA or a registered "
-                             "signing key only on the destination. No action is required.", name)
+            self.report.note("These users have MFA or a registered signing key on the destination, but not on the "
+                             "source. No action is required.", name)
 
     def _check_new_users(self) -> None:
         for account in self.source.accounts():
@@ -185,8 +185,8 @@ class DestinationCheck:
             if self._has_user(account.name, role):
                 self._compare_user(account.name, is_copied=self.is_clone)
             else:
-                self.report.fail(f"These users were created after the plan, and were not migrated. {REPLAN} To "
-                                 "continue without them, pass --allow-new-keys.", account.name)
+                self.report.fail("These users were not migrated, because they didn't exist when the plan was created. "
+                                 f"{REPLAN} To continue without them, pass --allow-new-keys.", account.name)
 
     def _check_copy(self, row: Row, planned: Key, copy: Key | None) -> None:
         """Checks a migrated key again, because someone may have changed it while the other keys were being migrated."""
@@ -205,7 +205,7 @@ class DestinationCheck:
             # A key that the destination generated is a replacement with the same label, and not a copy.
             if copy and copy.origin["local"] is not True and differences_from_plan(planned.key, copy):
                 self.report.fail("These keys were copied to the destination earlier, but their attributes differ from "
-                                 "the originals. Don't delete the copies, because the originals can no longer be "
-                                 "migrated. Correct the attributes of the copies, or exclude the original keys with "
+                                 "the originals. Don't delete the copies, because the script can't copy the original "
+                                 "keys again. Correct the attributes of the copies, or exclude the original keys with "
                                  "'localhsm plan --leave-key'.",
                                  f"{copy} ({listing(differences_from_plan(planned.key, copy))})")

@@ -104,7 +104,7 @@ class Route(BaseRoute):
     def await_source(self) -> None:
         if self._was_already_migrated and not self.options.preflight:
             with contextlib.suppress(Failure):  # _log_in_again reports the failure.
-                self.waiter.for_hsms("the new HSMs to become reachable", self.source.list_users)
+                self.waiter.for_hsms("Waiting for the new HSMs to become reachable", self.source.list_users)
 
     def check_planned_work(self) -> None:
         if not self._was_already_migrated:
@@ -134,9 +134,9 @@ class Route(BaseRoute):
         """Gives an operator who is watching a real run the chance to act on the preflight's messages."""
         if self.options.mode != "real" or self.options.dry_run or self._was_already_migrated or not is_in_foreground():
             return
-        reply = prompt(f"AWS will replace all HSMs of {self.source.id}. If an HSM might have missed a password change "
-                       "for a user named above, stop now and set that password again. This matters most for admins. "
-                       "Type 'yes' to start: ",
+        reply = prompt(f"AWS will replace all HSMs of {self.source.id}. If any user listed above might have a "
+                       "different password on some HSMs, stop now and set that user's password again. This step is "
+                       "especially important for admin users. Type 'yes' to start: ",
                        self.options.approval_timeout, is_secret=False)
         if reply != "yes":
             raise Fatal("The migration wasn't confirmed, so it was not started.")
@@ -176,8 +176,8 @@ class Route(BaseRoute):
         except Failure as failure:
             raise Fatal(f"Can't check the cluster's state, so the migration was not started. {failure}") from None
         if not self.source.description.is_ready or self.source_check.is_migrated or self._hsm_ids() != checked_hsms:
-            raise Fatal("The cluster or its HSMs changed during the preflight, so this run didn't start the migration. "
-                        f"{self._describe_state()} Find out who else is working on the cluster.")
+            raise Fatal("The cluster or its HSMs changed during the preflight checks, so this run didn't start the "
+                        f"migration. {self._describe_state()} Find out who else is working on the cluster.")
 
     def _request_change(self) -> None:
         self.report.say(f"You can start a rollback within {ROLLBACK_HOURS} hours after the migration starts. Based on "
@@ -212,13 +212,14 @@ class Route(BaseRoute):
             state = "The cluster's state can't be read."
         else:
             if self.source_check.is_changing_type or self.source_check.is_migrated:
-                self.report.warn("The request to change the HSM type reported an error, but AWS has accepted it. "
-                                 f"{failure}")
+                self.report.warn("The request to change the HSM type returned an error, but the cluster's state shows "
+                                 f"that AWS has accepted it. {failure}")
                 return
         code = failure.code if isinstance(failure, AwsError) else ""
         if not code or "Internal" in code or "Service" in code:
             raise Fatal(f"The outcome of the request to change the HSM type is unknown. {failure} {state} Wait a few "
-                        "minutes, and run the same command again. It checks whether AWS has started the migration.")
+                        "minutes, and run the same command again. The next run will check whether AWS has started the "
+                        "migration.")
         self._is_request_unconfirmed = False
         self.progress.forget(CHANGE_RECORD)
         raise Fatal(f"AWS rejected the request to change the HSM type. {failure} {state}")
@@ -235,7 +236,7 @@ class Route(BaseRoute):
     def _await_change(self) -> None:
         self._notice_start()
         self.report.say("AWS needs about half an hour to replace each HSM.")
-        self.waiter.for_aws("AWS to replace the HSMs", MAX_WAIT_MINUTES, self._has_aws_finished,
+        self.waiter.for_aws("Waiting for AWS to replace the HSMs", MAX_WAIT_MINUTES, self._has_aws_finished,
                             lambda: f"{listing(self.source.description.operations_in_progress)}.")
         if self.options.dry_run:
             return
@@ -272,8 +273,9 @@ class Route(BaseRoute):
         limit = (f"The rollback deadline is {deadline}." if deadline else
                  f"A rollback is possible only for {ROLLBACK_HOURS} hours after the migration started. AWS doesn't "
                  "report a rollback deadline for this cluster, so it might already be too late to roll back.")
-        return (f"{limit} A rollback restores the users and keys from the start of the migration, and discards later "
-                f"changes. To roll back, run:\n    {self._rollback_command()}")
+        return (f"{limit} A rollback restores the users and keys to their state at the start of the migration, so any "
+                "later changes are lost. To roll back, run:\n"
+                f"    {self._rollback_command()}")
 
     def _can_roll_back(self) -> bool:
         state = self.source.description.state
@@ -334,7 +336,7 @@ class Route(BaseRoute):
     def _log_in_again(self) -> None:
         """Tests each working password once more, because the new HSMs may have an older one."""
         try:
-            self.waiter.for_hsms("the new HSMs to become reachable", self.source.list_users)
+            self.waiter.for_hsms("Waiting for the new HSMs to become reachable", self.source.list_users)
         except Failure as failure:
             raise Fatal("AWS has migrated the cluster, but cloudhsm-cli can't reach it, so no keys have been verified "
                         f"yet. {failure} Check the client configuration and the network.") from None
@@ -372,15 +374,15 @@ class Route(BaseRoute):
         try:
             return self.source.admin().list_labels()
         except Failure as failure:
-            raise Failure(f"{owner.name} can't log in. {owner.obstacle} {failure}") from None
+            raise Failure(f"User {owner.name} can't log in. {owner.obstacle} {failure}") from None
 
     def _verify_label(self, row: Row, labels: dict[str, str], owner: Account) -> None:
         """Checks the reference and the label, which are all that an admin can see of another user's key."""
         if labels.get(row.reference) != row.label:
-            raise Failure("The script listed the cluster's keys as an admin, but found no key with this reference and "
-                          f"label. {self.source_check.replan_advice()}")
+            raise Failure("The cluster no longer has a key with this reference and label, according to the admin's key "
+                          f"list. {self.source_check.replan_advice()}")
         row.new_reference, row.proof = row.reference, LABEL_ONLY
-        self.results.succeed(row, f"{owner.name} can't log in. {owner.obstacle}")
+        self.results.succeed(row, f"User {owner.name} can't log in. {owner.obstacle}")
 
     def check_final_state(self) -> None:
         self.source_check.check_users_after_migration()

@@ -49,8 +49,8 @@ class InPlaceSourceCheck(SourceCheck):
         if not self.is_migrated and not self.is_changing_type:
             return REPLAN
         return ("To restore the earlier state, roll back with the command that this script prints. To accept the "
-                "changed key or user instead, repeat your original 'localhsm plan' command, and exclude that key or "
-                f"user with --leave-key or --leave-user. {KEEP_INVENTORY}")
+                "change instead, repeat your original 'localhsm plan' command, and exclude the changed key or user "
+                f"with --leave-key or --leave-user. {KEEP_INVENTORY}")
 
     def can_skip_user(self, username: str) -> bool:
         return super().can_skip_user(username) or username not in self.plan.users
@@ -86,13 +86,15 @@ class InPlaceSourceCheck(SourceCheck):
         """AWS also migrates the keys that nobody has listed, but their loss would go unnoticed."""
         option = override_for(username)
         if option in self._overrides:
-            self.report.override(option, f"The script can't verify the attributes of the keys that {username} owns.")
+            self.report.override(option, f"The script can't verify the attributes of the keys that user {username} "
+                                 "owns.")
             return
         # This risk has its own option, so --allow-warnings must not override it.
         is_stop = "--allow-warnings" in self._overrides and not self.is_migrated
         self.report.finding(Level.STOP if is_stop else Level.NOT_CHECKED,
-                            "The key lists for these users are missing, so the script might not notice if the "
-                            f"migration loses one of their keys. Fix the cause, or pass {option} to accept that risk.",
+                            "The script doesn't have a list of these users' keys, so it might not notice if one of "
+                            f"their keys is lost during the migration. Fix the cause, or pass {option} to accept that "
+                            "risk.",
                             reason)
 
     # Before the change
@@ -102,11 +104,12 @@ class InPlaceSourceCheck(SourceCheck):
             return
         for gap in self.plan.gaps or ["-"]:
             if gap == "-":
-                self.report.finding(Level.WARNING, "The plan is incomplete, or it reports problems in the cluster that "
-                                    "you must fix first. Follow the steps that the plan lists under 'Before you "
-                                    f"start'. {REPLAN}")
+                self.report.finding(Level.WARNING, "Either the plan is incomplete, or the cluster has problems that "
+                                    "you must fix before you migrate. Follow the steps that the plan lists under "
+                                    f"'Before you start'. {REPLAN}")
             elif not self.can_skip_user(gap):
-                self._report_unlisted_keys(gap, f"The keys that {gap} owns were not listed when the plan was created.")
+                self._report_unlisted_keys(gap, f"The keys that user {gap} owns were not listed when the plan was "
+                                           "created.")
 
     def check_admin_can_log_in(self) -> None:
         try:
@@ -116,8 +119,9 @@ class InPlaceSourceCheck(SourceCheck):
                 self.report.override("--allow-missing-passwords", "The script can't confirm that an admin can log in.")
             else:
                 self.report.finding(Level.STOP, f"{failure} Without an admin's password, the script can't confirm that "
-                                    "you can manage the cluster before and after the migration. Add one to the "
-                                    "credentials file, or pass --allow-missing-passwords to accept that risk.")
+                                    "you can manage the cluster before and after the migration. Add an admin's "
+                                    "password to the credentials file, or pass --allow-missing-passwords to accept "
+                                    "that risk.")
 
     def warn_about_passwords(self) -> None:
         """Names the users whose passwords might differ between the HSMs.
@@ -129,7 +133,8 @@ class InPlaceSourceCheck(SourceCheck):
         if names:
             self.report.say("The script can't confirm that these users have the same password on every HSM: "
                             f"{listing(names)}. If an HSM missed a password change, the migration may restore the old "
-                            "password. Unless you can rule that out, set these passwords again before you migrate.")
+                            "password. If you aren't sure that every HSM has the current passwords, set them again "
+                            "before you migrate.")
 
     # After the change
 
@@ -154,6 +159,7 @@ class InPlaceSourceCheck(SourceCheck):
                 self.report.fail(f"{failure} Run the same command again.")
                 return
             if actual < planned:
-                self.report.fail("These services have lower quorum values than in the plan. Restore them with 'quorum "
-                                 "token-sign set-quorum-value'.", f"The value for the '{service}' service is {actual}, "
-                                 f"but the plan expects {planned}.")
+                self.report.fail("These quorum values are lower than the plan expects. Restore them with 'quorum "
+                                 "token-sign set-quorum-value'.",
+                                 f"The quorum value for the '{service}' service is {actual}, but the plan expects "
+                                 f"{planned}.")

@@ -88,11 +88,12 @@ class KmsKeys:
         return self._original_of.get(kms_key.arn, match["reference"] if match and is_from_source else "")
 
     def find_earlier_keys(self) -> None:
-        self._report.say(f"Looking for KMS keys from earlier runs in {self._plan.destination.region}.")
+        self._report.say(f"Searching Region {self._plan.destination.region} for KMS keys that earlier runs created.")
         try:
             listed = [entry["KeyArn"].text() for entry in self._read("kms", "list-keys")["Keys"].array()]
         except Failure as failure:
-            raise Fatal(f"Can't list the KMS keys, so none were created. {failure}") from None
+            raise Fatal("The script can't list the existing KMS keys, so it didn't create any new ones. "
+                        f"{failure}") from None
         unrelated = set(self._progress.lines(UNRELATED_KEYS))
         # The list is eventually consistent, so it can be missing keys that an earlier run has just created.
         for arn in dict.fromkeys([*listed, *self.saved.original_of, *self._progress.lines(LAST_KEY)]):
@@ -145,5 +146,5 @@ class KmsKeys:
         else:
             self._report.note("An earlier migration imported these keys into AWS KMS with a different key spec or key "
                               "usage. The script didn't reuse or change those KMS keys.",
-                              f"Key {planned.key} was imported as {kms_key.arn}, with key spec {kms_key.spec} and key "
-                              f"usage {kms_key.usage}.")
+                              f"Key {planned.key} was imported as the KMS key {kms_key.arn}, with key spec "
+                              f"{kms_key.spec} and key usage {kms_key.usage}.")

@@ -121,8 +121,8 @@ def load_route(plan: Plan) -> type[BaseRoute]:
     try:
         route_class: type[BaseRoute] = importlib.import_module(f"{__package__}.{ROUTE_MODULES[plan.kind]}").Route
     except (KeyError, ModuleNotFoundError):
-        raise Fatal(f"The plan {plan.path} specifies the destination type '{plan.kind}', but this script was generated "
-                    "for a different type. Run 'localhsm plan --runbook' again.") from None
+        raise Fatal(f"The plan file {plan.path} specifies the destination type '{plan.kind}', but this script was "
+                    "generated for a different type of destination. Run 'localhsm plan --runbook' again.") from None
     return route_class
 
 
@@ -145,8 +145,8 @@ def report_edited_files(launcher: Path, report: Report) -> None:
     """Detects edits and damage, but not someone who also updates the checksum. The log has the actual checksums."""
     for name, path in code_files(launcher).items():
         if path.is_file() and not has_expected_checksum(path, launcher):
-            report.announce(f"Warning: {name} has been edited, or is from another version of localhsm. It has access "
-                            "to your passwords, so make sure that you have reviewed it.")
+            report.announce(f"Warning: {name} has been edited, or comes from another version of localhsm. Review the "
+                            "code in that file, because it has access to your passwords.")
 
 
 def log_inputs(launcher: Path, arguments: Sequence[str], report: Report) -> None:
@@ -184,19 +184,25 @@ def run_preflight(route: BaseRoute) -> None:
         route.client.close_sessions()
 
 
+def describe_start(route: BaseRoute) -> str:
+    source, destination, region = route.source.id, route.destination_name(), route.plan.destination.region
+    if route.options.dry_run:
+        return f"Starting a dry run of the migration from {source} to {destination} in {region}."
+    if route.options.mode == "rehearsal":
+        return f"Starting a rehearsal of the migration from {source} to {destination} in {region}."
+    return f"Starting the real migration from {source} to {destination} in {region}."
+
+
 def run_migration(route: BaseRoute) -> int:
     report, options = route.report, route.options
     ending, has_finished = Ending.FINISHED, False
-    activity = ("a dry run of the migration" if options.dry_run else
-                "a rehearsal of the migration" if options.mode == "rehearsal" else "the real migration")
     route.progress.create_directory()
     route.results.write()
     try:
         try:
             route.gate.open()
             route.source_check.is_preflight_over = True
-            report.say(f"Starting {activity} from {route.source.id} to {route.destination_name()} in "
-                       f"{route.plan.destination.region}.")
+            report.say(describe_start(route))
             route.migrate()
             has_finished = True
             if not options.dry_run:
@@ -218,7 +224,7 @@ def conclude(route: BaseRoute, ending: Ending, has_finished: bool) -> int:
             step()
         except Exception as error:
             report_error(error, report)
-            report.fail("The cleanup didn't finish, because of the error above this summary.")
+            report.fail("The cleanup didn't finish. See the error message above.")
     report.print_findings(STDERR)
     has_ended_early = ending is not Ending.FINISHED and not options.dry_run
     activity = route.aws_activity() if has_ended_early else []

@@ -16,7 +16,7 @@ from .keys import TAG
 from .options import Options
 from .plan import Plan
 from .report import Level, Report
-from .text import listing, plural
+from .text import listing
 from .values import Json
 from .waiting import Waiter
 
@@ -51,12 +51,13 @@ class Quotas:
         advice = ("Request an increase in Service Quotas." if self._mode == "real" else
                   "On AWS, request an increase in Service Quotas. In a rehearsal, raise the simulated quota with "
                   f"'localhsm set quota-{resource.lower()}'.")
-        problem = f"The migration needs a quota of {needed} {resource} in {region}"
         if quota is not None and needed > quota:
-            self._report.finding(Level.STOP, f"{problem}, but the quota is {quota}. {advice}")
+            self._report.finding(Level.STOP, f"The migration needs a quota of {needed} {resource} in Region {region}, "
+                                 f"but your quota is {quota}. {advice}")
         elif quota is None and needed > DEFAULT_QUOTAS[resource]:
-            self._report.finding(Level.WARNING, f"{problem}. The actual quota can't be read, and the default is "
-                                 f"{DEFAULT_QUOTAS[resource]}. {advice}")
+            self._report.finding(Level.WARNING, f"The migration needs a quota of {needed} {resource} in Region "
+                                 f"{region}, but the default quota is {DEFAULT_QUOTAS[resource]}. The script can't "
+                                 f"read your account's actual quota. {advice}")
 
 
 def record_cluster_id(cluster: Cluster, plan: Plan, options: Options) -> None:
@@ -109,7 +110,7 @@ class NewCluster:
     def check(self, quotas: Quotas, hsms_to_be_deleted: int) -> None:
         region = self._cluster.region
         if not self._cluster.id and not self._subnets():
-            text = f"The new cluster will be in {region}. Specify its subnets with --subnet-ids."
+            text = f"The new cluster will be in Region {region}. Specify its subnets with --subnet-ids."
             if not self._options.preflight:
                 raise UsageError(text)
             self._report.finding(Level.STOP, text)
@@ -123,7 +124,7 @@ class NewCluster:
 
     def create(self, backup_id: str = "") -> None:
         planned = self._plan.destination
-        self._report.say(f"Creating a cluster from {backup_id}." if backup_id else "Creating a cluster.")
+        self._report.say(f"Creating a cluster from backup {backup_id}." if backup_id else "Creating a cluster.")
         options = ["--hsm-type", planned.hsm_type, "--subnet-ids", *self._subnets()]
         if backup_id:
             options += ["--source-backup-id", backup_id]
@@ -141,8 +142,8 @@ class NewCluster:
                                         "--tag-list", json.dumps(tags))
             self._cluster.id = response["Cluster"]["ClusterId"].text() if response else "NEW-ID"
         except Failure as failure:
-            raise Fatal(f"Can't create the cluster. {failure} If AWS created it anyway, the next run will find it by "
-                        "its tag.") from None
+            raise Fatal(f"Can't create the cluster. {failure} If AWS created the cluster despite this error, the next "
+                        "run will find the cluster by its tag.") from None
         self._cluster.is_assumed = self._options.dry_run
         if not self._options.dry_run:
             self._report.say(f"Created {self._cluster.id} in {planned.region}.")
@@ -150,13 +151,13 @@ class NewCluster:
     def await_creation(self) -> None:
         record_cluster_id(self._cluster, self._plan, self._options)
         region = self._cluster.region
-        location = (f"The migration would create a cluster in {region}." if self._cluster.is_assumed else
-                    f"The new cluster is {self._cluster.id} in {region}.")
+        location = (f"The migration would create a cluster in Region {region}." if self._cluster.is_assumed else
+                    f"The new cluster's ID is {self._cluster.id}, and its Region is {region}.")
         self._report.note(f"{location} AWS charges by the hour for each HSM in the new cluster.")
         if self.hsm_count != self._plan.destination.hsms:
-            self._report.note(f"The plan specifies {plural(self._plan.destination.hsms, 'HSM')} for the new cluster, "
-                              f"but you requested {self.hsm_count} with --hsms.")
-        self._waiter.for_aws(f"{self._cluster.id} to become ready", 30, self._cluster.is_idle)
+            self._report.note(f"You requested {self.hsm_count} HSMs for the new cluster with --hsms, but the plan "
+                              f"specifies {self._plan.destination.hsms}.")
+        self._waiter.for_aws(f"Waiting for {self._cluster.id} to become ready", 30, self._cluster.is_idle)
 
     def add_hsms(self, count: int) -> None:
         """Adds HSMs until the cluster has this many, and spreads them across its Availability Zones."""
@@ -172,4 +173,4 @@ class NewCluster:
                 raise Fatal(f"Can't add an HSM to {cluster.id}. {failure}") from None
             if not response:
                 self._assumed_hsms += 1
-            self._waiter.for_aws(f"{hsm_id} to become active", 60, lambda: cluster.is_idle_with_hsm(hsm_id))
+            self._waiter.for_aws(f"Waiting for {hsm_id} to become active", 60, lambda: cluster.is_idle_with_hsm(hsm_id))

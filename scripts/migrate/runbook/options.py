@@ -17,39 +17,46 @@ from .text import printable
 HELP = """\
 usage: bash migrate.sh --rehearsal|--real --credentials FILE [option...]
 
-Migrates the users and keys of an AWS CloudHSM cluster. The script follows the plan.json file in its own directory.
+Migrates the users and keys of an AWS CloudHSM cluster. The script reads the migration plan from the file plan.json,
+which must be in the same directory as the script.
 
-  --rehearsal                     Run against the simulator: localhsm run -- bash migrate.sh --rehearsal ...
-  --real                          Run against AWS
-  --credentials FILE              Passwords, one user per line: ROLE USERNAME:PASSWORD. FILE can be /dev/stdin
-  --destination-credentials FILE  Passwords that differ on the destination, including those of new users
-  --preflight                     Check that the clusters match the plan, and exit without migrating
+  --rehearsal                     Run against the simulator. Start the script with 'localhsm run'.
+  --real                          Run against AWS.
+  --credentials FILE              Read passwords from FILE, which can be /dev/stdin. Each line has the format
+                                  ROLE USERNAME:PASSWORD.
+  --destination-credentials FILE  Read the destination's passwords from FILE. List only the users, including new
+                                  users, whose passwords differ from the source.
+  --preflight                     Check that the clusters match the plan, and exit without migrating.
   --dry-run                       Log in and check the clusters, and then print the migration commands without
-                                  running them
-  --allow-new-keys                Continue even if the source has keys or users that aren't in the plan
-  --skip-iam-check                Don't check the required permissions with the IAM policy simulator
+                                  running them.
+  --allow-new-keys                Continue even if the source has keys or users that aren't in the plan.
+  --skip-iam-check                Don't check the required permissions with the IAM policy simulator.
   --single-commands               Run each cloudhsm-cli command in a separate process instead of an interactive
-                                  session. Passwords are then never sent through a pipe
-  --signing-keys DIR              Sign quorum and MFA tokens with DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem
-  --approval-timeout SECONDS      How long to wait for quorum approvals, typed input, or network access to the
-                                  destination. The default is 1800, or 30 in a rehearsal without a terminal
-  --rsa-bits 2048|3072|4096       The size of temporary RSA wrapping keys. Default: 4096, or 2048 in a rehearsal
+                                  session. With this option, passwords are never sent through a pipe.
+  --signing-keys DIR              Sign quorum and MFA tokens with the private keys in DIR. Name each key file
+                                  DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem.
+  --approval-timeout SECONDS      Wait this long for quorum approvals, typed input, or network access to the
+                                  destination. The default is 1800 seconds. In a rehearsal that has no terminal, the
+                                  default is 30 seconds.
+  --rsa-bits 2048|3072|4096       Set the size of the temporary RSA wrapping keys. The default is 4096 bits for a
+                                  real migration and 2048 bits for a rehearsal.
 
-The following options override this script's safety checks for an in-place migration. Each use is logged:
+The following options override the safety checks of an in-place migration. The script logs each override.
   --allow-connected-key-store     Continue even if a connected KMS custom key store prevents logging in as kmsuser.
-                                  The key store's keys are then checked only by reference and label
-  --allow-missing-passwords       Continue even if the script can't log in as an admin or as some crypto users
-  --allow-rolled-back             Migrate again even if an earlier migration of this cluster was rolled back
-  --allow-warnings                Continue despite warnings, such as a key that changed after the plan was created
+                                  The script then checks only the references and labels of the key store's keys.
+  --allow-missing-passwords       Continue even if the script can't log in as an admin or as some crypto users.
+  --allow-rolled-back             Migrate again even if an earlier migration of this cluster was rolled back.
+  --allow-warnings                Continue despite warnings, such as a key that changed after the plan was created.
 
-If the plan creates a cluster:
-  --destination-cluster-id ID     Use this active cluster instead of creating one
-  --subnet-ids ID,ID...           The new cluster's subnets. By default, the script uses the source's subnets. You
-                                  must specify this option for a real migration to another Region
-  --hsms NUMBER                   The number of HSMs. Default: as planned
-  --backup-id ID                  Restore this backup of the source instead of a new backup
-  --ca-cert FILE                  The CA certificate. For a clone, this is the source's CA certificate
-  --ca-key FILE                   The CA's private key, to sign the new cluster's certificate. Default: create a CA
+The following options apply if the plan creates a cluster.
+  --destination-cluster-id ID     Use this active cluster instead of creating one.
+  --subnet-ids ID,ID...           Create the cluster in these subnets. By default, the script uses the source's
+                                  subnets. You must specify this option for a real migration to another Region.
+  --hsms NUMBER                   Create this many HSMs. By default, the script uses the number in the plan.
+  --backup-id ID                  Restore this backup of the source instead of creating a new backup.
+  --ca-cert FILE                  Read the CA certificate from FILE. For a clone, specify the source's CA certificate.
+  --ca-key FILE                   Sign the new cluster's certificate with the CA private key in FILE. By default, the
+                                  script creates a new CA.
 
 If a private key is encrypted, the script prompts for its passphrase. To avoid the prompts, set the environment
 variable SIGNING_KEY_PASS_PHRASE to the passphrases, one per line.
@@ -62,15 +69,16 @@ IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords"
 FLAGS = ("--rehearsal", "--real", "--preflight", "--dry-run", "--allow-new-keys", "--skip-iam-check",
          "--single-commands", *IN_PLACE_OVERRIDES)
 PATH_OPTIONS = ("--credentials", "--destination-credentials", "--signing-keys", "--ca-cert", "--ca-key")
-# The pattern of each other option's value, and its description for the error message.
+# The pattern of each other option's value, and the error message for a value that doesn't match it.
 VALUE_FORMATS = {
-    "--approval-timeout": ("0|[1-9][0-9]{0,5}", "a number of seconds"),
-    "--rsa-bits": ("2048|3072|4096", "2048, 3072, or 4096"),
-    "--hsms": ("[2-9]|1[0-9]|2[0-8]", "a number from 2 to 28. By default, the client can use a key only if at least "
-               "two HSMs have it"),
-    "--destination-cluster-id": ("cluster-[a-zA-Z0-9]+", "a cluster ID, such as cluster-abcdefghijk"),
-    "--backup-id": ("backup-[a-zA-Z0-9]+", "a backup ID, such as backup-abcdefghijk"),
-    "--subnet-ids": ("(subnet-[a-f0-9]+[, ]?)+", "subnet IDs that are separated by commas"),
+    "--approval-timeout": ("0|[1-9][0-9]{0,5}", "--approval-timeout requires a number of seconds."),
+    "--rsa-bits": ("2048|3072|4096", "--rsa-bits requires 2048, 3072, or 4096."),
+    "--hsms": ("[2-9]|1[0-9]|2[0-8]", "--hsms requires a number from 2 to 28. By default, the client can use a key "
+               "only if at least two HSMs have it."),
+    "--destination-cluster-id": ("cluster-[a-zA-Z0-9]+",
+                                 "--destination-cluster-id requires a cluster ID, such as cluster-abcdefghijk."),
+    "--backup-id": ("backup-[a-zA-Z0-9]+", "--backup-id requires a backup ID, such as backup-abcdefghijk."),
+    "--subnet-ids": ("(subnet-[a-f0-9]+[, ]?)+", "--subnet-ids requires a comma-separated list of subnet IDs."),
 }
 
 
@@ -119,7 +127,7 @@ def split_arguments(arguments: Sequence[str]) -> tuple[set[str], dict[str, str]]
             raise UsageError(f"Unexpected argument at position {position}. The script accepts only options that begin "
                              "with '--'.")
         elif name in FLAGS:
-            raise UsageError(f"{name} doesn't accept a value.")
+            raise UsageError(f"The option {name} doesn't accept a value.")
         elif name not in PATH_OPTIONS and name not in VALUE_FORMATS:
             raise UsageError(f"Unknown option {printable(name)}.")
         else:
@@ -144,14 +152,14 @@ def choose_mode(flags: set[str]) -> str:
 def check_values(values: dict[str, str]) -> None:
     if "--credentials" not in values and not os.environ.get("CLOUDHSM_PIN"):
         raise UsageError("Specify --credentials FILE.")
-    for name, (pattern, description) in VALUE_FORMATS.items():
+    for name, (pattern, message) in VALUE_FORMATS.items():
         if name in values and not re.fullmatch(pattern, values[name]):
-            raise UsageError(f"{name} requires {description}.")
+            raise UsageError(message)
     if "--signing-keys" in values and not os.path.isdir(values["--signing-keys"]):
         raise UsageError("--signing-keys requires a directory.")
     for name in "--ca-cert", "--ca-key":
         if name in values and not os.access(values[name], os.R_OK):
-            raise UsageError(f"Can't read the {name} file.")
+            raise UsageError(f"Can't read the file that you passed to {name}.")
     if "--ca-key" in values and "--ca-cert" not in values:
         raise UsageError("--ca-key requires --ca-cert.")
     if "--destination-cluster-id" in values and values.keys() & {"--subnet-ids", "--backup-id", "--ca-key"}:

@@ -15,14 +15,14 @@ from .results import (EARLIER_RUN, EQUAL_LISTS, FAILED, LABEL_ONLY, LEFT, MATERI
 
 
 class Outcome(enum.Enum):
-    """Each value completes a sentence that begins with a count: first for one key, and then for several."""
+    """Each value is a pair of sentences that report a count: first for one key, and then for several."""
 
-    VERIFIED = "migrated key is verified", "migrated keys are verified"
-    NOT_VERIFIED = "migrated key is not verified", "migrated keys are not verified"
-    EXCLUDED = "key was excluded", "keys were excluded"
-    UNMOVABLE = "key can't be migrated", "keys can't be migrated"
-    FAILED = "key failed", "keys failed"
-    PENDING = "key is still waiting to be migrated", "keys are still waiting to be migrated"
+    VERIFIED = "%d migrated key is verified.", "%d migrated keys are verified."
+    NOT_VERIFIED = "%d migrated key is not verified.", "%d migrated keys are not verified."
+    EXCLUDED = "%d key was excluded.", "%d keys were excluded."
+    UNMOVABLE = "%d key can't be migrated.", "%d keys can't be migrated."
+    FAILED = "%d key failed.", "%d keys failed."
+    PENDING = "%d key is still waiting to be migrated.", "%d keys are still waiting to be migrated."
 
 
 ROW_OUTCOMES = {FAILED: Outcome.FAILED, UNVERIFIED: Outcome.NOT_VERIFIED, PENDING: Outcome.PENDING}

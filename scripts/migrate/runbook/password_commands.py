@@ -34,8 +34,8 @@ class PasswordCommands:
             self._report.log("The script didn't read cloudhsm-cli's response to this command. It will check the result "
                              "with 'user list' instead.")
         else:
-            self._report.say(f"'cloudhsm-cli {' '.join(words)}' will now prompt for the new password. Type the one "
-                             "from the credentials file.")
+            self._report.say(f"'cloudhsm-cli {' '.join(words)}' will now prompt for the new password. Type the "
+                             "password that is in the credentials file.")
             self._gate.change(["cloudhsm-cli", *words, *selector], user, lambda: parse_outcome(
                 self._host.run_on_terminal([self._cli, *words, *selector], login_variables(logins), TYPING_SECONDS)))
 

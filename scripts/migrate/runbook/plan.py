@@ -102,7 +102,7 @@ class Plan:
 def name(value: Json, pattern: str = "[A-Za-z0-9_.~-]*") -> str:
     text = value.text_or("")
     if not re.fullmatch(pattern, text):
-        raise Failure(f"It contains the invalid name {quoted(text)}.")
+        raise Failure(f"The plan contains the invalid name {quoted(text)}.")
     return text
 
 
@@ -149,7 +149,7 @@ def read_key(entry: Json, is_plan_complete: bool) -> PlannedKey:
         kms_usage=name(entry["key-usage"]),
         private_key=name(entry["private-key"]))
     if planned.is_migrated and not planned.key.owner:
-        raise Failure(f"It has no owner for key {planned.key}.")
+        raise Failure(f"The plan doesn't specify an owner for key {planned.key}.")
     return planned
 
 
@@ -177,7 +177,7 @@ def parse_plan(path: Path, root: Json) -> Plan:
     for entry in root["keys"].array() + root["other-keys"].array_or_empty():
         planned = read_key(entry, is_complete)
         if keys.setdefault(planned.key.reference, planned) is not planned:
-            raise Failure(f"It lists the key reference {planned.key.reference} twice.")
+            raise Failure(f"The plan lists the key reference {planned.key.reference} twice.")
         keys_by_owner.setdefault(planned.key.owner, []).append(planned)
     users = [read_user(entry) for entry in root["users"].array()]
     other_users = destination["other-users"].array_or_empty()
@@ -210,4 +210,4 @@ def read_plan(path: Path) -> Plan:
     try:
         return parse_plan(path, Json.load(path))
     except Failure as failure:
-        raise Fatal(f"Can't use the plan {path}. {failure} Run 'localhsm plan --runbook' again.") from None
+        raise Fatal(f"Can't use the plan file {path}. {failure} Run 'localhsm plan --runbook' again.") from None

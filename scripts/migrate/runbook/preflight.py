@@ -20,8 +20,8 @@ def check_source_identity(source: Cluster, mode: str, report: Report) -> bool:
     if actual == source.planned.certificate_sha256:
         return True
     if mode == "rehearsal" and (source.planned.certificate_sha256 or source.planned.is_twin):
-        report.say("The source is a simulated replica of your cluster, and contains dummy keys. The script therefore "
-                   "won't compare public keys or key check values with the plan.")
+        report.say("The source is a simulated replica of your cluster, and contains dummy keys. The script won't "
+                   "compare their public keys or key check values with the real values in the plan.")
         return False
     if source.planned.certificate_sha256:
         report.finding(Level.STOP, "The source's cluster certificate doesn't match the plan. The plan was created for "
@@ -50,7 +50,7 @@ def check_read_permission(aws: Aws, region: str, words: Sequence[str], action: s
         aws.read_words(region, *words)
     except Failure as failure:
         report.finding(level, f"'aws {words[0]} {words[1]}' failed in {region}. {failure} Make sure that you have the "
-                       f"permission {action}.")
+                       f"IAM permission {action}.")
 
 
 def check_iam_actions(aws: Aws, region: str, caller_arn: str, actions: Sequence[str], report: Report) -> None:

@@ -16,7 +16,7 @@ from .report import Report
 def report_missing_mfa(source: Cluster, destination: Cluster, plan: Plan, report: Report) -> None:
     for name in plan.users:
         if source.user(name).has_mfa and destination.user(name).role and not destination.user(name).has_mfa:
-            report.note(f"{name} has MFA on the source, but not on the destination. The user can enable it with "
+            report.note(f"User {name} has MFA on the source, but not on the destination. The user can enable it with "
                         "'user change-mfa token-sign'.")
 
 
@@ -46,16 +46,16 @@ def compare_mtls(source: Cluster, destination: Cluster, report: Report, is_clone
     with contextlib.suppress(Failure):  # The checks of both clusters report failed reads and logins.
         wanted, actual = source.trust_anchors(), destination.trust_anchors()
         if wanted - actual and (actual or is_clone):
-            report.fail("The destination is missing trust anchors that the source has for mutual TLS, so it can't "
-                        "authenticate the source's clients. Register each missing certificate on the destination "
-                        "with 'cluster mtls register-trust-anchor'.")
+            report.fail("The destination is missing some of the source's mutual TLS trust anchors, so it can't "
+                        "authenticate the source's clients. Register each missing certificate on the destination with "
+                        "'cluster mtls register-trust-anchor'.")
         elif wanted - actual:
             report.note("The source has trust anchors for mutual TLS, which aren't migrated. Register the trust "
                         "anchors on the destination. If the source enforces mutual TLS, also run 'cluster mtls "
                         "set-enforcement --level cluster' on the destination.")
         if actual - wanted:
-            report.note("The destination has trust anchors for mutual TLS that the source doesn't have. Check that the "
-                        "destination should trust those clients.")
+            report.note("The destination has trust anchors for mutual TLS that the source doesn't have. Make sure that "
+                        "you want the destination to accept client certificates from those CAs.")
         if actual:
             was_enforced, is_enforced = bool(wanted) and enforces_mtls(source), enforces_mtls(destination)
             if was_enforced and not is_enforced:

@@ -112,10 +112,12 @@ class Recognizer:
         for candidate in self._candidates(row):
             is_same = self._is_same_key(original, candidate)
             if is_same is None:
-                raise Failure(f"Key {candidate.reference} on the destination has the same label, but its material "
-                              f"can't be compared because it is not extractable. If key {candidate.reference} is not a "
-                              "copy of the source key, change its label, and run the same command again.")
+                raise Failure(f"Key {candidate.reference} on the destination has the same label as the source key. The "
+                              "script can't compare the two keys, because the destination's key is not extractable. If "
+                              f"key {candidate.reference} is not a copy of the source key, change its label, and run "
+                              "the same command again.")
             if is_same:
-                raise Failure(f"The destination already has this key as {candidate.reference}, but with different "
-                              f"attributes ({listing(differences(original.settings, candidate.settings))}). Correct or "
-                              "delete that copy, and run the same command again.")
+                raise Failure(f"The destination already has a copy of this key ({candidate.reference}), but the copy "
+                              "has different attributes "
+                              f"({listing(differences(original.settings, candidate.settings))}). Correct or delete "
+                              "that copy, and run the same command again.")

@@ -25,10 +25,10 @@ def await_synchronization(account: Account, waiter: Waiter, ignore: Callable[[Ke
         refresh_from_every_hsm(account)
         for key in account.keys.values():
             if not key.is_on_every_hsm and not ignore(key):
-                raise Failure(f"Key {key} is not on every HSM of the {account.cluster.side}.")
+                raise Failure(f"Key {key} is not on every HSM in the {account.cluster.side} cluster.")
 
     try:
-        waiter.for_hsms("AWS to synchronize the keys", check)
+        waiter.for_hsms("Waiting for AWS to synchronize the keys", check)
     except Failure:
         refresh_from_every_hsm(account)
 
@@ -37,10 +37,10 @@ def key_on_every_hsm(account: Account, reference: str) -> Key:
     """Looks up a key in the user's most recent list."""
     key, side = account.keys.get(reference), account.cluster.side
     if not key:
-        raise Failure(f"The {side} doesn't have key {reference}.")
+        raise Failure(f"The {side} cluster doesn't have key {reference}.")
     if not key.is_on_every_hsm:
-        raise Failure(f"Key {reference} is not on every HSM of the {side}. When all HSMs are reachable, run the same "
-                      "command again.")
+        raise Failure(f"Key {reference} is not on every HSM in the {side} cluster. When all HSMs are reachable, run "
+                      "the same command again.")
     return key
 
 

@@ -51,9 +51,9 @@ def verify_replica(reference: str, source_check: SourceCheck, owner_on_clone: Ac
     original, replica = source_check.require_as_planned(reference), key_on_every_hsm(owner_on_clone, reference)
     different = replica_differences(original, replica)
     if not original.has_same_type(replica) or original.has_other_material(replica):
-        raise Failure(f"On the clone, this reference belongs to a different key ({different}). Don't delete the "
-                      "clone's key, because it might not exist anywhere else. Migrate to a new clone, or exclude this "
-                      "key with 'localhsm plan --leave-key'.")
+        raise Failure("On the cloned cluster, this key reference belongs to a different key. These properties differ: "
+                      f"{different}. Don't delete the clone's key, because it might not exist anywhere else. Migrate "
+                      "to a new clone, or exclude this key with 'localhsm plan --leave-key'.")
     if different:
         raise Failure(f"The clone has this key, but with different attributes ({different}). Replication doesn't "
                       "update an existing key. Correct the key's attributes on the clone, and run the same command "

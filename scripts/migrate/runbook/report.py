@@ -120,9 +120,9 @@ class Report:
             self._findings.setdefault((level, text), []).extend([printable(subject)] if subject else [])
 
     def disagreement(self, side: str, subject: str) -> None:
-        self.finding(Level.STOP, f"The following items differ between the HSMs of the {side}. For a new key, wait a "
-                     "few minutes for AWS to synchronize it. For any other item, repeat the command that last changed "
-                     "it, so that the change reaches every HSM.", subject)
+        self.finding(Level.STOP, f"The following items differ between the HSMs of the {side} cluster. For a new key, "
+                     "wait a few minutes for AWS to synchronize it. For any other item, repeat the command that last "
+                     "changed it, so that the change reaches every HSM.", subject)
 
     def pending_findings(self) -> list[tuple[Level, str]]:
         """Returns the findings that haven't been printed yet, worst first."""

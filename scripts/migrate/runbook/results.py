@@ -39,12 +39,12 @@ PROOF_DESCRIPTIONS = {
     WITNESS: "verified by wrapping the original and the copy, and comparing the results",
     EARLIER_WITNESS: "verified in an earlier run",
     PUBLIC_KEY: "verified by public key",
-    SIGNATURE: "verified by public key and a test signature",
+    SIGNATURE: "verified by comparing public keys and testing a signature",
     SECOND_IMPORT: "verified by importing the key material again",
     EARLIER_SECOND_IMPORT: "verified in an earlier run",
     EQUAL_LISTS: "all listed attributes match",
     EARLIER_RUN: "verified in an earlier run",
-    LABEL_ONLY: "checked only by reference and label",
+    LABEL_ONLY: "only the key reference and label were checked",
 }
 
 # The "detail" of a key in a resumed rehearsal of an in-place migration.
@@ -75,7 +75,7 @@ class Row:
 def first_row(plan: Plan, planned: PlannedKey) -> Row:
     row = Row(planned.key.reference, planned.key.label, planned.owner_spelling, planned.method, PENDING)
     if plan.looks_temporary(planned.key):  # The plan was created after a run was killed.
-        row.result, row.detail = LEFT, "a temporary key that an earlier migration left behind"
+        row.result, row.detail = LEFT, "This is a temporary key that an earlier migration left behind."
     elif not planned.is_migrated:
         row.result, row.detail = LEFT, planned.reason
     return row
@@ -158,8 +158,8 @@ class Results:
         self._progress_shown_at = now
         seconds = int((now - self._started_at) * (total - self._work_done) / self._work_done)
         remaining = plural(seconds, "second") if seconds < 120 else plural(seconds // 60, "minute")
-        self._report.say(f"Progress: {100 * self._work_done // total}% of {plural(self.keys_to_migrate, 'key')}, "
-                         f"about {remaining} remaining")
+        self._report.say(f"Progress: {100 * self._work_done // total}% of {plural(self.keys_to_migrate, 'key')}, about "
+                         f"{remaining} remaining")
 
     # The CSV file
 

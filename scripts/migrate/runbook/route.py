@@ -34,7 +34,7 @@ from .signing import Signer
 from .source_checks import SourceCheck
 from .state import Progress, RejectedPasswords
 from .summary import describe_aws_activity
-from .text import listing, plural
+from .text import listing
 from .usability import check_hsm_count, check_keys, check_services
 from .waiting import Waiter
 
@@ -127,14 +127,18 @@ class BaseRoute(abc.ABC):
 
     def check_options(self) -> None:
         options = self.options
-        restricted = [("--destination-cluster-id", options.destination_cluster_id, "a plan that creates a cluster"),
-                      ("--subnet-ids", options.subnet_ids, "a plan that creates a cluster"),
-                      ("--backup-id", options.backup_id, "a plan that creates a clone"),
-                      ("--ca-key", options.ca_key, "a plan that creates a new, empty cluster instead of a clone"),
-                      *((name, name, "an in-place migration") for name in options.overrides)]
-        for name, value, purpose in restricted:
+        restricted = [("--destination-cluster-id", options.destination_cluster_id,
+                       "--destination-cluster-id applies only to a plan that creates a cluster."),
+                      ("--subnet-ids", options.subnet_ids,
+                       "--subnet-ids applies only to a plan that creates a cluster."),
+                      ("--backup-id", options.backup_id, "--backup-id applies only to a plan that creates a clone."),
+                      ("--ca-key", options.ca_key,
+                       "--ca-key applies only to a plan that creates a new, empty cluster instead of a clone."),
+                      *((name, name, f"The option {name} applies only to an in-place migration.")
+                        for name in options.overrides)]
+        for name, value, message in restricted:
             if value and name not in self.accepted_options():
-                raise UsageError(f"{name} applies only to {purpose}.")
+                raise UsageError(message)
         for row in self.results.having(PENDING):
             if row.method not in self.key_methods:
                 raise Fatal(f"The plan specifies the migration method '{row.method}' for key {row}. That method "
@@ -167,8 +171,8 @@ class BaseRoute(abc.ABC):
     def check_hsm_count(self) -> None:
         count = len(self.source.description.hsms)
         if count != self.plan.source.hsms:
-            self.report.finding(Level.WARNING, f"The source has {plural(count, 'HSM')}, but the plan expects "
-                                f"{self.plan.source.hsms}. {self.source_check.replan_advice()}")
+            self.report.finding(Level.WARNING, f"The number of HSMs in the source cluster is {count}, but the plan "
+                                f"expects {self.plan.source.hsms}. {self.source_check.replan_advice()}")
 
     def check_permissions(self) -> None:
         for region in dict.fromkeys(cluster.region for cluster in self.clusters()):
@@ -194,7 +198,8 @@ class BaseRoute(abc.ABC):
                                 "script didn't create. Move or rename that file.")
         if not (self.directory / "collect").is_file():
             self.report.finding(Level.WARNING, f"The script {self.directory}/collect is missing, so the migration "
-                                "can't save the final inventory. Run 'localhsm plan --runbook' again.")
+                                "can't save the final inventory of users and keys. Run 'localhsm plan --runbook' "
+                                "again.")
 
     def judge_preflight(self) -> None:
         """Prints the findings, and raises Fatal if the migration must not start."""
@@ -204,13 +209,13 @@ class BaseRoute(abc.ABC):
 
     def stop_at_findings(self, levels: Collection[Level], advice: str = "") -> None:
         if self.report.print_findings(STDOUT if self.options.preflight else STDERR, levels):
-            raise Fatal(f"The preflight found problems, which are listed above. {advice}".strip())
+            raise Fatal(f"The preflight checks found problems, which are listed above. {advice}".strip())
 
     def require_owner_login(self) -> None:
         owners = self.plan.owners
         if owners and not any(self.source.account(owner).can_log_in for owner in owners):
-            raise Fatal(f"None of the users who own keys ({listing(owners)}) can log in to the source. The "
-                        "findings above give the reasons.")
+            raise Fatal(f"None of the users who own keys ({listing(owners)}) can log in to the source. See the "
+                        "messages above for the reasons.")
 
     def finish_preflight(self) -> None:
         """Runs the checks that require a change to this host. It is skipped with --preflight."""
@@ -247,7 +252,7 @@ class BaseRoute(abc.ABC):
         self.client.close_sessions()
         self.inventory = FinalInventory(self.directory / f"lists-{self.options.mode}", self.directory / "collect",
                                         self.host, self.signer, self.report, self.source_check.can_skip_user)
-        self.report.say(f"Saving the final inventory in {self.inventory.directory}.")
+        self.report.say(f"Saving the final inventory of users and keys in {self.inventory.directory}.")
         for cluster in self.clusters():
             self.inventory.save(cluster, self.collect_options(), needs_key_store_keys=self.keeps_references)
         self.source_check.check()

@@ -63,8 +63,8 @@ class Session:
             # The response might still arrive, and would be mistaken for the response to the next command.
             self.close(seconds=0.1)
             if self._sent_password and not isinstance(failure, Silence):  # A usage error can quote any part of a line.
-                raise NoResponse("cloudhsm-cli rejected the command. Its message isn't shown, because it may contain "
-                                 "part of a password.") from None
+                raise NoResponse("cloudhsm-cli rejected the command. The error message isn't shown, because it may "
+                                 "contain part of a password.") from None
             raise
 
     def _read_lines(self, seconds: float) -> Iterator[str]:

@@ -33,8 +33,9 @@ class SignatureTest:
                                   key_file)
             except Failure:
                 self._unsupported_curves.add(curve)
-                self._report.finding(Level.NOT_CHECKED, "This host's openssl doesn't support these curves, so their "
-                                     "keys will be verified by public key only, without a test signature.", curve)
+                self._report.finding(Level.NOT_CHECKED, "This host's openssl doesn't support these curves. For keys on "
+                                     "these curves, the script will compare the public keys, but won't test a "
+                                     "signature.", curve)
 
     def passes(self, row: Row, original: Key, copy: Key, owner: Account) -> bool:
         """Returns false if the test can't be run. Fails only if openssl reports that the signature is wrong."""
@@ -56,13 +57,14 @@ class SignatureTest:
         except Failure as failure:
             return self._skip(row, f"openssl couldn't check the signature. {failure}")
         if not is_valid:
-            raise Failure("The migrated key signed a test message, but the signature failed verification with the "
-                          "original key's public key.")
+            raise Failure("The migrated key signed a test message, but the signature is not valid for the original "
+                          "public key.")
         return True
 
     def _skip(self, row: Row, reason: str) -> bool:
         row.detail = f"The script couldn't test the migrated key by signing a message. {reason}"
-        self._report.note(f"These keys were verified by public key only, without a test signature. {reason}", str(row))
+        self._report.note("The script verified these keys by comparing their public keys, but didn't test them by "
+                          f"signing a message. {reason}", str(row))
         return False
 
     def _verify(self, key: Key, signature: bytes) -> bool:

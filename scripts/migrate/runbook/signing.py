@@ -40,7 +40,7 @@ class Signer:
     def usable_key(self, cluster_id: str, username: str) -> Path:
         key = self.key_file(cluster_id, username)
         if not key:
-            raise Failure(f"The --signing-keys directory has no private key {username}.pem.")
+            raise Failure(f"The --signing-keys directory doesn't contain the private key file {username}.pem.")
         self.unlock(key)
         return key
 
@@ -54,8 +54,9 @@ class Signer:
             self._passphrase_of[key] = self._find_passphrase(key) if is_encrypted else ""
         passphrase = self._passphrase_of[key]
         if passphrase is None:
-            raise Failure(f"{key} requires a passphrase. Add it to SIGNING_KEY_PASS_PHRASE, or run the script on a "
-                          "terminal and type it.")
+            raise Failure(f"The private key {key} requires a passphrase. Add the passphrase to the environment "
+                          "variable SIGNING_KEY_PASS_PHRASE, or run the script on a terminal so that it can prompt "
+                          "you.")
         return passphrase
 
     def _find_passphrase(self, key: Path) -> str | None:

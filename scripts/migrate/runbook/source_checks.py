@@ -78,7 +78,7 @@ class SourceCheck:
     def report_new_user(self, name: str) -> None:
         if self.allow_new_keys:
             self.report.override("--allow-new-keys", f"The user {name} is not in the plan.")
-        self.report_changed_user(f"{name} is new")
+        self.report_changed_user(f"User {name} is new.")
 
     def report_new_key(self, row: Row) -> None:
         user = self.plan.users.get(row.owner)
@@ -97,7 +97,7 @@ class SourceCheck:
 
     def report_unlisted_temporary_key(self, reference: str, owner: str) -> None:
         """Called for a key with a temporary key's label whose owner can't log in."""
-        self.report.fail(FOREIGN_TEMPORARY_KEYS, f"{reference} of {owner} on the source")
+        self.report.fail(FOREIGN_TEMPORARY_KEYS, f"key {reference} of user {owner} on the source")
 
     # The whole check
 
@@ -142,11 +142,11 @@ class SourceCheck:
             if name in self.plan.excluded_users:
                 continue
             if user.role != planned.role:
-                self.report_changed_user(f"the {planned.role} {name} no longer exists")
+                self.report_changed_user(f"User {name} ({planned.role}) no longer exists.")
             elif (planned.has_mfa and not user.has_mfa or planned.is_registered and not user.is_registered
                   or not self.accepts_stricter()
                   and (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered)):
-                self.report_changed_user(f"the MFA or quorum settings of user {name} have changed")
+                self.report_changed_user(f"The MFA or quorum settings of user {name} have changed.")
 
     def _check_mtls_enforcement(self) -> None:
         account = next((account for account in self.source.accounts() if account.can_log_in), None)

@@ -32,18 +32,18 @@ def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> 
         except Failure as failure:
             command = ["aws", "cloudhsmv2", "describe-clusters", "--region", cluster.region, "--filters",
                        f"clusterIds={cluster.id}"]
-            sentences.append(f"AWS may still be working on {cluster.id}, but its state can't be read. {failure} "
-                             f"To check, run: {shell_command(command)}")
+            sentences.append(f"The script can't read the state of cluster {cluster.id}, so an AWS operation might "
+                             f"still be in progress. {failure} To check, run: {shell_command(command)}")
             continue
         if operations:
-            sentences.append(f"AWS is still working on {cluster.id} ({listing(operations)}), and will continue without "
-                             "this script.")
+            sentences.append(f"AWS is still working on {cluster.id} ({listing(operations)}). That work will continue "
+                             "after this script exits.")
         else:
             sentences.append(f"AWS shows no operation in progress on {cluster.id}. The cluster's state is "
                              f"{cluster.description.state}.")
     if unfinished_wait:
-        sentences.append(f"The script was waiting for {unfinished_wait}. Ending the script doesn't cancel anything "
-                         "that AWS has started.")
+        sentences.append(f"The script stopped during this step: {unfinished_wait}. Stopping the script doesn't cancel "
+                         "any operation that AWS has started.")
     return sentences
 
 
@@ -53,11 +53,13 @@ def is_complete(ending: Ending, results: Results, report: Report, dry_run: bool)
 
 
 def headline(ending: Ending, results: Results, report: Report, dry_run: bool) -> str:
-    subject = "Dry run" if dry_run else "Migration"
     if ending is Ending.INTERRUPTED:
-        return f"{subject} interrupted by a signal. To continue, run the same command again."
+        result = "Dry run interrupted by a signal." if dry_run else "Migration interrupted by a signal."
+        return f"{result} To continue, run the same command again."
     if ending is Ending.STOPPED:
-        return (f"{subject} stopped by the error above. Unless that error says otherwise, fix the cause and run the "
+        result = ("Dry run stopped because of the error above." if dry_run else
+                  "Migration stopped because of the error above.")
+        return (f"{result} If the error message has instructions, follow them. Otherwise, fix the cause and run the "
                 "same command again.")
     if dry_run:
         return "Dry run finished."
@@ -77,9 +79,14 @@ def describe_counts(counts: KeyCounts) -> str:
     total, left = sum(counts.outcomes.values()), counts.only_on_source
     if total == 0:
         return "The plan has no keys to migrate."
-    text = f"{counts.migrated} of {plural(total, 'key')} {'was' if 1 in (counts.migrated, total) else 'were'} migrated"
-    text += f", and {left} {'exists' if left == 1 else 'exist'} only on the source." if left else "."
-    return " ".join([text, *(f"{counts.outcomes[outcome]} {outcome.value[counts.outcomes[outcome] != 1]}."
+    verb = "was" if 1 in (counts.migrated, total) else "were"
+    if left == 0:
+        text = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated."
+    elif left == 1:
+        text = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated, and 1 exists only on the source."
+    else:
+        text = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated, and {left} exist only on the source."
+    return " ".join([text, *(outcome.value[counts.outcomes[outcome] != 1] % counts.outcomes[outcome]
                              for outcome in Outcome if counts.outcomes[outcome])])
 
 
@@ -108,7 +115,7 @@ def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results,
     if not options.dry_run:
         if counts.only_on_source:
             report.say("Don't delete the source cluster while you still need a key that wasn't migrated.")
-        report.say(f"Results for each key: {results.path} (explained in localhsm-runbook(7))")
+        report.say(f"Results for each key: {results.path} (see localhsm-runbook(7) for the format)")
         report.say(f"Log: {report.log_path}")
     report.print_notes()
     if inventory:

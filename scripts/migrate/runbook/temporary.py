@@ -67,19 +67,19 @@ class TemporaryKeys:
 
     def _begin(self, cluster: Cluster, owner: str) -> str:
         """Schedules the cleanup, and returns a unique ID attribute without its last digit."""
-        self._leftovers[cluster, owner] = "The run ended before it could delete them."
+        self._leftovers[cluster, owner] = "The script stopped before it could delete the temporary keys."
         return f"id=0x{self._marker}{self._run_id}{next(self._numbers):07x}"
 
     def _await(self, cluster: Cluster, owner: str, reference: str) -> TemporaryKey:
         key = TemporaryKey(cluster, owner, reference)
         if not self._is_dry_run:
-            self._waiter.for_hsms("AWS to synchronize a temporary key", lambda: self._read_back(key))
+            self._waiter.for_hsms("Waiting for AWS to synchronize a temporary key", lambda: self._read_back(key))
         return key
 
     def _read_back(self, key: TemporaryKey) -> Key:
         listed = self._list(key.cluster, key.owner).get(key.reference)
         if not listed or not listed.is_on_every_hsm:
-            raise Failure(f"The temporary key {key.reference} is not on every HSM of the {key.cluster.side}.")
+            raise Failure(f"The temporary key {key.reference} is not on every HSM in the {key.cluster.side} cluster.")
         return listed
 
     def create(self, cluster: Cluster, owner: str, words: Sequence[str]) -> TemporaryKey:
@@ -99,7 +99,7 @@ class TemporaryKeys:
     def import_wrapping_key(self, cluster: Cluster, owner: str, pem: Path) -> TemporaryKey:
         """Imports the destination's public RSA key, and logs its fingerprint for auditors."""
         fingerprint = "FINGERPRINT" if self._is_dry_run else pem_fingerprint(pem)
-        self._report.log(f"Importing a temporary wrapping key for user {owner}, with the fingerprint SHA-256 "
+        self._report.log(f"Importing a temporary wrapping key for user {owner}. Its fingerprint is SHA-256 "
                          f"{fingerprint}")
         key = self.create(cluster, owner, ["key", "import", "pem", "--path", str(pem), "--key-type-class", "rsa-public",
                                            "--attributes", "wrap=true"])
@@ -120,18 +120,19 @@ class TemporaryKeys:
                 account.change("key", "set-attribute", "--filter", key.filter, "--name", flag, "--value", "true")
             except Failure as failure:
                 key.errors[flag] = failure
-            raise Failure(f"On some HSMs of the {key.cluster.side}, the '{flag}' attribute of the temporary key "
-                          f"{key.reference} is not true yet.")
+            raise Failure(f"Some HSMs in the {key.cluster.side} cluster haven't yet set the '{flag}' attribute of the "
+                          f"temporary key {key.reference} to true.")
 
         if flag not in key.flags:
-            self._waiter.for_hsms(f"a temporary key to have {flag}=true on every HSM", check_and_set)
+            self._waiter.for_hsms(f"Waiting for every HSM to set the '{flag}' attribute of a temporary key",
+                                  check_and_set)
             key.flags.add(flag)
 
     # Deleting keys
 
     def suspect(self, cluster: Cluster, owner: str) -> None:
         """Schedules a cleanup, because this owner appears to have temporary keys from an earlier run."""
-        self._leftovers.setdefault((cluster, owner), "An earlier run didn't delete them.")
+        self._leftovers.setdefault((cluster, owner), "An earlier run didn't delete the temporary keys.")
 
     def notice_leftovers(self, clusters: Sequence[Cluster]) -> None:
         """Searches the most recent key lists for temporary keys."""
@@ -185,7 +186,8 @@ class TemporaryKeys:
         self.notice_leftovers(clusters)
         for cluster, owner in list(self._leftovers):
             try:
-                self._waiter.for_hsms("the temporary keys to be deleted", lambda: self._sweep(cluster, owner))
+                self._waiter.for_hsms("Waiting for the temporary keys to be deleted",
+                                      lambda: self._sweep(cluster, owner))
                 del self._leftovers[cluster, owner]
             except Failure as failure:
                 self._leftovers[cluster, owner] = str(failure)
@@ -193,8 +195,9 @@ class TemporaryKeys:
     def report_leftovers(self, client_config: Path) -> None:
         for (cluster, owner), reason in self._leftovers.items():
             self._report.fail(
-                f"Temporary keys with the label {TAG}-{owner} may remain on the {cluster.side}. {reason} If these "
-                "keys are marked as trusted, they can be used to export protected keys. To delete them, run the same "
-                "command again. If a key exists on only one HSM, you must turn off the key availability check before "
-                """that run. To turn off the check, add '"options": {"disable_key_availability_check": true}' after """
+                f"Temporary keys with the label {TAG}-{owner} may remain on the {cluster.side} cluster. {reason} If "
+                "these keys are marked as trusted, they can be used to export protected keys. To delete them, run the "
+                "same command again. If one of these keys exists on only one HSM, first turn off the client's key "
+                "availability check. To turn off the check, add "
+                """'"options": {"disable_key_availability_check": true}' after """
                 f"the cluster_id in {client_config}. Remove that setting after the run.")

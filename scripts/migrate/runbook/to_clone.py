@@ -93,7 +93,7 @@ class Route(ClusterRoute):
     def check_source_cluster(self) -> None:
         self.backups.check_damaged_record()
         if self.backups.may_have_extra_hsm:
-            self.waiter.for_aws("the source's HSMs to become ready", 60, self.source.is_idle)
+            self.waiter.for_aws("Waiting for the source's HSMs to become ready", 60, self.source.is_idle)
         super().check_source_cluster()
 
     def check_hsm_count(self) -> None:
@@ -107,8 +107,8 @@ class Route(ClusterRoute):
     def check_existing_cluster(self) -> None:
         super().check_existing_cluster()
         if self.destination.description.certificate != self.source.description.certificate:
-            self.report.finding(Level.STOP, f"{self.destination.id} is not a clone of the source, because their "
-                                "cluster certificates differ. Specify another cluster.")
+            self.report.finding(Level.STOP, f"Cluster {self.destination.id} is not a clone of the source, because the "
+                                "two clusters have different certificates. Specify another cluster.")
 
     def check_new_cluster(self) -> None:
         has_extra_hsm = self.source.region == self.destination.region and self.backups.find_extra_hsm()
@@ -184,6 +184,6 @@ class Route(ClusterRoute):
             if self._final_clone_labels.get(key.reference) != key.label:
                 raise Failure("The clone has no key with this reference and label.")
         except Failure as failure:
-            self.report.fail("These keys are missing from the clone, or differ there. The script didn't replicate "
-                             "them, because their attributes were unknown when the plan was created. Have an admin run "
-                             "'key replicate' for each key.", f"{key}: {failure}")
+            self.report.fail("These keys are missing from the clone, or don't match the source. The script didn't "
+                             "replicate them, because their attributes were unknown when the plan was created. Have an "
+                             "admin run 'key replicate' for each key.", f"{key}: {failure}")

@@ -45,11 +45,11 @@ def is_temporary(failure: Failure) -> bool:
     return has_code(failure, "NotFoundException", "KMSInvalidStateException", "ThrottlingException")
 
 
-def decode(text: str, what: str) -> bytes:
+def decode(text: str, error_message: str) -> bytes:
     try:
         return base64.b64decode(text, validate=True)
     except ValueError:
-        raise Failure(f"{what} is not valid base64.") from None
+        raise Failure(error_message) from None
 
 
 class Route(CopyingRoute):
@@ -88,8 +88,8 @@ class Route(CopyingRoute):
         self._kms_keys.find_earlier_keys()
         self.for_each_owner(self.key_methods, self._migrate_keys)
         self.results.each(self.results.having(PENDING), self._follow_private_key)
-        self.report.note("Keep the source cluster. AWS KMS can't export the imported keys, and can't decrypt data that "
-                         "the cluster encrypted with an AES key.")
+        self.report.note("Keep the source cluster. You can't export the imported keys from AWS KMS. AWS KMS also can't "
+                         "decrypt data that you encrypted with an AES key in the cluster.")
 
     def _migrate_keys(self, owner: str, rows: Sequence[Row]) -> None:
         self.source_check.check_keys_of(self.source.account(owner))
@@ -160,12 +160,13 @@ class Route(CopyingRoute):
                                       "--wrapping-key-spec", f"RSA_{self.options.rsa_bits}")
         token, pem, wrapped = (self.host.scratch / name for name in ("import-token", "kms.pem", "wrapped"))
         if parameters is not None:
-            token.write_bytes(decode(parameters["ImportToken"].text(), "The import token from KMS"))
+            token.write_bytes(decode(parameters["ImportToken"].text(),
+                                     "The import token from KMS is not valid base64."))
             pem.write_text("\n".join(["-----BEGIN PUBLIC KEY-----", *textwrap.wrap(parameters["PublicKey"].text(), 64),
                                       "-----END PUBLIC KEY-----", ""]))
         data = self._wrap(key, self.temporary.import_wrapping_key(self.source, key.owner, pem),
                           "rsa-oaep" if is_secret else "rsa-aes")
-        wrapped.write_bytes(decode(data, "The wrapped key from cloudhsm-cli"))
+        wrapped.write_bytes(decode(data, "The wrapped key from cloudhsm-cli is not valid base64."))
         self._change_kms("kms", "import-key-material", "--key-id", kms_key.arn,
                          "--encrypted-key-material", f"fileb://{wrapped}", "--import-token", f"fileb://{token}",
                          "--expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE")
@@ -186,8 +187,8 @@ class Route(CopyingRoute):
         if key.key_class != "secret-key":
             if not self.options.dry_run and self._read_public_key(kms_key) != public_key_der(key):
                 raise Failure(f"The public key of KMS key {kms_key.arn} doesn't match the source key. Find out whether "
-                              "any application uses that KMS key. If none does, schedule the KMS key for deletion, and "
-                              "the next run will create a new one.")
+                              "any application uses that KMS key. If the KMS key is unused, schedule it for deletion. "
+                              "The next run will then create a new KMS key.")
             return PUBLIC_KEY
         if (kms_key.state == "Enabled" and key.needs_approval
                 and self._kms_keys.saved.was_verified(key.reference, kms_key.arn)):
@@ -199,7 +200,7 @@ class Route(CopyingRoute):
     def _read_public_key(self, kms_key: KmsKey) -> bytes:
         response = self.waiter.retry(
             lambda: self.aws.read(self._region, "kms", "get-public-key", "--key-id", kms_key.arn), is_temporary)
-        return decode(response["PublicKey"].text(), "The public key from KMS")
+        return decode(response["PublicKey"].text(), "The public key from KMS is not valid base64.")
 
     def _follow_private_key(self, row: Row) -> None:
         """Records a public key as migrated if the KMS key of its private key contains it."""
@@ -229,9 +230,13 @@ class Route(CopyingRoute):
     def _check_still_enabled(self, kms_keys: Sequence[KmsKey]) -> None:
         states = {kms_key.arn: kms_key.state for kms_key in kms_keys}
         for row in self.results.having(MIGRATED):
-            state = states.get(row.new_reference, "missing from the list of KMS keys")
-            if state != "Enabled":
-                self.results.fail(row, f"The key was imported, but its KMS key {row.new_reference} is now {state}.")
+            state = states.get(row.new_reference)
+            if state is None:
+                self.results.fail(row, "The key was imported, but AWS KMS no longer lists the KMS key "
+                                  f"{row.new_reference}.")
+            elif state != "Enabled":
+                self.results.fail(row, f"The key was imported, but its KMS key {row.new_reference} is now in the "
+                                  f"{state} state.")
 
     def _check_earlier_imports(self, kms_keys: Sequence[KmsKey]) -> None:
         """Reports unusable KMS keys that earlier plans created for keys that can no longer be migrated."""
@@ -248,6 +253,6 @@ class Route(CopyingRoute):
             else:
                 self.report.fail("An earlier run created KMS keys for these source keys, but the KMS keys aren't "
                                  "usable. The source keys can no longer be migrated, so the script can't import them "
-                                 "again. If a KMS key is disabled, enable it instead of deleting it. A KMS key in the "
-                                 "PendingImport state has no material, so you can schedule its deletion.",
+                                 "again. If one of the KMS keys is disabled, enable it instead of deleting it. A KMS "
+                                 "key in the PendingImport state has no material, so you can schedule its deletion.",
                                  f"{planned.key}: {copies[-1].arn} is {copies[-1].state}")

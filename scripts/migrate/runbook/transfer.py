@@ -177,7 +177,8 @@ class Transfer:
         if original.key_class == "secret-key":
             row.proof = CHECK_VALUE if list_identifies(original, copy) else self._verify_by_witness(original, copy)
         elif not list_identifies(original, copy):
-            raise Failure("cloudhsm-cli shows neither a public key nor a key check value to compare.")
+            raise Failure("The script can't compare the migrated key with the original, because cloudhsm-cli doesn't "
+                          "show a public key or a key check value.")
         elif original.key_class == "private-key" and self.signature_test.passes(row, original, copy, self._account):
             row.proof = SIGNATURE
         else:
@@ -214,7 +215,8 @@ class Transfer:
                               "yet.")
 
         try:
-            self.waiter.for_hsms(f"the migrated keys to have {setting} on every HSM", check_and_set)
+            self.waiter.for_hsms(f"Waiting for every HSM to set the attribute {setting} on the migrated keys",
+                                 check_and_set)
         except Failure as failure:
             for row in unfinished:
                 self.results.give_up(row, f"The migrated key {row.new_reference} was verified, but the script couldn't "
@@ -229,7 +231,7 @@ class Transfer:
     def _set_flag(self, row: Row, flag: str, value: bool) -> None:
         copy, error = key_on_every_hsm(self._account, row.new_reference), self._errors.pop(row.reference, None)
         if error and copy.settings[flag] != INCONSISTENT:  # Every HSM rejected the last attempt.
-            raise Failure(f"Can't set '{flag}' on the migrated key {copy.reference}. {error}")
+            raise Failure(f"Can't set the '{flag}' attribute on the migrated key {copy.reference}. {error}")
         words = ["key", "set-attribute", "--filter", copy.filter, "--name", flag, "--value", str(value).lower()]
         try:
             if flag == "trusted":

@@ -90,8 +90,9 @@ class Transport:
         """Wraps a secret key of either cluster with the witness key. The result is cached to save approvals."""
         if (cluster, key.reference) not in self._witnessed:
             witness_key = self._witness_keys.get()[cluster]
-            details = [f"Wrapping key: {witness_key.reference}, a temporary AES key on both clusters",
-                       *self._describe_transport_key("RSA key that protected the temporary AES key in transit")]
+            details = [f"Wrapping key: {witness_key.reference}. This is a temporary AES key that exists on both "
+                       "clusters.",
+                       *self._describe_transport_key("The temporary AES key was protected in transit by this RSA key")]
             self._witnessed[cluster, key.reference] = self._wrapper.wrap(key, witness_key, AES_ZERO_PAD, details)
         return self._witnessed[cluster, key.reference]
 

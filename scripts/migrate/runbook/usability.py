@@ -26,8 +26,8 @@ def describe_shortage(cluster: Cluster, candidates: Iterable[str], role: str, re
         return ""
     advice = ("These users can register a signing key on the destination with 'user change-quorum token-sign "
               f"register': {listing(unregistered)}." if unregistered else "No other user is allowed to approve.")
-    return (f"Each operation requires {required} approvals, but only {registered} of the possible approvers registered "
-            f"a signing key. {advice}")
+    return (f"Each operation requires {required} approvals, but only {registered} of the eligible approvers have "
+            f"registered a signing key. {advice}")
 
 
 def check_services(destination: Cluster, report: Report) -> None:
@@ -39,7 +39,8 @@ def check_services(destination: Cluster, report: Report) -> None:
     for service in QUORUM_SERVICES:
         shortage = describe_shortage(destination, destination.users, ADMIN, values[service])
         if shortage:
-            report.fail(f"The '{service}' service is unusable on the destination. {shortage}")
+            report.fail(f"Admins on the destination can't approve operations for the '{service}' quorum service. "
+                        f"{shortage}")
 
 
 def check_hsm_count(destination: Cluster, hsms_before: int, report: Report) -> None:
@@ -65,9 +66,9 @@ def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterabl
                         f"{copy} ({listing(stricter)})")
         if shortage_of(copy):
             results.fail(row, f"The key is unusable on the destination. {shortage_of(copy)}")
-            report.fail("These keys are unusable on the destination until enough of their users have registered a "
-                        "signing key there.", f"{row}: {shortage_of(copy)}")
+            report.fail("These keys are unusable on the destination until enough approvers have registered a signing "
+                        "key there.", f"{row}: {shortage_of(copy)}")
     for copy in (copies[reference] for reference in carried if reference in copies):
         if shortage_of(copy):
-            report.fail("These keys are unusable on the destination until enough of their users have registered a "
-                        "signing key there.", f"{copy}: {shortage_of(copy)}")
+            report.fail("These keys are unusable on the destination until enough approvers have registered a signing "
+                        "key there.", f"{copy}: {shortage_of(copy)}")

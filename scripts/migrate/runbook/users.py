@@ -81,16 +81,16 @@ class Users:
     def check_new_password(self, name: str, role: str) -> None:
         password, capabilities = self.destination.passwords.get((name, role), ""), self.client.capabilities
         if not password:
-            raise Failure(f"The credentials file has no line '{role} {name}:PASSWORD'.")
+            raise Failure(f"The credentials file has no password for this user. Add the line '{role} {name}:PASSWORD'.")
         if not re.fullmatch(r"[^:\x00-\x1f\x7f]{8,32}", password):
-            raise Failure("A new password must have 8 to 32 characters, without colons or tabs. Specify another one "
-                          "with --destination-credentials.")
+            raise Failure("A new password must be 8 to 32 characters long, and can't contain colons or tabs. Specify a "
+                          "different password with --destination-credentials.")
         if self.source.account(name).was_rejected and password == self.source.passwords.get((name, role)):
             raise Failure("The source rejected this user's password. The password might contain a typo, so the script "
                           "won't set it on the destination.")
         if not (capabilities.has_sessions or capabilities.accepts_piped_input and is_plain(password) or has_terminal()):
-            raise Failure(f"cloudhsm-cli must prompt for the new password, because {capabilities.session_problem}. "
-                          "Run the script on a terminal.")
+            raise Failure("cloudhsm-cli must prompt for the new password, so run the script on a terminal. "
+                          f"{capabilities.session_problem}")
 
     # Changes
 
@@ -104,7 +104,8 @@ class Users:
         if self.quorum > 1:
             command = shell_command(["cloudhsm-cli", *words, *self.destination.selector])
             words += ["--approval", self.approvals.obtain(
-                admin, self.destination.accounts(ADMIN), self.quorum, purpose=f"create the user {user.name}",
+                admin, self.destination.accounts(ADMIN), self.quorum,
+                purpose=f"Approval is required on the destination to create the user {user.name}.",
                 details=[f"Command: {command}"], token_options=["--service", "user"])]
         self.run_with_new_password(admin, words, self.destination.passwords[user.name, user.role])
 
@@ -122,8 +123,8 @@ class Users:
         account, key = self.destination.account(user.name), self.signer.usable_key(self.destination.id, user.name)
         account.check_login()
         if not self.client.capabilities.has_sessions:
-            raise Failure("Registration requires an interactive cloudhsm-cli session, but "
-                          f"{self.client.capabilities.session_problem}.")
+            raise Failure("Registering a signing key requires an interactive cloudhsm-cli session. "
+                          f"{self.client.capabilities.session_problem}")
         self._begin(REGISTER, user)
         token, public_key = self.scratch / "registration.json", self.scratch / "user.pub"
         account.change("quorum", "token-sign", "generate", "--service", "registration", "--token", str(token))
@@ -167,7 +168,7 @@ class Users:
         for step, is_needed, change in (CREATE, self.is_missing, self._create), (
                 REGISTER, self._needs_registration, self._register):
             try:
-                self.waiter.for_hsms("the migrated users to appear on every HSM",
+                self.waiter.for_hsms("Waiting for the migrated users to appear on every HSM",
                                      lambda: self._check_and_change(step, is_needed, change))
             except Failure as failure:
                 self.report.fail(f"The script couldn't finish setting up the users on the destination. {failure}")
@@ -183,5 +184,5 @@ class Users:
             self.report.say(f"Added the user {name} to the destination.")
         if self._needs_registration(name):
             add_note = self.report.fail if (REGISTER, name) in self._attempted else self.report.note
-            add_note(f"{name} must register a quorum signing key on the destination with 'user change-quorum "
+            add_note(f"User {name} must register a quorum signing key on the destination with 'user change-quorum "
                      f"token-sign register'. {self.problems.get((REGISTER, name), '')}".strip())

@@ -43,8 +43,9 @@ class Json:
         return Json(value, self._origin, f"'{name}'")
 
     def _unexpected(self, expected: str) -> Failure:
-        problem = "is missing" if self._value is None else f"is not {expected}"
-        return Failure(f"{self._origin} has an unexpected format: {self._name} {problem}.")
+        if self._value is None:
+            return Failure(f"{self._origin} has an unexpected format, because {self._name} is missing.")
+        return Failure(f"{self._origin} has an unexpected format, because {self._name} is not {expected}.")
 
     @property
     def exists(self) -> bool:

@@ -24,7 +24,7 @@ def is_throttled(failure: Failure) -> bool:
 class Waiter:
     def __init__(self, host: Host, options: Options, report: Report) -> None:
         self.hsm_attempts = 22  # Two attempts without a pause, and then twenty in ten minutes.
-        self.unfinished_wait = ""  # The goal of a wait for AWS that was abandoned or interrupted.
+        self.unfinished_wait = ""  # The activity of a wait for AWS that was abandoned or interrupted.
         self._host = host
         self._options = options
         self._report = report
@@ -50,17 +50,17 @@ class Waiter:
             self.pause(seconds)
         return action()
 
-    def for_aws(self, goal: str, minutes: int, is_reached: Callable[[], bool],
+    def for_aws(self, activity: str, minutes: int, is_reached: Callable[[], bool],
                 describe_state: Callable[[], str] = lambda: "") -> None:
         """Polls AWS until is_reached returns true. A failed poll doesn't end the wait, because AWS keeps working.
 
-        The goal completes the sentence "Waiting for ...". This method prints the state or the error whenever it
-        changes, and at least every ten minutes.
+        The activity is a status line without its final period, such as "Waiting for the backup to become ready". This
+        method prints the state or the error whenever it changes, and at least every ten minutes.
         """
         if self._options.dry_run:
-            self._report.say(f"Wait for {goal}.")
+            self._report.say(f"{activity}.")
             return
-        self.unfinished_wait = goal
+        self.unfinished_wait = activity
         interval = minutes * 60 // MIN_AWS_POLLS
         if self._options.mode == "real":  # A rehearsal skips the time between polls, so it needs no more of them.
             interval = min(interval, MAX_POLL_SECONDS)
@@ -76,16 +76,16 @@ class Waiter:
             state = error or describe_state()
             if elapsed == 0 or state != shown or elapsed - shown_at >= STATUS_SECONDS:
                 shown, shown_at = state, elapsed
-                waiting = f"Waiting for {goal} ({plural(elapsed // 60, 'minute')} so far)."
+                waiting = f"{activity} ({plural(elapsed // 60, 'minute')} so far)."
                 if error:
                     self._report.warn(f"{waiting}{error} The check will be retried.")
                 else:
                     self._report.say(f"{waiting} {state}".strip())
             self.pause(interval)
-        raise Fatal(f"Timed out after {minutes} minutes of waiting for {goal}.{error} To keep waiting, run the same "
+        raise Fatal(f"This step timed out after {minutes} minutes: {activity}.{error} To keep waiting, run the same "
                     "command again.")
 
-    def for_hsms(self, goal: str, check: Callable[[], object]) -> None:
+    def for_hsms(self, activity: str, check: Callable[[], object]) -> None:
         """Calls check until it stops raising Failure, for up to ten minutes. The check may also make repairs."""
         for attempt in range(1, self.hsm_attempts + 1):
             try:
@@ -100,6 +100,6 @@ class Waiter:
                     self.hsm_attempts = min(self.hsm_attempts, 3)  # The problem persists, so shorten later waits.
                     raise
                 if attempt == 2:
-                    self._report.say(f"Waiting for {goal}. {failure}")
+                    self._report.say(f"{activity}. {failure}")
             if attempt >= 2:
                 self.pause(30)

@@ -42,7 +42,7 @@ def wrapped_data(response: Json | None, reference: str) -> str:
 
 def describe_transport_key(key: TemporaryKey, destination: str, role: str = "Wrapping key") -> list[str]:
     """Tells approvers who will be able to unwrap a key that is wrapped with this public key."""
-    return [f"{role}: {key.reference}, a temporary public key whose private key is in {destination}",
+    return [f"{role}: {key.reference}. This is a temporary public key, and its private key is stored in {destination}.",
             f"Fingerprint of the temporary public key: SHA-256 {key.fingerprint}"]
 
 
@@ -59,7 +59,8 @@ class Wrapper:
             return owner.change(*words)
         token = self._approvals.obtain(
             owner, possible_approvers(cluster, key), key.manage_quorum,
-            purpose=f"run '{' '.join(words[:2])}' on key {key.reference} of {key.owner}",
+            purpose=f"Approval is required on the {cluster.side} to run '{' '.join(words[:2])}' on key "
+                    f"{key.reference} of user {key.owner}.",
             details=[f"Key: {key} of {key.owner}, in {cluster.id}",
                      f"Command: {shell_command(['cloudhsm-cli', *words, *cluster.selector])}", *details],
             token_options=["--service", "key-management", "--filter", key.filter])
@@ -72,8 +73,9 @@ class Wrapper:
             try:
                 self._temporary.set_flag(wrapping_key, "trusted")
             except Failure as failure:
-                raise Failure("The key has wrap-with-trusted=true, but its wrapping key couldn't be marked as trusted. "
-                              f"{failure} If the next run reports the same error, migrate key {key.reference} to a "
-                              "clone instead, or replace it with a new key.") from None
+                raise Failure("This key can be exported only with a trusted wrapping key (wrap-with-trusted=true), but "
+                              f"the script couldn't mark the wrapping key as trusted. {failure} If the next run "
+                              f"reports the same error, migrate key {key.reference} to a clone instead, or replace it "
+                              "with a new key.") from None
         words = ["key", "wrap", *mechanism, "--payload-filter", key.filter, "--wrapping-filter", wrapping_key.filter]
         return wrapped_data(self.manage(wrapping_key.cluster, key, words, "--payload-approval", details), key.reference)

@@ -182,7 +182,7 @@ class LackTest(Case):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": "wrong"}))
         self.assertIn("user1: the user's private key requires a passphrase", self.collect(status=1))
         output = self.run_runbook("--preflight", status=1)
-        self.assertRegex(output, r"user1 can't log in to the source. \S+user1.pem requires a passphrase")
+        self.assertRegex(output, r"user1 can't log in to the source. .*user1.pem requires a passphrase")
         self.assertRegex(output, r"can't use them to sign quorum approvals.\n.*user0.pem requires a passphrase")
 
     def test_a_pass_phrase_is_typed_once(self):
@@ -226,7 +226,7 @@ class LackTest(Case):
 
     def test_a_wrong_signature_fails_only_its_key(self):
         self.become(Host("wrong-signature"))
-        self.assertEqual(self.run_runbook(status=1).count("signature failed verification"), 1)
+        self.assertEqual(self.run_runbook(status=1).count("the signature is not valid"), 1)
         self.assertCountEqual([self.proofs()[label] for label in ("wallet", "pair")], ["", "public key and signature"])
 
     def test_the_client_must_know_the_planned_keys(self):

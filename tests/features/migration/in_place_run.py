@@ -156,7 +156,7 @@ class InPlaceTest(RunbookTest):
         self.estate.ask("key", "delete", "--filter", "attr.label=ledger", as_user=login("user0"))
         result = self.migrate(status=1)
         self.assertRegex(result.stderr, '"ledger" failed.*roll back.*--leave-key.*Don\'t overwrite the files')
-        self.assertNotIn("'collect'", result.stdout + result.stderr)
+        self.assertNotIn("Run the 'collect' script again", result.stdout + result.stderr)
         self.assertIn(ROLLBACK, result.stdout)
         self.estate.lab_command("plan", "--lists", "lists", "--to", "cluster", "--leave-key", "ledger", "--runbook",
                                 str(self.book))
@@ -175,7 +175,7 @@ class InPlaceTest(RunbookTest):
         self.assertIn("AWS is already changing the HSM type", self.migrate_with(0, MODIFY="exit 9").stdout)
 
     def test_a_lost_response_is_not_taken_for_a_rejection(self):
-        self.assertIn("but AWS has accepted it", self.migrate_with(0, MODIFY='aws "$@" >/dev/null; exit 255').stderr)
+        self.assertIn("AWS has accepted it", self.migrate_with(0, MODIFY='aws "$@" >/dev/null; exit 255').stderr)
         self.assertMigrated()
 
     def test_a_rejected_request_is_not_taken_for_a_rollback(self):

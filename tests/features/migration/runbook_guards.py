@@ -80,7 +80,7 @@ class GuardTest(SmallEstate):
         self.assertIn("with --subnet-ids", self.start("--real").stderr)
         output = self.start("--preflight", DENIED="cloudhsm:DeleteHsm").stdout
         self.assertRegex(output, r"Stop: The IAM policy simulator reports .*\n +cloudhsm:DeleteHsm")
-        self.assertIn("Stop: The migration needs a quota of 5 HSMs in eu-west-1, but the quota is 2", output)
+        self.assertIn("Stop: The migration needs a quota of 5 HSMs in Region eu-west-1, but your quota is 2", output)
         self.assertIn("has changed (key material)", output)
         self.assertIn("--policy-source-arn arn:aws:iam::444455556666:role/Mover ", self.estate.read("called").decode())
         self.disguise()

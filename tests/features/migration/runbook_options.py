@@ -208,7 +208,7 @@ class KmsTest(SmallEstate):
             row, = self.rows().values()
             key = self.aws("kms", "describe-key", "--key-id", row["new-reference"])["KeyMetadata"]
             self.assertEqual(key["KeySpec"], f"HMAC_{name[3:]}")
-        self.assertIn("as HMAC_256", result.stdout)
+        self.assertIn("key spec HMAC_256", result.stdout)
 
 
 if __name__ == "__main__":

@@ -58,7 +58,7 @@ class OverridesTest(RunbookTest):
             with self.subTest(from_lists=from_lists):
                 self.make_source(kms=STORE)
                 self.plan_it(from_lists=from_lists)
-                self.assertOverrides("--allow-connected-key-store", "keys that kmsuser owns",
+                self.assertOverrides("--allow-connected-key-store", "keys that user kmsuser owns",
                                      more=["--allow-missing-passwords"])
                 self.estate.lab_command("kms", "generate-data-key", "--key-id", "alias/volumes", "--key-spec",
                                         "AES_256")
@@ -79,7 +79,7 @@ class OverridesTest(RunbookTest):
                 self.make_source()
                 self.credentials = f"admin admin:{PASSWORD}\n"
                 self.plan_it(*options)
-                self.assertOverrides("--allow-missing-passwords", "keys that alice owns", status)
+                self.assertOverrides("--allow-missing-passwords", "keys that user alice owns", status)
 
     def test_two_excluded_owners_need_no_passwords(self):
         for destination, overrides in (["--to", "kms"], []), ([], ["--allow-missing-passwords"]):

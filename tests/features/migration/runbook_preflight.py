@@ -132,7 +132,7 @@ class DriftTest(SmallEstate):
         self.plan_to_other("data")
         self.plan["source"]["mode"] = "NON_FIPS"
         (self.book / "plan.json").write_text(json.dumps(self.plan))
-        self.assertIn("The plan is for hsm2m.medium in NON_FIPS mode", self.migrate(status=1).stderr)
+        self.assertIn("expects the HSM type hsm2m.medium in NON_FIPS mode", self.migrate(status=1).stderr)
 
     def test_quotas_and_rights_are_checked_before_the_first_hsm(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
@@ -142,8 +142,8 @@ class DriftTest(SmallEstate):
                           '[ "$2" != list-tags ] || { echo "An error occurred (AccessDenied)" >&2; exit 254; }\n'
                           'exec aws "$@"\n')
         errors = self.migrate(status=1).stderr
-        self.assertIn("a quota of 5 HSMs in eu-west-1, but the quota is 4", errors)
-        self.assertIn("the permission cloudhsm:ListTags", errors)
+        self.assertIn("a quota of 5 HSMs in Region eu-west-1, but your quota is 4", errors)
+        self.assertIn("the IAM permission cloudhsm:ListTags", errors)
         self.assertUnchanged()
 
 
@@ -288,7 +288,7 @@ class FileTest(SmallEstate):
                            self.estate.run("bash", str(self.book / "migrate.sh"), "--rehearsal", "--credentials",
                                            "people").stderr)
                 problems = ("line 1", "line 2", "ASCII", "ROLE USERNAME:PASSWORD", "part of the password",
-                            "a second password")
+                            "a different password")
                 self.assertEqual(*([text for text in problems if text in output] for output in outputs))
 
 

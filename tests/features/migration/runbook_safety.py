@@ -159,7 +159,7 @@ class ResumeTest(SmallEstate):
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=mac", "--name", "extractable",
                       "--value", "false")
         self.forget_progress()
-        self.assertIn("it is not extractable", self.migrate(status=1).stderr)
+        self.assertIn("the destination's key is not extractable", self.migrate(status=1).stderr)
         self.assertEqual(len(self.keys(self.other)), 1)
 
     def test_a_new_plan_does_not_hide_the_empty_kms_key_of_a_sealed_key(self):
@@ -217,7 +217,7 @@ class ApprovalTest(SmallEstate):
         self.edit_module("approvals", "TOKEN_LIFETIME = 600", "TOKEN_LIFETIME = 0")
         result = self.migrate("--signing-keys", "none", "--approval-timeout", "2", status=1)
         self.assertIn("The token has expired", result.stdout)
-        self.assertIn("didn't arrive in time", result.stderr)
+        self.assertIn("timed out waiting for 2 approvals", result.stderr)
         self.edit_module("approvals", "TOKEN_LIFETIME = 0", "TOKEN_LIFETIME = 600")
         token = self.book / "approval" / "token.bin"
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -242,7 +242,7 @@ class ApprovalTest(SmallEstate):
         fingerprint = hashlib.sha256(signing.openssl("pkey", "-pubin", "-outform", "DER",
                                                      data=self.estate.read("transport.pem"))).hexdigest()
         logs = "".join(path.read_text() for path in self.book.glob("rehearsal-*.log"))
-        for text in (f'"guarded" of user2, in {SOURCE}', "key wrap rsa-aes", f"private key is in {self.other}",
+        for text in (f'"guarded" of user2, in {SOURCE}', "key wrap rsa-aes", f"private key is stored in {self.other}",
                      f"SHA-256 {fingerprint}", f"Token: {signed.hex()}"):
             for place in request, running.result().stdout, logs:
                 self.assertIn(text, place)

@@ -137,7 +137,7 @@ class LauncherTest(Case):
         for name in "bash", "realpath":
             (programs / name).symlink_to(shutil.which(name))
         before, env = self.files(), {"PATH": str(programs)}
-        self.assertRegex(self.launch(1, env=env), "needs Python 3.7 or later.*Install it.*Nothing was changed")
+        self.assertRegex(self.launch(1, env=env), "needs Python 3.7 or later.*Install Python.*Nothing was changed")
         # An interpreter that is too old fails the launcher's probe.
         (programs / "python3").symlink_to(shutil.which("false"))
         self.assertIn("needs Python 3.7 or later", self.launch(1, env=env))

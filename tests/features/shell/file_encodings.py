@@ -78,7 +78,7 @@ class SavedTest(LabTest):
                 for result in (self.estate.cli("user", "list"),
                                self.estate.run("configure-cli", "--log-level", "debug")):
                     self.assertStartError(result)
-                    self.assertIn(f"is not valid: {reason}. Fix it, or", result.stderr)
+                    self.assertIn(f"is not valid: {reason}. Fix the file, or", result.stderr)
                 self.assertEqual(self.estate.read(self.estate.config_path()), before)
 
     def test_a_declared_estate(self):

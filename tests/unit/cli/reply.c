@@ -292,8 +292,9 @@ START_TEST(shows_detail_when_asked)
 					      "    \"name\": \"NOT_LOGGED_IN\",\n"
 					      "    \"hint\": \"Run 'login --username <USERNAME> "
 					      "--role <ROLE>' first, in the same "
-					      "interactive session. Outside a session, a login "
-					      "ends when the command exits.\"\n"
+					      "interactive session. Outside an interactive "
+					      "session, you are logged out as soon as the login "
+					      "command exits.\"\n"
 					      "  }\n"
 					      "}");
 	bytes_done(&message);

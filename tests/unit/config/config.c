@@ -241,8 +241,8 @@ START_TEST(wrong_file_is_refused)
 	write_config(wrong[_i].text);
 	ck_assert_int_eq(config_load(host, &config, &err), ERR_CONFIG_INVALID);
 	snprintf(expected, sizeof(expected),
-	    "Configuration file %s/etc/cloudhsm-cli.cfg is not valid: %s. Fix it, or move it away "
-	    "and run 'configure-cli --cluster-id <CLUSTER ID>'",
+	    "Configuration file %s/etc/cloudhsm-cli.cfg is not valid: %s. Fix the file, or rename "
+	    "it and run 'configure-cli --cluster-id <CLUSTER ID>'",
 	    host, wrong[_i].reason);
 	ck_assert_str_eq(err.text, expected);
 	ck_assert_ptr_null(config);

@@ -83,8 +83,8 @@ START_TEST(busy_names_the_holder_after_the_stated_time)
 	char text[256];
 
 	(void)snprintf(text, sizeof(text),
-	    "The estate is busy: process %d (wri\\nter), stopped) has held it for 1 s. Try again, "
-	    "or end that process",
+	    "The estate is busy: process %d (wri\\nter), stopped) has held its lock for 1 s. Try "
+	    "again, or stop that process",
 	    holder);
 	ck_assert_int_eq(store_begin_within(store, STORE_FLUSH, 1000, &err), ERR_ESTATE_BUSY);
 	ck_assert_str_eq(err.text, text);
