@@ -36,7 +36,8 @@ EXIT_COMPLETE, EXIT_INCOMPLETE, EXIT_USAGE, EXIT_INTERRUPTED = 0, 1, 2, 130
 # The module for each type of destination. A runbook directory contains only the module that its plan needs.
 ROUTE_MODULES = {"in-place": "in_place", "clone": "to_clone", "new-clone": "to_clone", "cluster": "to_cluster",
                  "new-cluster": "to_cluster", "kms": "to_kms"}
-CHECKSUM_LINE = re.compile(rb"^# SHA-256 of this file without this line: ([0-9a-f]{64})\n", re.MULTILINE)
+# The brackets keep 'localhsm plan' from mistaking this pattern for this file's own checksum line.
+CHECKSUM_LINE = re.compile(rb"^[#] SHA-256 of this file without this line: ([0-9a-f]{64})\n", re.MULTILINE)
 
 
 def main(launcher: str, arguments: Sequence[str]) -> int:
