@@ -46,6 +46,11 @@ MAX_WAIT_MINUTES = 900  # Half an hour for each of up to 28 HSMs, and an hour to
 CHANGE_RECORD, REQUESTED, ACCEPTED = "hsm-type-change", "requested", "accepted"
 HSMS_RECORD = "hsms-before-change"
 
+# The prefixes of the error codes with which AWS rejects a request. After any other error, such as a gateway's bare
+# HTTP status 504, the request may have taken effect.
+REJECTIONS = ("CloudHsmAccessDenied", "CloudHsmInvalidRequest", "CloudHsmResource", "AccessDenied", "ExpiredToken",
+              "InvalidSignature", "Throttling", "UnrecognizedClient", "Validation")
+
 
 def utc_time(seconds: float) -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
@@ -215,8 +220,7 @@ class Route(BaseRoute):
                 self.report.warn("The request to change the HSM type returned an error, but the cluster's state shows "
                                  f"that AWS has accepted it. {failure}")
                 return
-        code = failure.code if isinstance(failure, AwsError) else ""
-        if not code or "Internal" in code or "Service" in code:
+        if not (isinstance(failure, AwsError) and failure.code.startswith(REJECTIONS)):
             raise Fatal(f"The outcome of the request to change the HSM type is unknown. {failure} {state} Wait a few "
                         "minutes, and run the same command again. The next run will check whether AWS has started the "
                         "migration.")

@@ -178,9 +178,16 @@ class InPlaceTest(RunbookTest):
         self.assertIn("AWS has accepted it", self.migrate_with(0, MODIFY='aws "$@" >/dev/null; exit 255').stderr)
         self.assertMigrated()
 
+    def test_a_gateway_timeout_is_not_taken_for_a_rejection(self):
+        result = self.migrate_with(1, MODIFY="echo 'An error occurred (504): Gateway Timeout' >&2; exit 254")
+        self.assertRegex(result.stderr, "The outcome of the request .* is unknown")
+        self.assertIn(ROLLBACK, result.stdout.partition("Migration stopped")[2])
+        record, = self.book.glob("state/*/hsm-type-change")
+        self.assertEqual(record.read_text(), "requested\n")
+
     def test_a_rejected_request_is_not_taken_for_a_rollback(self):
         result = self.migrate_with(1, MODIFY="echo 'An error occurred (AccessDeniedException)' >&2; exit 254")
-        self.assertRegex(result.stderr, f"AccessDeniedException.*{SOURCE} is ACTIVE, with hsm1.medium HSMs")
+        self.assertRegex(result.stderr, f"AWS rejected.*AccessDeniedException.*{SOURCE} is ACTIVE, with hsm1.medium")
         self.assertNotIn("rolled", self.migrate("--preflight").stdout)
 
     def test_a_migration_that_aws_reverts_shows_the_reason(self):
