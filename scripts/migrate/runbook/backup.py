@@ -188,10 +188,21 @@ class Backups:
         return backup_id
 
     def _find_copy(self, original: str) -> Backup | None:
-        """Returns a backup's copy in the destination's Region. If 'original' is empty, finds the copy by its tag."""
-        # The new cluster has the same tag as the copy, so its own backups must not be mistaken for the copy.
-        return next((backup for backup in self._list(self._region) if backup.source_backup and (
-            backup.source_backup == original if original else (TAG, self._progress.marker) in backup.tags)), None)
+        """Returns a backup's copy in the destination's Region."""
+        return next((backup for backup in self._list(self._region) if backup.source_backup == original), None)
+
+    def _find_copied_backup(self) -> str:
+        """Returns the ID of a backup that an unfinished run has triggered and copied, or an empty string.
+
+        The tag alone isn't enough. The copy for an earlier clone has the same tag, and would restore the users and keys
+        that have been deleted since.
+        """
+        old = self._progress.read(OLD_BACKUPS)
+        if old is None:
+            return ""
+        new = {backup.id for backup in self._list_source() if f"{backup.id}," not in old}
+        return next((copy.source_backup for copy in self._list(self._region)
+                     if copy.source_backup in new and (TAG, self._progress.marker) in copy.tags), "")
 
     def check_given_backup(self) -> None:
         problem = ""
@@ -208,9 +219,8 @@ class Backups:
         original = self._options.backup_id
         if self._region == self._source.region:
             return original or self._create_backup()
-        if not original and not self._find_copy(""):
-            original = self._create_backup()
-        if original and not self._find_copy(original):
+        original = original or self._find_copied_backup() or self._create_backup()
+        if not self._find_copy(original):
             try:
                 self._aws.change(self._source.region, "cloudhsmv2", "copy-backup-to-region", "--backup-id", original,
                                  "--destination-region", self._region,
@@ -221,8 +231,5 @@ class Backups:
                                   lambda: self._find_copy(original))
 
     def finish(self) -> None:
-        """Forgets the backup after the cluster is created, so that re-creating the cluster triggers a new backup.
-
-        For a cluster in another Region, the tagged copy of the backup is reused for as long as that copy exists.
-        """
+        """Forgets the backup after the cluster is created, so that re-creating the cluster triggers a new backup."""
         self._progress.forget(OLD_BACKUPS)

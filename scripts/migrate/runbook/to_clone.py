@@ -160,7 +160,7 @@ class Route(ClusterRoute):
         """Each step does nothing if an earlier run has completed it."""
         if not self.destination.id:
             self.new_cluster.create(self.backups.provide())
-            self.backups.finish()
+        self.backups.finish()  # The run that created the cluster may have been killed before this step.
         self.new_cluster.await_creation()
         self.add_remaining_hsms()
         self.client_setup.connect()

@@ -65,6 +65,24 @@ class NewClusterTest(SmallEstate):
         self.assertEqual((self.count_calls(f"-hsm --cluster-id {SOURCE}"), self.count_calls("key replicate")), (0, 1))
         self.assertMigrated()
 
+    def test_a_clone_that_is_created_again_does_not_restore_deleted_keys(self):
+        far = "us-west-2"
+        self.make_plan("--to", "cluster", "--region", far)
+        self.migrate(status=137, env={"KILL_PATTERN": "copy-backup-to-region", "KILL_AFTER": "1"})
+        self.migrate(status=137, env={"KILL_PATTERN": "create-cluster", "KILL_AFTER": "1"})
+        self.assertEqual(self.count_calls("copy-backup-to-region"), 0)  # A resumed run uses the existing copy.
+        self.migrate()
+        clone, = self.aws("cloudhsmv2", "describe-clusters", region=far)["Clusters"]
+        for hsm in clone["Hsms"]:
+            self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", clone["ClusterId"], "--hsm-id", hsm["HsmId"],
+                     region=far)
+        self.aws("cloudhsmv2", "delete-cluster", "--cluster-id", clone["ClusterId"], region=far)
+        self.estate.run("configure-cli", "remove-cluster", "--cluster-id", clone["ClusterId"], check=True)
+        self.estate.ask("key", "delete", "--filter", "attr.label=data", "--cluster-id", SOURCE, as_user=login("user0"))
+        self.make_plan("--to", "cluster", "--region", far)
+        self.migrate()
+        self.assertEqual(self.keys((self.book / "destination-rehearsal.txt").read_text().strip()), self.before)
+
     def test_the_users_ca_is_checked_first_and_then_used(self):
         self.estate.shell("for name in ca other; do openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$name "
                           "-keyout $name.key -out $name.crt 2>&1; done")
