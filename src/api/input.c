@@ -199,8 +199,8 @@ static int check_elements(const struct checker *checker, const struct api_shape 
 }
 
 /*
- * Validates a value and everything nested in it. The type is checked here too, because
- * json_read_object() accepts any type for a timestamp.
+ * Validates a JSON value and everything nested in it. This includes a type check, because the
+ * earlier check in json_read_object() skips timestamps.
  */
 static int check_value(const struct checker *checker, const struct api_shape *shape,
     const struct json *value, const char *path)

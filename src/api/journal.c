@@ -1,7 +1,7 @@
 /*
- * Records API calls in the journal (command history). For KMS and CloudHSM Classic calls, it
- * records which resource was changed. A call that arrives over HTTP also gets its own journal
- * entry, which is formatted as the equivalent AWS CLI command.
+ * Records API calls in the command history (journal). For KMS and CloudHSM Classic calls, the
+ * history shows which resource was changed. Each call that arrives over HTTP gets its own history
+ * entry, formatted as the equivalent AWS CLI command.
  */
 #include "api/private.h"
 
@@ -19,7 +19,10 @@
 /* The AWS CLI's exit status for failures other than service exceptions. */
 #define STATUS_FAILURE 255
 
-/* Fields that can identify the resource that a call affects, starting with the most specific. */
+/*
+ * Request and response fields that can identify the resource affected by an API call. The most
+ * specific fields come first.
+ */
 static const char *const resource_members[] = {"AliasName", "KeyId", "CustomKeyStoreId", "HsmArn",
     "HapgArn", "ClientArn", "ResourceArn", "GrantId"};
 
@@ -49,7 +52,10 @@ static const char *resource_of(const struct trail_call *call)
 
 int journal_note_call(struct estate *estate, const struct trail_call *call, struct error *err)
 {
-	/* The cloudhsmv2 operations record their own changes. */
+	/*
+	 * Skip failed and read-only calls, which change nothing. Also skip cloudhsmv2 calls, which
+	 * add their own changes to the command history.
+	 */
 	if (!call->answer || call->operation->is_read_only || call->service == &api_cloudhsmv2)
 		return 0;
 	return estate_journal_note_call(estate, call->operation->name, resource_of(call), err);

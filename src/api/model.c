@@ -22,8 +22,8 @@ size_t api_fields(const struct api_shape *structure, struct json_field fields[AP
 		    .place = JSON_NOWHERE,
 		};
 		/*
-		 * Only numeric ranges are set here. The lengths of strings and lists are checked
-		 * separately.
+		 * Set 'min' and 'max' only for numbers. The length limits of strings and lists are
+		 * checked elsewhere.
 		 */
 		if (member->shape->flags & API_TIME) {
 			fields[i].flags |= JSON_ANY_TYPE;
@@ -54,8 +54,8 @@ bool api_takes_secret(const struct api_operation *operation)
 }
 
 /*
- * Returns true if the response can contain a secret. Any read-only operation that isn't a Describe,
- * Get, or List call is a cryptographic operation, such as Decrypt.
+ * Returns true if the operation's response can contain a secret, as with Decrypt. Such operations
+ * are read-only, but their names don't start with Describe, Get, or List.
  */
 static bool may_answer_secret(const struct api_operation *operation)
 {

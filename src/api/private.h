@@ -18,10 +18,11 @@
 	}
 
 /*
- * Validates a request against the API model. A null field is treated as missing. Returns
- * ERR_API_SERIALIZATION if a field has the wrong type. Returns ERR_API_INVALID_REQUEST with a
- * single message that lists all missing fields and violated constraints. If the request is valid so
- * far, runs the check() callback of each field's shape.
+ * Validates a request against the API model. A null field is treated as missing.
+ *
+ * Returns ERR_API_SERIALIZATION if a field has the wrong type. Returns ERR_API_INVALID_REQUEST if
+ * fields are missing or violate constraints, with one message that lists all the problems. If these
+ * checks pass, runs each field's custom check() callback.
  */
 MUST_CHECK int input_check(
     const struct api_shape *structure, const struct json *input, struct error *err);
@@ -55,16 +56,18 @@ void input_texts_free(const char *const *values); /* Does nothing if 'values' is
 struct trail_call {
 	const struct api_caller *caller;
 	const struct api_service *service;
-	/* NULL if the operation is unknown. Only journal_add_call() accepts such a call. */
+	/*
+	 * NULL if the operation name wasn't recognized. Only journal_add_call() allows NULL here.
+	 */
 	const struct api_operation *operation;
 	const struct json *input;  /* NULL if the request couldn't be parsed. */
 	const struct json *answer; /* NULL if the call failed. */
 	const struct error *error;
-	uint64_t transactions; /* Value of store_transactions() when the call started. */
+	uint64_t transactions; /* The database's transaction count when the call started. */
 };
 /*
- * Adds the call to the CloudTrail log of the handle's Region, unless the 'logs' setting excludes
- * it. A failure to write the record only causes a warning.
+ * Adds an API call to the current Region's CloudTrail log, unless the 'logs' setting excludes the
+ * call. If the record can't be written, logs a warning and continues.
  */
 void trail_add(struct estate *estate, const struct trail_call *call);
 struct redaction;
@@ -79,7 +82,7 @@ struct json *trail_input(const struct trail_call *call, struct redaction *redact
 /* Records which resource the call changed. Requires a write transaction. */
 MUST_CHECK int journal_note_call(
     struct estate *estate, const struct trail_call *call, struct error *err);
-/* Adds a journal entry for the call, formatted as an AWS CLI command. */
+/* Adds an API call to the command history, formatted as an AWS CLI command. */
 MUST_CHECK int journal_add_call(
     struct estate *estate, const struct trail_call *call, struct error *err);
 

@@ -28,8 +28,9 @@
 #define REASON_MAX 160
 
 /*
- * Reverses a KMS list if the alternative behavior for GUESS_LIST_ORDER is enabled. Each page is
- * reversed separately, so that pagination markers remain valid.
+ * AWS doesn't document the order of KMS list results. If the user has chosen to test a different
+ * order (GUESS_LIST_ORDER), this function reverses the list. It reverses each page separately, so
+ * that pagination markers remain valid.
  */
 static void order_kms_list(struct json *answer)
 {
@@ -67,8 +68,8 @@ static int run(struct estate *estate, const struct api_caller *caller,
 }
 
 /*
- * In strict mode, clears the message of an exception that AWS sends without one. localhsm's own
- * explanation becomes the error's hint.
+ * AWS sends some exceptions without a message, but localhsm normally adds one. If the 'strict'
+ * setting is on, this function moves the added message to the error's 'hint' field.
  */
 static void move_advice_to_hint(
     struct estate *estate, const struct api_caller *caller, struct error *err)
@@ -83,8 +84,9 @@ static void move_advice_to_hint(
 }
 
 /*
- * Returns true if the wording of an API error is unconfirmed. CloudHSM Classic errors are excluded,
- * because errors.def already marks them. The format of validation errors is confirmed only for KMS.
+ * Returns true if AWS's wording for this API error isn't known. For validation errors, the wording
+ * is known only for KMS. Returns false for CloudHSM Classic errors, because errors.def already
+ * flags their wording as assumed.
  */
 static bool is_guessed(const struct api_service *service, const struct error *err)
 {
@@ -96,8 +98,8 @@ static bool is_guessed(const struct api_service *service, const struct error *er
 }
 
 /*
- * Returns the fault-injection hooks for this call, or NULL if no fault-injection test applies to
- * it.
+ * Returns the callbacks that inject failures into this API call, or NULL if the call isn't part of
+ * a fault-injection test.
  */
 static const struct trial_port *trial_of(struct estate *estate, const struct trail_call *call)
 {
@@ -119,8 +121,8 @@ static int raise_unreachable(
 }
 
 /*
- * Runs and logs a call to a known operation. If the request couldn't be parsed, 'input' is NULL and
- * 'err' contains the reason.
+ * Runs an API operation and logs the call. If the request couldn't be parsed, pass NULL as 'input'
+ * and the parse error in 'err'.
  */
 static int call(struct estate *estate, const struct api_caller *caller,
     const struct api_operation *operation, const struct json *input, struct json **answer,
@@ -164,8 +166,8 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	if (rc != 0)
 		error_fill(err, PLACEHOLDER_OPERATION, operation->name);
 	/*
-	 * Don't reword errors for localhsm's own tools, which handle the errors instead of showing
-	 * them.
+	 * localhsm can reword error messages, so that users can test whether their scripts depend
+	 * on the exact text. Don't reword errors from internal calls, which users never see.
 	 */
 	if (rc != 0 && !caller->is_internal && is_guessed(record.service, err))
 		reword_exception(err);
@@ -239,14 +241,15 @@ static void add_entry(struct estate *estate, const struct trail_call *record)
 	int rc = 0;
 
 	/*
-	 * Skip the entry if the database was replaced, because the caller will retry. Also skip it
-	 * if the database is busy, to avoid waiting for the lock a second time.
+	 * Don't add the call to the command history if the database was replaced, because the call
+	 * will be retried. Also skip it if the database is busy, to avoid waiting for the lock
+	 * again.
 	 */
 	if (code == ERR_ESTATE_REPLACED || code == ERR_ESTATE_BUSY)
 		return;
 	/*
-	 * These calls failed before starting a transaction, so refresh the settings to find out
-	 * whether the journal is enabled.
+	 * These two errors occur before the call has read the database. Reload the settings to find
+	 * out whether the command history is enabled.
 	 */
 	if (code == ERR_API_UNKNOWN_OPERATION || code == ERR_API_ENDPOINT)
 		rc = estate_settle(estate, &failure);
@@ -263,8 +266,8 @@ int api_call(struct estate *estate, const struct api_caller *caller, const char 
 	    .caller = caller, .service = caller->service ? caller->service : &api_cloudhsmv2};
 	struct json *tree = NULL, *answer = NULL;
 	/*
-	 * Give this call its own journal entry, separate from the entry for 'localhsm serve'
-	 * itself.
+	 * Give this API call its own entry in the command history, separate from the entry for the
+	 * 'localhsm serve' command.
 	 */
 	int64_t outer =
 	    estate_journal_begin(estate, journal_new_number(store_ports(estate_store(estate))));

@@ -128,8 +128,8 @@ int kms_alias_create(
 }
 
 /*
- * Returns "symmetric" or "asymmetric". This is enough to compare the types of two keys that have
- * the same usage.
+ * Returns "symmetric" or "asymmetric". The result is used only to compare keys that have the same
+ * key usage, so HMAC keys don't need a type of their own.
  */
 static const char *type_of(const struct kms_key *key)
 {

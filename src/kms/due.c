@@ -14,8 +14,8 @@
 #include <string.h>
 
 /*
- * A task identifies a key by its row number, because a key ID is too long for the task's resource
- * field.
+ * A background task refers to a KMS key as "kms-<row ID>", because a key ID is too long for the
+ * task's resource field.
  */
 #define RESOURCE_PREFIX "kms-"
 #define RESOURCE RESOURCE_PREFIX "%" PRId64
@@ -34,7 +34,7 @@ static void keep_earliest(int64_t time, int64_t *next)
 		*next = time;
 }
 
-/* Lowers *next to the earliest expiration time of the key's material. */
+/* If any of the key's material expires before *next, sets *next to the earliest expiration time. */
 static int next_expiry(
     struct store *store, const struct kms_key *key, int64_t *next, struct error *err)
 {
@@ -66,10 +66,7 @@ int kms_schedule_task(struct store *store, const struct kms_key *key, struct err
 	int64_t next = next_rotation_time(key);
 	int rc;
 
-	/*
-	 * If the key missed any rotations, schedule a single rotation now instead of backdating
-	 * them.
-	 */
+	/* If one or more rotations are overdue, schedule a single rotation for the current time. */
 	if (next != 0 && next < store_monotonic_now(store))
 		next = store_monotonic_now(store);
 	rc = key->origin == KMS_ORIGIN_EXTERNAL ? next_expiry(store, key, &next, err) : 0;
@@ -105,7 +102,10 @@ int kms_schedule_deletion(
 	return rc == 0 ? kms_key_put(store, key, err) : rc;
 }
 
-/* Starts the primary key's waiting period if it was waiting only for this replica to be deleted. */
+/*
+ * A primary key's deletion waiting period can't start while the key has replicas. If the deleted
+ * 'replica' was the last one, this function starts the waiting period.
+ */
 static int resume_primary_deletion(
     struct store *store, const struct kms_key *replica, struct error *err)
 {

@@ -22,15 +22,18 @@ int kms_refuse_access(
 
 	if (rc != 0)
 		return rc;
-	/* The {operation} placeholder works only in the format string, not in an argument. */
+	/*
+	 * Use two format strings, because the {operation} placeholder is expanded only in the
+	 * format string and not in its arguments.
+	 */
 	return error_raise_known(err, ERR_API_ACCESS_DENIED,
 	    denied ? ACCESS_DENIED("%s") : ACCESS_DENIED("{operation} on %s"), caller.arn,
 	    denied ? denied : "this resource");
 }
 
 /*
- * No key in another account grants access to the caller. AWS treats a malformed account ID like
- * any other account's, because it checks authorization first.
+ * Raises AccessDeniedException unless 'account' is the caller's own account. As on AWS, a malformed
+ * account ID causes the same exception, because authorization is checked first.
  */
 static int check_account(
     struct store *store, const char *region, const char *account, struct error *err)

@@ -1,11 +1,13 @@
 /*
- * Stores KMS grants. As on AWS, the ID of a named grant is a digest of its terms. Earlier releases
- * used random IDs, so an index is needed to find those grants by their terms.
+ * Stores KMS grants. A grant's "terms" are its principals, operations, and constraints. As on AWS,
+ * the ID of a named grant is a hash of its terms, so a repeated request returns the same grant.
  *
- * Each index entry is a row that the grant owns, so it is deleted along with the grant. The entry's
- * name is a digest of the key ID and the terms. Entries have no Region, which keeps them out of
- * list results. Each lookup first indexes any newer grants, because an older localhsm version that
- * doesn't maintain the index may share the database.
+ * Earlier localhsm releases used random grant IDs, so an index is needed to find those grants by
+ * their terms. Each index entry is a database row named after a hash of the key ID and the terms.
+ * The entry is deleted along with its grant. It has no Region, so it never appears in list results.
+ *
+ * An older release may share the database and add grants without indexing them. Each lookup
+ * therefore starts by adding any missing grants to the index.
  */
 #include "kms/kms.h"
 
@@ -17,12 +19,12 @@
 #include <string.h>
 
 #define NO_REGION ""
-/* A grant's record contains an 8-byte creation time, followed by the terms at this offset. */
+/* Offset of the grant's JSON in its database record. An 8-byte creation time comes first. */
 #define TERMS_AT 8
 
 /*
- * Finds the index entry for the given terms. If there is none, prepares a new entry whose owner is
- * 0.
+ * Looks up a grant's JSON ('terms') in the index of grants. If there is no matching entry,
+ * initializes a new one with entry->owner set to 0.
  */
 static int look_up(struct store *store, const struct kms_key *key, const void *terms, size_t len,
     struct kms_row *entry, struct error *err)
@@ -58,8 +60,9 @@ static int add_to_index(
 	    store, key, grant->record.data + TERMS_AT, grant->record.len - TERMS_AT, &entry, err);
 
 	/*
-	 * Unnamed grants can have identical terms. Give each one its own entry, so that it counts
-	 * as indexed.
+	 * Unnamed grants can be identical, so another grant may already own this index entry. In
+	 * that case, add a separate entry under the grant ID, so that later lookups don't try to
+	 * index this grant again.
 	 */
 	if (entry.owner != 0) {
 		entry.number = 0;
@@ -113,9 +116,9 @@ static void copy_id(const struct kms_row *row, char id[KMS_GRANT_ID_LEN + 1])
 }
 
 /*
- * Derives a named grant's ID from its terms, or generates a random ID for an unnamed grant. The
- * digest includes the Region, because related multi-Region keys share a key ID but have separate
- * grants.
+ * Generates a grant ID. An unnamed grant gets a random ID. A named grant's ID is a hash of its
+ * fields, the key ID, and the Region. The Region is included because related multi-Region keys
+ * share a key ID but have separate grants.
  */
 static int make_id(struct store *store, const struct kms_key *key, const struct bytes *identity,
     char id[KMS_GRANT_ID_LEN + 1], struct error *err)

@@ -92,7 +92,7 @@ static int read_key(const struct kms_row *row, struct kms_key *key, struct error
 	key->next_rotation = (int64_t)bytes_read_u64(&reader);
 	description = bytes_read_blob(&reader, &description_len);
 	spki = bytes_read_blob(&reader, &spki_len);
-	/* Records that were written before custom key stores were supported end here. */
+	/* Records from older releases end here, without the custom key store fields. */
 	if (!bytes_reader_at_end(&reader)) {
 		bytes_read_text(&reader, key->key_store, KMS_STORE_ID_LEN + 1);
 		key->handle = bytes_read_u64(&reader);

@@ -27,12 +27,13 @@
 #include <stdint.h>
 
 #define KMS_KEY_ID_LEN 36 /* A key ID is a UUID, or "mrk-" followed by 32 hexadecimal digits. */
-#define KMS_MATERIAL_ID_LEN 64           /* Number of hexadecimal digits in a key material ID. */
-#define KMS_STORE_ID_LEN 21              /* Length of "cks-" plus 17 hexadecimal digits. */
-#define KMS_GRANT_ID_LEN 64              /* Number of hexadecimal digits in a grant ID. */
-#define KMS_ALIAS_MAX 256                /* Maximum length of an alias name, in characters. */
-#define KMS_SYMMETRIC_LEN 32             /* Length of a symmetric key, in bytes. */
-#define KMS_MATERIAL_DESCRIPTION_MAX 256 /* Maximum length, in characters. */
+#define KMS_MATERIAL_ID_LEN 64 /* Number of hexadecimal digits in a key material ID. */
+#define KMS_STORE_ID_LEN 21    /* Length of "cks-" plus 17 hexadecimal digits. */
+#define KMS_GRANT_ID_LEN 64    /* Number of hexadecimal digits in a grant ID. */
+#define KMS_ALIAS_MAX 256      /* Maximum length of an alias name, in characters. */
+#define KMS_SYMMETRIC_LEN 32   /* Length of a symmetric key, in bytes. */
+/* Maximum length of a key material description, in characters. */
+#define KMS_MATERIAL_DESCRIPTION_MAX 256
 #define KMS_DAY USEC_PER_DAY
 
 /*
@@ -66,8 +67,8 @@ enum kms_usage {
 };
 enum kms_origin { KMS_ORIGIN_AWS_KMS, KMS_ORIGIN_EXTERNAL, KMS_ORIGIN_AWS_CLOUDHSM, KMS_ORIGINS };
 /*
- * NULL-terminated lists of API names, indexed by enum value. Names that have no enum value are
- * valid on AWS, but aren't simulated.
+ * NULL-terminated lists of the API names of key specs, usages, and origins, indexed by enum value.
+ * Extra names at the end of a list are valid on AWS, but localhsm doesn't simulate them.
  */
 extern const char *const kms_spec_names[], *const kms_usage_names[], *const kms_origin_names[];
 
@@ -78,13 +79,10 @@ extern const char *const kms_spec_names[], *const kms_usage_names[], *const kms_
 enum kms_transition { KMS_STEADY, KMS_BEING_CREATED, KMS_BEING_UPDATED, KMS_TRANSITIONS };
 
 struct kms_key {
-	int64_t number; /* Row number, or 0 if the key hasn't been stored yet. */
+	int64_t number; /* Database row ID, or 0 if the key hasn't been stored yet. */
 	char region[REGION_MAX + 1];
 	char id[KMS_KEY_ID_LEN + 1];
-	/*
-	 * AWS account ID. It is filled in when the key is loaded, and isn't stored in the key's
-	 * row.
-	 */
+	/* AWS account ID. It isn't stored with the key, but is set when the key is loaded. */
 	char account[ACCOUNT_SIZE];
 	enum kms_spec spec;
 	enum kms_usage usage;
@@ -92,7 +90,7 @@ struct kms_key {
 	bool is_disabled;
 	/* True if the current key material and all earlier versions are present. */
 	bool has_material;
-	/* ID of the current key material, or "" if the key has never had any. */
+	/* ID of the current key material, or "" if the key has never had key material. */
 	char material[KMS_MATERIAL_ID_LEN + 1];
 	int64_t created, deletion;
 	uint64_t rotation_days; /* Rotation period, or 0 if automatic rotation is off. */
@@ -115,8 +113,8 @@ struct kms_key {
 	int64_t transition_end;
 	uint64_t
 	    /*
-	     * Waiting period of a primary key whose deletion is postponed until its replicas are
-	     * deleted.
+	     * Deletion waiting period, in days, for a primary key that still has replicas. The
+	     * period starts when the last replica is deleted.
 	     */
 	    deletion_days;
 };
@@ -131,10 +129,10 @@ bool kms_is_arn_of(const struct kms_key *key, const char *text);
 
 /* One version of a key's material. A key that has been rotated has several versions. */
 struct kms_material {
-	int64_t number, key; /* Row numbers of this key material and of its key. */
+	int64_t number, key; /* Database row IDs of this key material and of its KMS key. */
 	char region[REGION_MAX + 1];
 	char id[KMS_MATERIAL_ID_LEN + 1];
-	int64_t rotated; /* Time at which a rotation made this the current key material, or 0. */
+	int64_t rotated; /* Time when the key was rotated to this material, or 0 if it never was. */
 	bool on_demand;  /* True if the rotation was requested with RotateKeyOnDemand. */
 	/* True if the material was imported and is waiting for the next rotation. */
 	bool is_pending;
@@ -182,7 +180,7 @@ MUST_CHECK int kms_key_at(
 MUST_CHECK int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t limit,
     struct kms_key **keys, size_t *count, struct error *err);
 /*
- * Lists the stored keys in all Regions that have the same ID as 'key'. Free the array with
+ * Lists the keys that have the same key ID as 'key', across all Regions. Free the array with
  * kms_keys_free().
  */
 MUST_CHECK int kms_key_list_related(struct store *store, const struct kms_key *key,
@@ -190,8 +188,8 @@ MUST_CHECK int kms_key_list_related(struct store *store, const struct kms_key *k
 void kms_keys_free(struct kms_key *keys, size_t count);
 
 /*
- * Assigns a key material ID to a key in a custom key store. The stored row contains no key
- * material, because the material is in the cluster.
+ * Assigns a key material ID to a key in a custom key store. Only the ID is stored, because the key
+ * material itself is in the CloudHSM cluster.
  */
 MUST_CHECK int kms_material_add_reference(
     struct store *store, struct kms_key *key, struct error *err);
@@ -210,9 +208,9 @@ bool kms_is_primary(const struct kms_key *key);
  */
 const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME_SIZE]);
 /*
- * Call this after raising an exception whose type on AWS is unconfirmed. If the alternative
- * behavior for GUESS_KMS_MULTI_REGION_REFUSALS is enabled, the error becomes a ValidationException.
- * Returns the resulting error code.
+ * Call this after raising a multi-Region key error whose exception type AWS doesn't document. If
+ * the user has chosen to test the alternative type (GUESS_KMS_MULTI_REGION_REFUSALS), this changes
+ * the error to a ValidationException. Returns the final error code.
  */
 int kms_apply_exception_guess(struct error *err);
 /* Raises UnsupportedOperationException unless the key is a multi-Region primary key. */
@@ -233,15 +231,15 @@ MUST_CHECK int kms_move_primary(struct store *store, struct kms_key *primary, co
 MUST_CHECK int kms_synchronize(
     struct store *store, const struct kms_key *primary, struct error *err);
 /*
- * Checks whether the primary key and all of its replicas have the key material with this ID. The
- * result is always true for a single-Region key.
+ * Sets *in_all_regions to true if the primary key and all of its replicas have the key material
+ * with this ID. For a single-Region key, the result is always true.
  */
 MUST_CHECK int kms_material_in_all_regions(struct store *store, const struct kms_key *key,
     const char *id, bool *in_all_regions, struct error *err);
 
 /*
- * AWS managed keys (managed.c). Each one is created when DescribeKey is first called for its
- * predefined alias.
+ * AWS managed keys (managed.c). Each key is created the first time that DescribeKey is called with
+ * its alias, such as alias/aws/s3.
  */
 
 #define KMS_MANAGED_PREFIX "alias/aws/"
@@ -252,7 +250,10 @@ bool kms_predefined_at(size_t index, char alias[KMS_ALIAS_MAX + 1]);
 /* Creates a predefined alias and its AWS managed key. The alias must not exist yet. */
 MUST_CHECK int kms_managed_create(
     struct store *store, const char *region, const char *alias, struct error *err);
-/* Raises the AccessDeniedException for an attempt to use an AWS managed key or its alias. */
+/*
+ * Raises AccessDeniedException for an attempt to use an AWS managed key. 'arn' is the ARN of the
+ * key or of its alias.
+ */
 int kms_refuse_managed(const char *arn, struct error *err);
 /* Raises AccessDeniedException if the key is an AWS managed key. */
 MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *err);
@@ -262,8 +263,9 @@ MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *e
 /* Returns true if 'name' has the format of a single-Region or multi-Region key ID. */
 bool kms_is_key_id(const char *name);
 /*
- * Raises the AccessDeniedException that KMS uses to hide whether a resource exists. 'denied' names
- * the action and resource for the message. If it is NULL, the message names the current operation.
+ * Raises AccessDeniedException without revealing whether the resource exists. 'denied' is the text
+ * that describes the action and resource in the message. If 'denied' is NULL, the message uses the
+ * name of the current operation.
  */
 MUST_CHECK int kms_refuse_access(
     struct store *store, const char *region, const char *denied, struct error *err);
@@ -300,7 +302,7 @@ enum kms_state kms_state(const struct kms_key *key);
 bool kms_is_scheduled(const struct kms_key *key);
 const char *kms_state_name(enum kms_state state);
 
-/* Categories of operations. All operations in a category are allowed in the same key states. */
+/* Groups KMS operations by the key states in which they are allowed. */
 enum kms_action {
 	KMS_USE, /* Cryptographic operations, such as Encrypt and Sign. */
 	KMS_GET_PUBLIC_KEY,
@@ -338,16 +340,18 @@ MUST_CHECK int kms_check_origin(
 /* Key material (material.c). */
 
 /*
- * Computes a key material ID. The ID is a digest of the key ID and the material, so it is the same
- * in every Region and every simulated account. Material that an earlier release stored keeps its
- * original ID.
+ * Computes a key material ID, which is a hash of the key ID and the material. The result doesn't
+ * depend on the Region or the account. If an earlier localhsm release stored this material under a
+ * different ID, returns that ID instead.
  */
 MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
     const struct secret *plain, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err);
 /*
- * Adds key material to a key that is already stored. 'template' supplies the material's other
- * fields, and can be NULL. New material becomes current unless it is marked as pending. To restore
- * deleted material, pass its existing row as 'template'. The caller must then call kms_key_put().
+ * Adds key material to a stored key. The new material becomes the current material, unless
+ * template->is_pending is set. The caller must then call kms_key_put().
+ *
+ * 'template' provides metadata, such as the expiration time, and can be NULL. To reimport deleted
+ * material, pass its existing record as 'template'.
  */
 MUST_CHECK int kms_material_add(struct store *store, struct kms_key *key,
     const struct secret *plain, const struct kms_material *template, struct error *err);
@@ -365,21 +369,21 @@ MUST_CHECK int kms_material_open(struct store *store, const struct kms_material 
     struct secret *plain, struct error *err);
 /*
  * Deletes imported key material from this key, but not from related keys in other Regions. The
- * material's row is kept, unless the material was pending rotation in a single-Region key. The
- * caller must then call kms_key_put().
+ * material's metadata is kept. As an exception, a single-Region key keeps no record of material
+ * that was waiting for a rotation. The caller must then call kms_key_put().
  */
 MUST_CHECK int kms_material_drop(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 /*
- * Deletes imported key material at the user's request. Unlike kms_material_drop(), this also
- * removes the row of material that is pending rotation in a primary key.
+ * Deletes imported key material for DeleteImportedKeyMaterial. If the material was waiting for a
+ * rotation and the key isn't a replica, the material's metadata is deleted too.
  */
 MUST_CHECK int kms_material_delete(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 /*
- * Copies the primary key's list of key material to a replica. For imported keys, only the metadata
- * is copied, because the material must be imported in each Region. The caller must then call
- * kms_key_put() for the replica.
+ * Copies all versions of the primary key's material to a replica. For imported keys, only the
+ * metadata is copied, because users must import the material in each Region. The caller must then
+ * call kms_key_put() for the replica.
  */
 MUST_CHECK int kms_material_share(
     struct store *store, const struct kms_key *primary, struct kms_key *replica, struct error *err);
@@ -424,7 +428,7 @@ MUST_CHECK int kms_remove_tags_and_policy(
 
 #define KMS_ALIAS_PREFIX "alias/"
 struct kms_alias {
-	int64_t number, key; /* Row numbers of this alias and of its target key. */
+	int64_t number, key; /* Database row IDs of this alias and of its target key. */
 	char name[KMS_ALIAS_MAX + 1];
 	char arn[KMS_ARN_SIZE + KMS_ALIAS_MAX];
 	int64_t created, updated;
@@ -440,8 +444,8 @@ MUST_CHECK int kms_alias_update(
 MUST_CHECK int kms_alias_delete(
     struct store *store, const char *region, const char *name, struct error *err);
 /*
- * Loads an alias. If the alias doesn't exist, returns 0 with alias->number set to 0 and alias->arn
- * still filled in.
+ * Loads an alias. A missing alias isn't an error. In that case, alias->number is 0, and alias->arn
+ * is the ARN that the alias would have.
  */
 MUST_CHECK int kms_alias_get(struct store *store, const char *region, const char *name,
     struct kms_alias *alias, struct error *err);
@@ -456,8 +460,8 @@ MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const 
 struct kms_range {
 	const char *region;
 	/*
-	 * Row numbers of the key to filter by and of the item to start after. Use 0 for no
-	 * restriction.
+	 * 'key' limits the list to one KMS key, and 'after' is the last item on the previous page.
+	 * Both are database row IDs, and are ignored if 0.
 	 */
 	int64_t key, after;
 	uint64_t limit;
@@ -469,26 +473,26 @@ MUST_CHECK int kms_alias_list(struct store *store, const struct kms_range *range
 /* Grants (grant.c). */
 
 struct kms_grant {
-	int64_t number, key; /* Row numbers of this grant and of its key. */
+	int64_t number, key; /* Database row IDs of this grant and of its KMS key. */
 	char id[KMS_GRANT_ID_LEN + 1];
 	int64_t created;
 	/* The grant's principals, operations, and constraints, as a JSON object. */
 	struct bytes terms;
 };
 /*
- * Creates a grant and returns its ID in 'id'. 'identity' is the canonical form of a named grant's
- * terms, or NULL for an unnamed grant. If the key already has an identical named grant, returns
- * that grant's ID instead.
+ * Creates a grant and writes its ID to 'id'. If the key already has an identical named grant,
+ * writes the existing grant's ID instead. 'terms' is the grant's JSON. 'identity' is a canonical
+ * form of that JSON for detecting duplicates, or NULL for an unnamed grant.
  */
 MUST_CHECK int kms_grant_create(struct store *store, const struct kms_key *key,
     const struct bytes *terms, const struct bytes *identity, char id[KMS_GRANT_ID_LEN + 1],
     struct error *err);
-/* Deletes a grant. Unless 'key' is 0, the grant must belong to the key with that row number. */
+/* Deletes a grant. If 'key' isn't 0, it is the row ID of the KMS key that must own the grant. */
 MUST_CHECK int kms_grant_delete(struct store *store, const char *region, int64_t key,
     const char *id, bool *found, struct error *err);
 /*
- * Lists the grants in 'range'. 'id' is an optional grant ID to filter by. Free *grants with
- * kms_grants_free().
+ * Lists the grants that 'range' selects. If 'id' isn't NULL, lists only the grant with that ID.
+ * Free *grants with kms_grants_free().
  */
 MUST_CHECK int kms_grant_list(struct store *store, const struct kms_range *range, const char *id,
     struct kms_grant **grants, size_t *count, struct error *err);
@@ -507,7 +511,7 @@ enum key_store_state {
 const char *key_store_state_name(enum key_store_state state);
 
 struct key_store {
-	int64_t number; /* Row number, or 0 if the key store hasn't been stored yet. */
+	int64_t number; /* Database row ID, or 0 if the key store hasn't been stored yet. */
 	char region[REGION_MAX + 1];
 	char id[KMS_STORE_ID_LEN + 1];
 	char name[KMS_STORE_NAME_SIZE];
@@ -542,8 +546,8 @@ MUST_CHECK int key_store_unseal(
     struct store *store, const struct key_store *row, struct secret *password, struct error *err);
 
 /*
- * Adds a CloudTrail record for an action that KMS took on its own. 'material' is an optional key
- * material ID.
+ * Adds a CloudTrail record for an action that KMS performs automatically, such as deleting a key
+ * after its waiting period. 'material' is the ID of the affected key material, or NULL.
  */
 MUST_CHECK int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
     const char *material, struct error *err);

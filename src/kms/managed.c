@@ -1,7 +1,7 @@
 /*
- * Creates AWS managed keys. Their policies let the account view them, but only an AWS service can
- * use them. localhsm doesn't simulate those services, so the keys exist only to be described and
- * referenced.
+ * Creates AWS managed keys. The key policy lets the account view the key, but lets only an AWS
+ * service use it. localhsm doesn't simulate those services, so these keys can be described and
+ * referenced, but never used.
  */
 #include "kms/kms.h"
 
@@ -14,11 +14,13 @@
 #define ROTATION_DAYS 365
 
 static const struct service {
-	const char *alias;     /* The part of the alias name after "alias/aws/". */
-	const char *protects;  /* What the key protects, as stated in its description. */
-	const char *title;     /* Service name in the key policy's statement ID. */
-	const char *endpoint;  /* Service prefix in the kms:ViaService condition. */
-	const char *policy_id; /* The part of the policy ID after "auto-". */
+	const char *alias; /* The part of the alias name after "alias/aws/". */
+	/* Resources that the key's description mentions, such as "EBS volumes". */
+	const char *protects;
+	const char *title; /* Service name to use in the Sid of the key policy. */
+	/* Service name in the key policy's kms:ViaService condition, such as "ec2". */
+	const char *endpoint;
+	const char *policy_id; /* The part of the key policy's Id that follows "auto-". */
 	bool has_no_grants;
 } services[] = {
     {"acm", "ACM private keys", "ACM", "acm", "acm-1"},

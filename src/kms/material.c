@@ -11,8 +11,8 @@
 #include <string.h>
 
 /*
- * Size of the "purpose" string that binds encrypted key material to its ID. The binding prevents
- * one material from being substituted for another.
+ * Size of the context string that is authenticated along with encrypted key material. The string
+ * contains the material's ID, so one version of the material can't be substituted for another.
  */
 #define PURPOSE_MAX 96
 
@@ -133,8 +133,8 @@ static int read_material(
 }
 
 /*
- * Updates key->has_material. A key is usable only if all of its key material is present, apart from
- * material that is pending rotation.
+ * Updates key->has_material, which is true only if every version of the key's material is present.
+ * Material that is waiting for a future rotation isn't required.
  */
 static int update_has_material(struct store *store, struct kms_key *key, struct error *err)
 {
@@ -304,7 +304,10 @@ int kms_material_pending(struct store *store, const struct kms_key *key,
 
 	if (rc != 0)
 		return rc;
-	/* Pending material is always last, because no material can be added after it. */
+	/*
+	 * Material that is waiting for a rotation is always last in the list, because no more
+	 * material can be added until that rotation.
+	 */
 	*found = count > 0 && all[count - 1].is_pending;
 	if (*found)
 		*material = all[--count];
@@ -352,8 +355,8 @@ static int copy_to_replica(struct store *store, const struct kms_material *sourc
 }
 
 /*
- * Removes the replica's pending key material if the primary key no longer has it. 'newest' is the
- * ID of the primary key's newest material.
+ * Removes a replica's pending key material if the primary key no longer has
+ * that material. 'newest' is the ID of the primary key's newest material.
  */
 static int remove_withdrawn(
     struct store *store, const struct kms_key *replica, const char *newest, struct error *err)

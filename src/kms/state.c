@@ -47,8 +47,8 @@ const char *kms_state_name(enum kms_state state)
 }
 
 /*
- * The table below gives the end of AWS's error message for each action and key state. NULL means
- * that the action is allowed.
+ * Endings of AWS's error messages about key states. The table below lists one for each combination
+ * of action and key state, or NULL if the action is allowed.
  */
 #define DELETION "is pending deletion."
 #define IMPORT "is pending import."

@@ -98,8 +98,9 @@ int luna_appliance_list(
 }
 
 /*
- * Scores how well 'name' matches an appliance, from 0 to 2. A serial number or address scores
- * higher than a label, so that one appliance's label can't hide another appliance.
+ * Returns 2 if 'name' is NULL or matches the appliance's serial number or address, 1 if it matches
+ * the label, and 0 otherwise. Labels rank lower because a user could set a label to another
+ * appliance's serial number or address.
  */
 static int match_score(const struct luna_appliance *appliance, const char *name)
 {

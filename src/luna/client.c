@@ -96,8 +96,8 @@ static bool has_host(const struct luna_client *client, const char *host)
 }
 
 /*
- * Rejects a duplicate client. The host is checked before the name, because existing scripts detect
- * a repeated registration by matching the duplicate-host message.
+ * Rejects a client whose host or name is already registered. The host is checked first, because
+ * existing scripts look for that error message to detect a repeated registration.
  */
 static int check_unique(const struct luna_client *all, size_t count, const char *name,
     const char *host, struct error *err)

@@ -68,9 +68,7 @@ int luna_partition_usage(struct store *store, const struct luna_partition *parti
 	return store_luna_usage(store, LUNA_ROW_OBJECT, partition->row, objects, bytes, err);
 }
 
-/*
- * Sets the size of the transaction's partition. Fails if the HSM doesn't have enough free storage.
- */
+/* Sets the size of txn->partition. Fails if the HSM doesn't have enough free storage. */
 static int set_size(struct appliance_txn *txn, uint64_t size, struct error *err)
 {
 	struct luna_partition *view = &txn->partition.view;

@@ -114,7 +114,10 @@ static int begin_account(struct store *store, enum luna_access access,
 	return pin->is_locked ? error_raise(err, ERR_LUNA_LOCKED, role_names[account->role]) : 0;
 }
 
-/* Records a failed login, applies the penalty if the limit is reached, and ends the transaction. */
+/*
+ * Records a failed login and ends the transaction. After too many failures, this locks out the
+ * user, erases the partition, or erases the HSM, depending on the role and the HSM's policy.
+ */
 static int fail_login(struct appliance_txn *txn, enum luna_role role, struct error *err)
 {
 	struct luna_pin *pin = pin_of(txn, role);
@@ -161,7 +164,10 @@ static int authenticate(struct store *store, const struct account *account,
 	if (rc != 0)
 		return rc;
 	rc = begin_account(store, LUNA_WRITE, account, txn, err);
-	/* Hash again if another process changed the password between the two transactions. */
+	/*
+	 * The password was hashed outside a transaction. If the stored salt has changed since then,
+	 * another process has set a new password, so compute the hash again.
+	 */
 	if (rc == 0 && memcmp(tried.salt, pin->salt, sizeof(tried.salt)) != 0)
 		rc = crypto_password_verifier(password, pin->salt, pin->cost, tried.verifier, err);
 	if (rc != 0)

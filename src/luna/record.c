@@ -33,8 +33,8 @@ static void read_pin(struct bytes_reader *reader, struct luna_pin *pin)
 }
 
 /*
- * Looks up an appliance or partition row, whose name is the serial number. 'owner' is 0 for an
- * appliance.
+ * Looks up the database row of an appliance or partition by serial number. For a partition, 'owner'
+ * is the row ID of its appliance. For an appliance, 'owner' is 0.
  */
 static int fetch(
     struct store *store, int64_t owner, uint64_t serial, struct luna_row *row, struct error *err)
@@ -131,7 +131,8 @@ static void complete_partition(struct partition_record *partition)
 
 	view->is_locked = partition->officer.is_locked;
 	/*
-	 * The security officer might have lowered the limit below the current number of failures.
+	 * Report at least one remaining login attempt. The failure count can exceed the limit if
+	 * the security officer has lowered the limit.
 	 */
 	view->attempts_left = allowed > failures ? allowed - failures : 1;
 	if (view->is_locked)

@@ -14,10 +14,7 @@
 #include "localhsm/luna.h"
 #include "store/rows/luna.h"
 
-/*
- * A partition's serial number is the appliance's serial number multiplied by this value, plus a
- * per-appliance counter.
- */
+/* Partition serial number = appliance serial number * LUNA_SERIAL_SPAN + per-appliance counter. */
 #define LUNA_SERIAL_SPAN 1000
 
 /* The password hash and the lockout state of one role. */
@@ -42,9 +39,9 @@ struct partition_record {
 };
 
 /*
- * Call the functions in record.c inside a transaction. The read functions decode a row, and the
- * load functions look up a row by serial number. The save functions also update the computed fields
- * in the record's 'view'.
+ * The functions in record.c must be called inside a transaction. The *_read() functions decode a
+ * database row, and the *_load() functions look up a row by serial number. The *_save() functions
+ * store a record and update the derived fields in its 'view' member.
  */
 MUST_CHECK int luna_appliance_read(struct store *store, const struct luna_row *row,
     struct appliance_record *hsm, struct error *err);
@@ -66,7 +63,8 @@ struct appliance_txn {
 	struct store *store;
 	struct luna_transaction base;
 	struct appliance_record hsm;
-	struct partition_record partition; /* partition.view.row is 0 if no partition is loaded. */
+	/* The loaded partition, if any. Its view.row field is 0 if there is none. */
+	struct partition_record partition;
 };
 /*
  * Begins a transaction and loads an appliance. Always call appliance_txn_end() or
@@ -88,11 +86,14 @@ MUST_CHECK int appliance_txn_begin_as_so(struct store *store, const struct luna_
     uint64_t partition, struct appliance_txn *txn, struct error *err);
 MUST_CHECK int appliance_txn_load_partition(
     struct appliance_txn *txn, uint64_t partition, struct error *err);
-/* Ends the transaction without saving the records. Returns 'rc', or the error from the commit. */
+/*
+ * Ends the transaction without saving the records in 'txn'. Returns 'rc' if it is nonzero, and
+ * otherwise the result of the commit.
+ */
 MUST_CHECK int appliance_txn_end(const struct appliance_txn *txn, int rc, struct error *err);
 /*
- * If 'rc' is 0, saves the records, adds the formatted message to the syslog, and commits.
- * Otherwise, ends the transaction and returns 'rc'.
+ * If 'rc' is 0, saves the records in 'txn', writes a printf-style message to the appliance's
+ * syslog, and commits. Otherwise, ends the transaction without saving and returns 'rc'.
  */
 MUST_CHECK int appliance_txn_save(struct appliance_txn *txn, int rc, struct error *err,
     const char *format, ...) PRINTF_LIKE(4, 5);
@@ -108,8 +109,8 @@ struct luna_lister {
 	    struct error *err);
 };
 /*
- * Lists the rows that belong to an appliance, or the top-level rows if 'serial' is 0. The caller
- * frees the array with free().
+ * Lists the database rows that belong to the appliance with this serial number. If 'serial' is 0,
+ * lists the rows that have no parent, such as appliances. The caller must free() *items.
  */
 MUST_CHECK int appliance_txn_list(struct store *store, uint64_t serial,
     const struct luna_lister *lister, void **items, size_t *count, struct error *err);
@@ -121,7 +122,10 @@ MUST_CHECK int appliance_txn_list(struct store *store, uint64_t serial,
  */
 MUST_CHECK int luna_pin_hash(
     struct store *store, const struct secret *password, struct luna_pin *pin, struct error *err);
-/* Computes the MAC that is stored instead of a cloning domain, because the domain is a secret. */
+/*
+ * Computes a MAC of a Luna cloning domain. The domain is a secret that allows HSMs to copy keys to
+ * each other, so only its MAC is stored.
+ */
 MUST_CHECK int luna_domain_digest(
     struct store *store, const struct secret *domain, unsigned char digest[32], struct error *err);
 

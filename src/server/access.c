@@ -55,9 +55,9 @@ static size_t name_length(const char *host)
 }
 
 /*
- * Checks the Host header to prevent DNS rebinding. In that attack, a web page points its own domain
- * at this machine, so that its requests have no Origin header. IP addresses and localhost names
- * (RFC 6761) can't be rebound, so they are always allowed.
+ * Returns true if the Host header is allowed. This check prevents DNS rebinding, in which a
+ * malicious site points its own domain at this machine to make same-origin requests. IP addresses
+ * and localhost names (RFC 6761) can't be rebound, so they are always allowed.
  */
 static bool is_known_host(const struct server_access *access, const char *host)
 {
@@ -109,8 +109,8 @@ static bool check_signature(const struct host *host, const struct secret *secret
 	if (verdict == SIGNATURE_VALID)
 		return true;
 	/*
-	 * Requests that aren't JSON or CBOR API calls get the standard HTTP status, as XML requests
-	 * do.
+	 * Send the error in XML if the service uses XML, and otherwise in JSON or CBOR. Requests
+	 * that aren't API calls get the same HTTP status as XML errors.
 	 */
 	if (!other_service_refuse(
 		request, refusal->xml_status, refusal->xml_code, check.reason, answer))
@@ -135,8 +135,8 @@ bool access_signed(const struct host *host, const struct server_access *access,
 }
 
 /*
- * A same-origin GET from a web page has no Origin header and can include a fake Authorization
- * header. Therefore, check the Host header unless the signature is verified.
+ * A web page can send a same-origin GET request with a fake Authorization header and no Origin
+ * header. To block DNS rebinding, check the Host header unless the server verifies signatures.
  */
 bool access_read(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)

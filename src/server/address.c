@@ -54,8 +54,8 @@ static bool is_wildcard(const struct server_address *address)
 }
 
 /*
- * Returns true if the wildcard address 'all' covers the specific address 'one'. Two wildcards never
- * conflict, so 0.0.0.0 and :: can be used together.
+ * Returns true if listening on the wildcard address 'all' also covers the specific address 'one'.
+ * Returns false if both are wildcards, so that the server can listen on both 0.0.0.0 and ::.
  */
 static bool includes(const struct server_address *all, const struct server_address *one)
 {

@@ -27,8 +27,8 @@
 #define HEADERS_MAX ((size_t)16 * 1024)
 #define BODY_MAX ((size_t)1024 * 1024)
 /*
- * Limit on the total size of all buffered request bodies, which are read before their signatures
- * are verified. Bodies up to SMALL_BODY bytes are accepted even when this limit is reached.
+ * Maximum total size of all buffered request bodies. The limit is needed because a body is read
+ * before its signature is verified. Bodies of up to SMALL_BODY bytes are always accepted.
  */
 #define BODIES_MAX (8 * BODY_MAX)
 #define SMALL_BODY ((size_t)8 * 1024)
@@ -41,7 +41,7 @@
  * instead when the server is at its connection limit.
  */
 #define IDLE_TIMEOUT (IDLE_SECONDS * 1000 / TICK_MS)
-/* Number of event loop iterations in which to send the remaining responses during shutdown. */
+/* Number of times to run the event loop at shutdown, to send the remaining responses. */
 #define SHUTDOWN_RUNS 4
 
 struct http_client {
@@ -65,7 +65,10 @@ struct connections {
 	struct http_client *clients;
 	size_t body_bytes; /* Total size of all buffered request bodies. */
 	struct deadline next_tick;
-	/* Tail of the list that connections_run() is building, or NULL outside that function. */
+	/*
+	 * Tail of the list of requests that connections_run() will return. It is NULL when that
+	 * function isn't running.
+	 */
 	struct job **jobs_end;
 	bool has_replies;
 	/*
@@ -272,7 +275,10 @@ static enum MHD_Result queue_job(struct connections *connections, struct job *jo
 	return MHD_YES;
 }
 
-/* Creates a job with enough request data to send an error in the client's protocol. */
+/*
+ * Allocates a job for a new request. Fills in only the request fields that are needed to send an
+ * error response in the client's protocol.
+ */
 static struct job *new_job(struct MHD_Connection *connection, const char *method, const char *path)
 {
 	struct job *job = calloc(1, sizeof(*job));

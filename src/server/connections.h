@@ -1,6 +1,6 @@
 /*
- * Manages the server's HTTP connections. Call connections_run() in a loop to get requests, and
- * return each request with connections_reply(). Only connections_wake() is thread-safe.
+ * Manages the server's HTTP connections. Call connections_run() in a loop to receive requests, and
+ * call connections_reply() to send the responses. Only connections_wake() is thread-safe.
  */
 #ifndef LOCALHSM_SERVER_CONNECTIONS_H
 #define LOCALHSM_SERVER_CONNECTIONS_H
@@ -28,8 +28,8 @@ struct job {
 MUST_CHECK int connections_open(
     struct server_addresses *addresses, struct connections **connections, struct error *err);
 /*
- * Runs one iteration of the event loop. Returns a list of the newly completed requests, starting
- * with the oldest.
+ * Runs one iteration of the event loop. Returns the requests that were fully received during that
+ * iteration, oldest first.
  */
 struct job *connections_run(struct connections *connections, bool may_wait);
 /* Wakes a thread that is blocked in connections_run(). */
@@ -40,8 +40,8 @@ void connections_wake(const struct connections *connections);
  */
 void connections_reply(struct connections *connections, struct job *jobs);
 /*
- * Sends the remaining responses and closes all connections. Every job must first be returned with
- * connections_reply().
+ * Sends the remaining responses and closes all connections. Before calling this, pass all
+ * outstanding requests to connections_reply().
  */
 void connections_close(struct connections *connections);
 

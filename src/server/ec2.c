@@ -37,8 +37,9 @@ static void read_element(const char *xml, const char *start_tag, char text[ID_SI
 }
 
 /*
- * Sends DescribeSubnets to the emulator. The signature is a dummy, because emulators don't verify
- * it. The client's access key ID is passed on, because emulators use it to select the account.
+ * Sends a DescribeSubnets request to the EC2 emulator. The request has a dummy signature, because
+ * emulators don't verify signatures. It uses the client's access key ID, because emulators use that
+ * ID to select the account.
  */
 static const char *describe(const struct ec2_lookup *lookup, const char *region,
     const char *subnet_id, struct bytes *answer)
@@ -59,8 +60,8 @@ static const char *describe(const struct ec2_lookup *lookup, const char *region,
 }
 
 /*
- * Registers the subnet from a DescribeSubnets response. A response that isn't from EC2 is ignored,
- * because the URL may point to another service, or even to this server.
+ * Registers the subnet described in a DescribeSubnets response. Responses that aren't in EC2's
+ * format are ignored, because the configured EC2 endpoint might be another service or this server.
  */
 static int apply_response(struct estate *estate, const char *region, const char *subnet_id,
     const char *xml, struct error *err)
@@ -81,8 +82,8 @@ static int apply_response(struct estate *estate, const char *region, const char 
 }
 
 /*
- * Looks up a subnet that localhsm doesn't know yet. Sets *is_unreachable if the emulator doesn't
- * respond, so that the caller can skip the remaining subnets.
+ * Looks up a subnet in the EC2 emulator, unless the subnet is already registered. Sets
+ * *is_unreachable if the emulator doesn't respond, so that the caller can skip further lookups.
  */
 static int look_up_subnet(const struct api_caller *caller, struct estate *estate,
     const char *subnet_id, bool *is_unreachable, struct error *err)
@@ -116,8 +117,8 @@ int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, con
 	int rc = 0;
 
 	/*
-	 * Skip the lookup for excess or malformed subnet IDs, because CreateCluster will reject
-	 * them.
+	 * Don't look up subnets if there are too many, or if an ID is malformed. CreateCluster
+	 * rejects such requests anyway.
 	 */
 	if (strcmp(operation, "CreateCluster") != 0 || json_count(ids) > CLUSTER_SUBNETS_MAX)
 		return 0;

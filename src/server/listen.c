@@ -9,15 +9,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/*
- * Number of attempts to choose a port. A port that is free on the first address may be in use on
- * another.
- */
+/* Maximum number of attempts to find a port that is free on all of the listening addresses. */
 #define FREE_PORT_TRIES 20
 
 /*
- * Binds the socket and starts listening. Returns 0 or an errno value, as do the open_*() functions
- * below.
+ * Binds the socket and starts listening. Returns 0 on success, or an errno value. The open_*()
+ * functions below report errors in the same way.
  */
 
 static int bind_and_listen(int fd, struct server_address *address, bool accepts_ipv4)
@@ -69,8 +66,9 @@ static bool has_ipv4(const struct server_addresses *addresses, uint16_t port)
 }
 
 /*
- * Opens a socket for one address. The :: wildcard also accepts IPv4 connections, unless an IPv4
- * address uses the same port. On a machine without IPv6, it then falls back to 0.0.0.0.
+ * Opens a listening socket for one address. If no IPv4 socket uses the same port, the IPv6 wildcard
+ * address (::) also accepts IPv4 connections. In that case, a machine without IPv6 listens on
+ * 0.0.0.0 instead.
  */
 static int open_address(
     struct listeners *listeners, struct server_address *address, bool has_no_ipv4_socket)

@@ -68,7 +68,7 @@ struct answer {
 	bool is_cbor;
 	/* True to close the connection without responding, which simulates a network failure. */
 	bool is_dropped;
-	/* Service whose namespace qualifies CBOR error types, or NULL. */
+	/* The service that was called, or NULL. CBOR error names include its namespace. */
 	const struct api_service *service;
 	bool is_page; /* True if the response is for a browser that requested the status page. */
 	char etag[STATUS_PAGE_VERSION_SIZE]; /* ETag of the status page, or "" if there is none. */
@@ -128,33 +128,34 @@ handler_fn handle_aws, handle_health, handle_metrics, handle_page;
  */
 typedef bool access_fn(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer);
-/*
- * Allows any request that has no Origin header, which excludes cross-origin requests from web
- * pages.
- */
+/* Rejects requests that have an Origin header, to block cross-origin requests from web pages. */
 access_fn access_open;
 /*
- * Calls access_open(), and also checks the Host header if the request has no Authorization header.
+ * Rejects cross-origin requests. If the request has no Authorization header, also requires an
+ * allowed Host header.
  */
 access_fn access_known_host;
-/* Calls access_known_host(), and also verifies the signature if the server has a secret key. */
+/*
+ * Makes the same checks as access_known_host(). If the server was started with a secret access key,
+ * also verifies the request's signature.
+ */
 access_fn access_signed;
 /*
- * Checks a GET request. Calls access_signed(), and also checks the Host header if the server has no
- * secret key.
+ * Access check for GET requests. Makes the same checks as access_signed(). If the server doesn't
+ * verify signatures, the request must also have an allowed Host header.
  */
 access_fn access_read;
 /*
- * Requires the status page's token instead of a signature. The Host header must be allowed, and the
- * request must not be cross-origin.
+ * Access check for the status page. The request needs the page's access token instead of a
+ * signature. It must also have an allowed Host header, and must not be cross-origin.
  */
 access_fn access_page;
 
 /* The status page (page.c). */
 
 /*
- * Returns true if a "GET /" request is for the status page. Such a request has a token or accepts
- * HTML, and isn't an AWS API call.
+ * Returns true if a "GET /" request is for the HTML status page instead of the AWS API. A status
+ * page request either accepts HTML or contains the page's access token.
  */
 bool page_matches_request(const struct request *request);
 /* Writes an error response in plain text, so that a browser can display it. */
@@ -163,12 +164,12 @@ void page_refuse(struct answer *answer, unsigned status, const char *text);
 void page_add_headers(const struct answer *answer, struct MHD_Response *response);
 
 /*
- * To look up subnets in an EC2 emulator, set api_caller.prepare to ec2_prepare_call() and
- * api_caller.context to this struct.
+ * Context for looking up subnets in an EC2 emulator. To enable the lookup, set api_caller.prepare
+ * to ec2_prepare_call(), and point api_caller.context to this struct.
  */
 
 struct ec2_lookup {
-	/* The emulator's URL, and the request's Authorization header. */
+	/* The URL of the EC2 emulator, and the Authorization header of the client's request. */
 	const char *url, *authorization;
 };
 int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, const char *operation,

@@ -85,7 +85,7 @@ bool protocol_find_target(const struct request *request, struct call_target *tar
 		    strcmp(services[i]->target + len, ".") == 0)
 			target->service = services[i];
 	}
-	/* AWS retired CloudHSM Classic before it introduced CBOR. */
+	/* CloudHSM Classic doesn't support CBOR, because the service predates that protocol. */
 	if (target->service == &api_cloudhsm && is_cbor(request))
 		target->service = NULL;
 	return true;
@@ -115,7 +115,7 @@ static const char *type_in_protocol(
 	return id;
 }
 
-/* True for the exceptions that operations can raise, but that no service's API model declares. */
+/* Returns true for common AWS exceptions that aren't declared in any service's API model. */
 static bool is_unmodeled(const char *type)
 {
 	static const char *const types[] = {"AccessDeniedException", "NotAuthorizedException",
@@ -126,8 +126,9 @@ static bool is_unmodeled(const char *type)
 }
 
 /*
- * Without a model to name the message field, CBOR clients disagree on its spelling: the Go SDK
- * reads only "message", and others read "Message". An unmodeled error therefore contains both.
+ * Writes an error response. If the exception isn't in the API model, CBOR clients disagree on the
+ * name of the message field: the Go SDK reads "message", and other SDKs read "Message". In that
+ * case, the response contains both fields.
  */
 static void write_error(struct answer *answer, unsigned status, const char *type,
     const char *member, const char *text, bool is_modeled)

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* The name of this status code differs between libmicrohttpd versions. */
+/* Defined here because libmicrohttpd's name for this status code varies by version. */
 #define HTTP_TOO_LARGE 413
 
 static int handle_unknown(struct host *host UNUSED, const struct server_access *access UNUSED,
@@ -25,7 +25,8 @@ static const struct route {
 	const char *method, *path; /* NULL matches any method or path. */
 	access_fn *allows;
 	handler_fn *handle;
-	bool (*matches)(const struct request *request); /* Optional additional condition. */
+	/* If not NULL, the route applies only to requests for which this returns true. */
+	bool (*matches)(const struct request *request);
 } routes[] = {
     {"GET", "/health", access_open, handle_health},
     {"GET", "/metrics", access_read, handle_metrics},
@@ -100,7 +101,10 @@ void server_answer(struct host *host, const struct server_access *access,
 	if (ports_uuid(&host->ports, answer->request_id, &ignored) != 0)
 		answer->request_id[0] = '\0';
 	host_judge_leniencies(host);
-	/* An oversized body was discarded, so the request can't be verified or parsed. */
+	/*
+	 * Check the size first. An oversized body has already been discarded, so the request can't
+	 * be authenticated or parsed.
+	 */
 	if (request->is_too_large)
 		answer_refuse(answer, HTTP_TOO_LARGE, "RequestEntityTooLargeException",
 		    "The request body is larger than the limit of 1 MiB.");

@@ -1,15 +1,16 @@
 /*
  * Runs the server's threads, using a variant of the leader/followers pattern.
  *
- * The leader thread runs the event loop and handles each request itself, because passing a fast
- * request to another thread would cost as much as handling it. A standby thread watches the leader.
- * If a request takes too long, the standby becomes the new leader, and the old leader finishes the
- * request at a lower priority. The old leader then exits, because only root can raise a thread's
- * priority again.
+ * The leader thread runs the event loop and handles each request itself. Most requests are so fast
+ * that passing them to another thread would cost as much as handling them.
  *
- * Only the leader uses the connections, except that any thread can wake the event loop. The
- * server's lock protects the job queues and the workers. It is released while a request or the
- * event loop runs.
+ * A standby thread watches the leader. If a request takes too long, the standby thread becomes the
+ * new leader, and the old leader finishes the request at a lower priority. The old leader then
+ * exits, because only root can raise a thread's priority again.
+ *
+ * Only the leader accesses the connections, but any thread can wake the event loop. The server's
+ * lock protects the request queues and the worker pool. The lock isn't held while a request is
+ * being handled or while the event loop runs.
  */
 #include "localhsm/server.h"
 
@@ -30,25 +31,26 @@
 
 #define WORKERS 20
 /*
- * Maximum number of workers that can run the same operation. This keeps a flood of one slow
- * operation from blocking all others.
+ * Maximum number of concurrent requests for the same API operation. The limit keeps many calls to
+ * one slow operation from blocking all other operations.
  */
 #define WORKERS_PER_OPERATION 8
 /*
- * Interval at which the standby thread checks the leader. It takes over after one or two intervals.
+ * Interval at which the standby thread checks the event loop thread. If one request blocks the
+ * event loop for a whole interval, the standby thread takes over the loop.
  */
 #define TICK_NS 5000000L
 #define NS_PER_SECOND 1000000000L
 /*
- * Nice increment for a slow request. It lets fast requests run first, without starving the slow
- * request on a busy machine.
+ * Amount to add to the nice value of a thread that is handling a slow request. Fast requests then
+ * run first, but the slow request isn't starved on a busy machine.
  */
 #define SLOW_NICENESS 5
 #define MMAP_THRESHOLD (2 * 1024 * 1024)
 
 /*
- * A worker holds the database handle that a thread uses for one request. The handle is opened on
- * first use and then stays open.
+ * A worker is a reusable context for handling one request at a time. It has its own database
+ * connection, which is opened on first use and then kept open.
  */
 struct worker {
 	struct host *host;
@@ -58,14 +60,16 @@ struct worker {
 
 struct server {
 	struct server_access access;
-	/* Used only by the leader thread, except in connections_wake(). */
+	/*
+	 * Only the event loop thread uses this field, but any thread can call connections_wake().
+	 */
 	struct connections *connections;
 
 	pthread_mutex_t lock; /* Protects all of the fields below. */
 	pthread_cond_t standby_alarm, thread_ended;
 	struct worker workers[WORKERS];
 	struct job *waiting, *answered;
-	/* The leader's current job, or NULL while the leader runs the event loop. */
+	/* The request that the leader thread is handling, or NULL while it runs the event loop. */
 	const struct job *leader_job;
 	pid_t leader;
 	uint64_t jobs_begun;
@@ -140,8 +144,8 @@ static struct job **find_job(struct server *server)
 }
 
 /*
- * Starts or wakes the standby thread. If the thread can't be started, other requests wait for the
- * current job, and the next job tries again.
+ * Starts or wakes the standby thread, which takes over the event loop if a request is slow. A
+ * failure to start the thread isn't fatal. Other requests then wait until the current one finishes.
  */
 static void alert_standby(struct server *server)
 {
@@ -153,7 +157,10 @@ static void alert_standby(struct server *server)
 	}
 }
 
-/* Runs a job with the lock released. Returns true if this thread is still the leader afterward. */
+/*
+ * Handles one request, releasing the server's lock meanwhile. Returns false if another thread took
+ * over the event loop during the request.
+ */
 static bool do_job(struct server *server, struct job **link)
 {
 	struct job *job = *link;
@@ -226,8 +233,8 @@ static void lower_priority(pid_t thread)
 }
 
 /*
- * Waits until this thread must take over as the leader, or until the server stops. The thread
- * sleeps while the server is idle.
+ * Waits until a slow request blocks the event loop, so that this thread must take over the loop.
+ * Also returns if the server is stopping.
  */
 static void stand_by(struct server *server)
 {
@@ -288,8 +295,8 @@ static void limit_memory(void)
 }
 
 /*
- * The first worker uses the caller's host. The others get their own hosts, which share its home
- * directory settings.
+ * Initializes the worker pool. Each worker needs its own struct host, which holds its database
+ * connection. The first worker uses 'host', and the others copy their settings from it.
  */
 static void init_workers(struct worker workers[WORKERS], struct host *host)
 {

@@ -111,8 +111,8 @@ static bool read_header(
 			    check, "Authorization header requires '%s' parameter.", part_names[i]);
 	}
 	/*
-	 * Handlers read the Region from the first Credential parameter, so that parameter must be
-	 * the one that is verified.
+	 * Reject a second Credential parameter. Handlers read the Region from the first one, so the
+	 * signature must be verified against that same parameter.
 	 */
 	return signature->parts[CREDENTIAL].text == credential + strlen("Credential=") ||
 	       refuse(check, "Authorization header must have only one 'Credential' parameter.");
@@ -194,8 +194,8 @@ static bool is_signed(const struct signature *signature, const char *header)
 }
 
 /*
- * Returns true if a header is listed twice. Duplicates are rejected because each one would enlarge
- * the canonical request by the header's whole value.
+ * Returns true if SignedHeaders lists a header twice. Duplicates are rejected, because repeating a
+ * long header could make the canonical request very large.
  */
 static bool has_duplicates(struct span list)
 {

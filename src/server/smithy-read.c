@@ -166,11 +166,14 @@ static bool next_child(struct reader *reader, struct token *parent, struct token
 	return next_token(reader, child) && !(parent->is_indefinite && child->kind == TOKEN_BREAK);
 }
 
-/* The first pass checks that the body is well formed, without allocating memory. */
+/*
+ * Decoding takes two passes. The functions below are the first pass, which checks that the CBOR is
+ * well formed. This pass allocates no memory.
+ */
 
 /*
- * Checks that a string or chunk is valid UTF-8 and contains no NUL. CBOR doesn't allow a character
- * to span chunks.
+ * Checks that a CBOR text string is valid UTF-8 and contains no NUL characters. Each chunk of an
+ * indefinite-length string is checked separately, because a character can't span chunks.
  */
 static bool check_text(struct reader *reader, const struct token *token)
 {
@@ -232,8 +235,8 @@ static bool skip(struct reader *reader, struct token *token, unsigned depth)
 }
 
 /*
- * The second pass builds the JSON tree. If one of its functions returns NULL without recording an
- * error, memory ran out.
+ * The functions below are the second decoding pass, which builds a JSON tree from the CBOR. If one
+ * of them returns NULL without recording an error, it ran out of memory.
  */
 
 static struct json *read_value(
@@ -327,8 +330,8 @@ static bool check_keys(struct reader *reader, size_t start, const struct json *m
 }
 
 /*
- * Reads an array or map. A container of the wrong type is returned empty, so that input_check()
- * reports the type error.
+ * Reads a CBOR array or map. If the API model expects a different type, skips the contents and
+ * returns an empty container. input_check() reports the type error later.
  */
 static struct json *read_container(
     struct reader *reader, struct token *token, const struct api_shape *shape)

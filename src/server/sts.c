@@ -64,7 +64,10 @@ bool other_service_matches(const struct request *request)
 	const struct call call = read_call(request);
 	struct call_target target;
 
-	/* A target that names a simulated service takes precedence over the credential scope. */
+	/*
+	 * If X-Amz-Target or the URL path names a simulated service, ignore the service name in the
+	 * signature's credential scope.
+	 */
 	if (protocol_find_target(request, &target) && target.service)
 		return false;
 	if (call.service[0] == '\0')

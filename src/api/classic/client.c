@@ -1,6 +1,6 @@
 /*
- * Implements the CloudHSM Classic operations on Luna clients. They only keep records, because the
- * command-line tools are what register a client with an appliance.
+ * Implements the CloudHSM Classic operations on Luna clients. These operations only store client
+ * records. To register a client with an HSM appliance, users run the command-line tools.
  */
 #include "api/classic/private.h"
 

@@ -98,7 +98,10 @@ static int write_partitions(const struct classic_call *call, const struct luna_g
 
 static int describe(struct classic_call *call)
 {
-	/* These lists are always empty, because the command-line tools change the HSMs directly. */
+	/*
+	 * These response fields are always empty, because no change to a partition group is ever
+	 * pending. The command-line tools apply each change directly to the HSMs.
+	 */
 	static const char *const pending_lists[] = {
 	    "HsmsLastActionFailed", "HsmsPendingDeletion", "HsmsPendingRegistration"};
 	struct luna_group group;

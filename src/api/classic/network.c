@@ -14,7 +14,10 @@
 
 #define ZONES 3U
 #define ZONE_SIZE (REGION_MAX + 2)
-/* Third octet of the IP addresses in the first zone. Clusters use 1 to 6. */
+/*
+ * Third octet of HSM IP addresses in the first Availability Zone. The value avoids 1 to 6, which
+ * cloudhsmv2 clusters use.
+ */
 #define FIRST_NETWORK 101U
 #define FIRST_HOST 4U
 #define LAST_HOST 254U
@@ -33,7 +36,10 @@ bool classic_has_region(const char *region)
 	return region_number(region) < ARRAY_LENGTH(regions);
 }
 
-/* Returns a subnet's zone index. Subnet IDs that end in a, b, or c map to zones a, b, and c. */
+/*
+ * Derives an Availability Zone index from the last hexadecimal digit of a subnet ID. The digits a,
+ * b, and c map to zones a, b, and c.
+ */
 static unsigned zone_of(const char *subnet)
 {
 	return ((unsigned)strtoul(subnet + strlen(subnet) - 1, NULL, 16) + 2) % ZONES;

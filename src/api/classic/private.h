@@ -39,7 +39,7 @@ struct classic_call {
 
 MUST_CHECK int classic_run(
     struct classic_call *call, enum luna_access access, int (*step)(struct classic_call *call));
-/* Defines an api_run_fn named run_<step>, which calls 'step' through classic_run(). */
+/* Defines the API handler run_<step>(), which calls the function 'step' in a transaction. */
 #define CLASSIC_OPERATION(step, access)                                                            \
 	static int run_##step(struct estate *estate, const struct json *input,                     \
 	    struct json_writer *answer, struct error *err)                                         \
@@ -87,8 +87,8 @@ MUST_CHECK int classic_search(
  */
 MUST_CHECK int classic_save(struct classic_call *call, const char *arn_member);
 /*
- * Writes the ARNs of the Region's resources to the response, as an array called 'name'. 'is_listed'
- * is an optional filter.
+ * Writes the ARNs of the Region's resources to the response, as an array called 'name'. If the
+ * is_listed() callback isn't NULL, it selects which resources to include.
  */
 MUST_CHECK int classic_list(struct classic_call *call, enum luna_kind kind, const char *name,
     bool (*is_listed)(const struct classic_call *call));
@@ -141,7 +141,8 @@ MUST_CHECK int classic_configure_network(struct classic_call *call);
 MUST_CHECK int classic_list_zones(struct classic_call *call);
 
 /*
- * Loads the high-availability partition group with this ARN, and reads its Luna group into *group.
+ * Loads the high-availability partition group that has this ARN. Returns the group's label and
+ * member partitions in *group.
  */
 
 MUST_CHECK int classic_find_group(

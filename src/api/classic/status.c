@@ -1,6 +1,6 @@
 /*
- * Computes the status of a CloudHSM Classic HSM from the simulated clock and the state of its
- * appliance. Also implements DescribeHsm and ListHsms.
+ * Implements the DescribeHsm and ListHsms operations of CloudHSM Classic. An HSM's status is
+ * computed from the current simulated time and the state of the underlying Luna appliance.
  */
 #include "api/classic/private.h"
 

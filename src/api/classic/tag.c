@@ -6,7 +6,10 @@
 
 #define CLASSIC_TAGS_MAX 50
 
-/* Loads the HSM that the request names, and points *tags to the tag object inside its record. */
+/*
+ * Loads the HSM specified by the request's ResourceArn. Sets *tags to the JSON object that contains
+ * the HSM's tags.
+ */
 static int find_tags(struct classic_call *call, struct json **tags)
 {
 	const char *arn = input_text(call->input, "ResourceArn");

@@ -102,8 +102,8 @@ static int untag_resource(struct estate *estate, const struct json *input,
 }
 
 /*
- * The resource policy operations. AWS's API model marks their fields as optional, but localhsm
- * requires them because the operations can't work without them.
+ * Request fields for the resource policy operations. AWS's API model marks these fields as
+ * optional. localhsm requires them, because the operations can't work without them.
  */
 
 static const char arn_help[] =

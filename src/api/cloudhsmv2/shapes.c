@@ -78,7 +78,8 @@ static int copy_tag_field(
 	const size_t len = strlen(value);
 
 	/*
-	 * Invalid UTF-8 could pass the character limit and still not fit, so also limit the bytes.
+	 * Check the length in bytes as well as in characters. Otherwise, invalid UTF-8 could pass
+	 * validation but be too long for the buffer.
 	 */
 	validate_length(
 	    &validation, &subject, len > 4 * max ? len : utf8_count(value, len), 0, max);
@@ -95,7 +96,7 @@ int input_tags(const struct json *input, struct tag **tags, size_t *count, struc
 
 	if (!list)
 		return 0;
-	/* Reject an empty list here, because the estate functions treat it like a missing list. */
+	/* Reject an empty TagList here, because later code can't tell it from a missing TagList. */
 	if (json_count(list) == 0) {
 		struct validation validation = {BYTES_INIT};
 

@@ -31,7 +31,10 @@ static int begin(
 	return rc == 0 ? kms_check_state(key, KMS_MODIFY, err) : rc;
 }
 
-/* Rejects names that start with alias/aws/. AWS checks the target key before it checks this. */
+/*
+ * Rejects alias names that start with the reserved prefix alias/aws/. To match AWS's order of
+ * errors, call this after validating the alias's target key.
+ */
 static int check_not_reserved(const char *name, struct error *err)
 {
 	if (!kms_alias_is_reserved(name))
@@ -41,8 +44,8 @@ static int check_not_reserved(const char *name, struct error *err)
 }
 
 /*
- * Rejects a reserved name in UpdateAlias or DeleteAlias. The message is marked as unconfirmed,
- * because no recorded AWS response covers these two operations.
+ * Rejects a reserved alias name in UpdateAlias or DeleteAlias. AWS's error message for these two
+ * operations isn't known, so localhsm's message is flagged as an assumption.
  */
 static int check_changeable(const char *name, struct error *err)
 {
@@ -96,8 +99,8 @@ static int delete_alias(struct estate *estate, const struct json *input,
 /* The ListAliases operation. */
 
 /*
- * Predefined aliases that don't have a key yet aren't stored in the database. Their pagination
- * markers start at this value, so that they are listed after all stored aliases.
+ * First pagination marker for predefined aliases (alias/aws/...) that aren't in the database yet.
+ * The value is large so that ListAliases returns them after all stored aliases.
  */
 #define PREDEFINED_START (INT64_C(1) << 60)
 
@@ -128,8 +131,8 @@ static int put_alias(struct store *store, const struct kms_alias *alias, struct 
 }
 
 /*
- * Fills the rest of the page with up to 'remaining' predefined aliases that have no key yet. If
- * more aliases follow, sets *last to the marker for the next page.
+ * Writes up to 'remaining' predefined aliases (alias/aws/...) to a ListAliases response. Only
+ * aliases that have no key yet are written. If there is another page, sets *last to its marker.
  */
 static int put_predefined(struct estate *estate, int64_t after, uint64_t remaining,
     struct json_writer *answer, int64_t *last, struct error *err)

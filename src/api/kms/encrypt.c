@@ -87,7 +87,10 @@ static const char *algorithm_of(const struct json *input, const char *member)
 	return name ? name : "SYMMETRIC_DEFAULT";
 }
 
-/* Names the request fields for one encryption or decryption step. ReEncrypt has two such steps. */
+/*
+ * Names of the request fields for an encryption or a decryption. ReEncrypt uses two sets of names,
+ * one to decrypt and one to encrypt.
+ */
 struct step_fields {
 	const char *operation, *key, *context, *algorithm;
 };
@@ -109,7 +112,7 @@ static int encrypt_for(struct estate *estate, const struct json *input,
 	rc = kms_open_key(estate, input_text(input, fields->key), &use, key, &material, err);
 	if (rc == 0)
 		rc = refuse_context(context, key, err);
-	/* 'plain' is NULL in a ReEncrypt dry run that ignores the ciphertext. */
+	/* A ReEncrypt dry run with IGNORE_CIPHERTEXT has no plaintext, so 'plain' can be NULL. */
 	if (rc == 0 && plain)
 		rc = key->spec == KMS_SYMMETRIC_DEFAULT
 			 ? kms_encrypt_blob(estate, key, &material, context, plain, blob, err)
@@ -143,8 +146,8 @@ static int decrypt_rsa(struct estate *estate, const struct json *input,
 }
 
 /*
- * Finds the key that the request names, and returns its row number in *number. The caller compares
- * that number with the key that encrypted the blob.
+ * Looks up the KMS key specified in a decryption request, and sets *number to the key's database
+ * row ID. The caller uses the row ID to check that this key encrypted the ciphertext.
  */
 static int find_named(struct estate *estate, const char *name, const struct step_fields *fields,
     const struct secret *blob, int64_t *number, struct error *err)
@@ -156,7 +159,8 @@ static int find_named(struct estate *estate, const char *name, const struct step
 		return rc;
 	*number = named.number;
 	/*
-	 * Skip this check for a well-formed blob, because IncorrectKeyException takes precedence.
+	 * Skip the key usage check for a ciphertext from a symmetric key. In that case, specifying
+	 * the wrong key must cause IncorrectKeyException instead.
 	 */
 	if (!kms_is_blob(blob))
 		rc = kms_check_usage(&named, KMS_ENCRYPT_DECRYPT, fields->operation, err);
@@ -193,7 +197,10 @@ static int decrypt_symmetric(struct estate *estate, const struct json *input,
 	return rc;
 }
 
-/* IGNORE_CIPHERTEXT is the only modifier, and it applies only to a dry run. */
+/*
+ * Returns true if the request is a dry run with IGNORE_CIPHERTEXT. Any entry in DryRunModifiers
+ * counts, because IGNORE_CIPHERTEXT is the only valid value.
+ */
 static bool ignores_ciphertext(const struct json *input)
 {
 	return input_flag(input, "DryRun") && json_first(input_value(input, "DryRunModifiers"));
@@ -244,8 +251,8 @@ static int decrypt_for(struct estate *estate, const struct json *input,
 }
 
 /*
- * Writes the key material ID for a symmetric key. Other keys have only one version of their key
- * material.
+ * Writes the ID of the key material to the response, for symmetric encryption keys only. Other keys
+ * don't need the ID, because their material is never rotated.
  */
 static void put_material(struct json_writer *answer, const char *member, const struct kms_key *key)
 {

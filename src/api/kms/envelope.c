@@ -40,7 +40,10 @@ static void prepend(struct prefix *prefix, const unsigned char *data, size_t len
 	memcpy(prefix->buffer + PREFIX_MAX - prefix->len, data, len);
 }
 
-/* Wraps the current prefix and the content in a DER element, by prepending a tag and a length. */
+/*
+ * Prepends a DER tag and length to 'prefix'. The length covers the bytes already in 'prefix' and
+ * the content that will follow them.
+ */
 static void wrap_in_element(struct prefix *prefix, unsigned char tag)
 {
 	size_t len = prefix->len + prefix->content_len;
@@ -94,7 +97,10 @@ bool envelope_read(const unsigned char *data, size_t len, struct envelope *envel
 	size_t content_len = len > PREFIX_MAX ? len - PREFIX_MAX : 0;
 	struct prefix prefix;
 
-	/* Search for the content length. At most one value produces an envelope of 'len' bytes. */
+	/*
+	 * Find the content length for which the DER envelope is 'len' bytes long. There is at most
+	 * one such length.
+	 */
 	while (envelope_len(content_len) < len)
 		content_len++;
 	make_prefix(&prefix, zero_iv, content_len);

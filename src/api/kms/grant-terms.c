@@ -9,7 +9,8 @@
 #include <string.h>
 
 #define CONTEXT_PAIRS_MAX 8
-#define CONTEXT_VALUE_MAX 384 /* Maximum length of a value, in characters. */
+/* Maximum number of characters in an encryption context value in a grant constraint. */
+#define CONTEXT_VALUE_MAX 384
 
 static const char *const context_constraints[] = {
     "EncryptionContextSubset", "EncryptionContextEquals"};
@@ -83,8 +84,8 @@ static bool key_supports(const struct kms_key *key, const char *operation)
 	    {"VerifyMac", KMS_GENERATE_VERIFY_MAC},
 	    {"DeriveSharedSecret", KMS_KEY_AGREEMENT},
 	    /*
-	     * No simulated key supports these operations, so KMS_USAGES is used as a value that
-	     * never matches.
+	     * No simulated key supports these two operations. KMS_USAGES isn't a real key usage, so
+	     * it never matches a key.
 	     */
 	    {"Encapsulate", KMS_USAGES},
 	    {"Decapsulate", KMS_USAGES},

@@ -1,7 +1,8 @@
 /*
- * Creates and parses grant tokens. A token is the base64 encoding of "grant " followed by the grant
- * ID. Only RetireGrant parses tokens, because KMS ignores them when the caller has access without a
- * grant.
+ * Creates and parses KMS grant tokens. A token is the base64 encoding of the string "grant <ID>".
+ *
+ * Only RetireGrant parses tokens. Other operations ignore them, as AWS does when the caller already
+ * has permission.
  */
 #include "api/kms/private.h"
 

@@ -115,8 +115,8 @@ static void append_sorted(const char *name, const struct json *value, struct byt
 }
 
 /*
- * Serializes the grant's terms in a canonical order, so that duplicate named grants can be
- * detected.
+ * Serializes the fields of a CreateGrant request in a canonical order. The result is used to detect
+ * a request that duplicates an existing named grant.
  */
 static int write_identity(const struct json *input, struct bytes *identity, struct error *err)
 {

@@ -1,7 +1,9 @@
 /*
- * Imported key material. GetParametersForImport returns an RSA public key and an import token,
- * which contains the encrypted private key. Nothing is stored for a token. As on AWS, it can be
- * used any number of times until it expires.
+ * Implements the KMS operations that import and delete key material.
+ *
+ * GetParametersForImport returns an RSA public key and an import token. The token contains the
+ * matching private key in encrypted form, so localhsm doesn't need to store either key. As on AWS,
+ * a token can be used any number of times until it expires.
  */
 #include "api/kms/private.h"
 
@@ -217,8 +219,8 @@ static int check_material(struct kms_key *key, struct secret *material, struct e
 }
 
 /*
- * Determines whether the request imports new key material. If ImportType is omitted, the material
- * is new only if the key has never had any.
+ * Sets *is_new to true if the request imports new key material, or to false if it reimports earlier
+ * material. If ImportType is omitted, only the key's first import counts as new.
  */
 static int read_type(
     const struct json *input, const struct kms_key *key, bool *is_new, struct error *err)
@@ -294,8 +296,8 @@ static int refuse_duplicate_material(const struct kms_key *key, const char *id, 
 }
 
 /*
- * Loads the existing row for this key material ID, or prepares a new row. Returns an error if the
- * request's ImportType or KeyMaterialId doesn't match.
+ * Loads the database row for the key material with this ID, or prepares a new row. Returns an error
+ * if the material is inconsistent with the request's ImportType or KeyMaterialId.
  */
 static int find_row(struct store *store, const struct json *input, const struct kms_key *key,
     const char *id, struct kms_material *row, struct error *err)
@@ -334,7 +336,10 @@ static int check_importable(const struct kms_key *key, struct error *err)
 
 /* Key material from an import request, after it has been unwrapped and validated. */
 struct unwrapped_material {
-	/* The target key. For a key pair, it includes the public key derived from the material. */
+	/*
+	 * The KMS key that will receive the material. For a key pair, this struct also contains the
+	 * public key, which is derived from the imported private key.
+	 */
 	struct kms_key key;
 	struct secret material;
 };

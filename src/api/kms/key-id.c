@@ -10,7 +10,7 @@
 #include <string.h>
 
 struct declared_id {
-	char id[KMS_KEY_ID_LEN + 1]; /* Empty if no key ID has been declared. */
+	char id[KMS_KEY_ID_LEN + 1]; /* ID for CreateKey to use, or "" to use a random ID. */
 };
 
 static void declared_id_done(void *state UNUSED)

@@ -28,8 +28,8 @@ struct link {
 	char id[KMS_STORE_ID_LEN + 1];
 	char *anchor; /* The cluster's CA certificate. */
 	/*
-	 * Encrypted password that was used to log in. It changes whenever the key store is
-	 * connected.
+	 * The encrypted kmsuser password that was used to log in. The password changes each time
+	 * the key store is connected, so an old value shows that this login is out of date.
 	 */
 	struct bytes password;
 	struct config *config;
@@ -138,7 +138,10 @@ static int configure(
 		rc = config_new("/", &link->config, err);
 	if (rc == 0)
 		rc = config_set_cluster(link->config, row->cluster_id, addresses, count, err);
-	/* Turn off the key availability check, because KMS needs only one HSM to use a key. */
+	/*
+	 * By default, the CloudHSM client uses a key only if two HSMs have it. Turn off this check,
+	 * because KMS needs only one HSM.
+	 */
 	if (rc == 0)
 		rc = config_set_option_flag(
 		    link->config, 0, "disable_key_availability_check", true, err);
@@ -217,8 +220,8 @@ static int check_user(struct connection *connection, char error[48], struct erro
 }
 
 /*
- * Sets 'error' to USER_LOGGED_IN if kmsuser is already logged in, because KMS needs exclusive use
- * of that user.
+ * Sets 'error' to USER_LOGGED_IN if kmsuser is already logged in to the cluster. KMS requires
+ * exclusive use of that user.
  */
 static int check_logins(
     struct store *store, const struct key_store *row, char error[48], struct error *err)
@@ -278,7 +281,7 @@ int key_store_connect(
 	int rc = open_link(estate, row, &link, &reason);
 	bool is_connected = rc == 0;
 
-	/* Discard any cached login, which another process may have ended. */
+	/* Discard the cached connection, because another process may have logged kmsuser out. */
 	key_store_disconnect(estate, row->id);
 	error[0] = '\0';
 	if (rc == 0)
@@ -299,8 +302,9 @@ int key_store_connect(
 	if (link)
 		link_free(link);
 	/*
-	 * Return local failures, such as write errors, so that the caller rolls back. They don't
-	 * indicate a problem with the cluster, and the password may already have changed.
+	 * A cluster problem is reported in 'error', and the function returns 0. A local failure,
+	 * such as a failed database write, returns an error code so that the caller rolls back any
+	 * password change.
 	 */
 	if (rc == 0 || !is_connected || !error_is_fault((enum error_code)rc))
 		return 0;
@@ -309,8 +313,8 @@ int key_store_connect(
 }
 
 /*
- * Returns true for local failures, such as a busy or corrupt database. These are reported as
- * internal errors, which clients retry, and not as an invalid key state.
+ * Returns true if the error is in localhsm itself, such as a busy or corrupt database. Such errors
+ * are reported as internal errors, so that AWS clients retry the request.
  */
 static bool is_local_fault(enum error_code code)
 {
@@ -318,8 +322,8 @@ static bool is_local_fault(enum error_code code)
 }
 
 /*
- * Converts a cluster error into the KMSInvalidStateException for an unavailable key. Local failures
- * are returned unchanged.
+ * Converts an error from the CloudHSM cluster into a KMSInvalidStateException, which says that the
+ * key is unavailable. Errors in localhsm itself, such as a busy database, are returned unchanged.
  */
 static int refuse(const struct kms_key *key, struct error *err)
 {
@@ -331,7 +335,10 @@ static int refuse(const struct kms_key *key, struct error *err)
 	return error_raisef(err, ERR_KMS_STATE, "%s is unavailable: %s", arn, err->text);
 }
 
-/* Returns true if another process has reconnected the key store since this link was created. */
+/*
+ * Returns true if a cached connection is out of date. This happens when another process reconnects
+ * the key store, which changes the kmsuser password.
+ */
 static bool is_stale(const struct link *link, const struct key_store *row)
 {
 	return link->password.len != row->password.len ||
@@ -340,8 +347,8 @@ static bool is_stale(const struct link *link, const struct key_store *row)
 }
 
 /*
- * Gets a logged-in connection to the key store's cluster. Logs in if there is no valid cached
- * login, for example because another process connected the key store.
+ * Gets a logged-in connection to the key store's cluster. Reuses the cached connection if it is
+ * still valid, and otherwise logs in again.
  */
 static int get_connection(struct estate *estate, const struct key_store *row,
     struct connection **connection, struct error *err)

@@ -62,9 +62,12 @@ static const struct api_member create_members[] = {
 };
 
 /*
- * Checks a new key store against the existing ones. A cluster and its clones can have only one key
- * store, because each key store would change the kmsuser password. If a disconnected key store has
- * the same name and cluster, its ID is copied to 'same'.
+ * Checks that a new custom key store doesn't conflict with an existing one. A cluster and its
+ * clones can have only one key store between them, because each key store changes the kmsuser
+ * password.
+ *
+ * A disconnected key store with the same name and cluster isn't a conflict. Its ID is returned in
+ * same->id.
  */
 static int check_existing_stores(struct estate *estate, const char *name,
     const struct cluster_row *cluster, struct key_store *same, struct error *err)
@@ -227,8 +230,8 @@ static int refuse_state(const struct key_store *row, struct error *err)
 }
 
 /*
- * Connects a disconnected key store. 'context' points to a bool that is set if a login is
- * attempted.
+ * Connects a custom key store that is disconnected. 'context' points to a bool, which is set to
+ * true if this function tries to log in to the cluster.
  */
 static int connect_row(
     struct estate *estate, struct key_store *row, void *context, struct error *err)
@@ -251,7 +254,10 @@ static int connect_store(struct estate *estate, const struct json *input,
 	bool tried_login = false;
 	int rc = key_store_change(estate, id, connect_row, &tried_login, err);
 
-	/* The rollback also undid the login, so discard the cached connection. */
+	/*
+	 * On failure, the transaction is rolled back, including the login to the cluster. The
+	 * cached connection is then invalid, so discard it.
+	 */
 	if (rc != 0 && tried_login)
 		key_store_disconnect(estate, id);
 	return rc;

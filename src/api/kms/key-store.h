@@ -35,13 +35,16 @@ MUST_CHECK int key_store_find_cluster(
 MUST_CHECK int key_store_check_anchor(
     const char *given, const struct cluster_row *cluster, struct error *err);
 /*
- * Checks that the key store can move to 'cluster', which must share a backup history with its
- * current cluster.
+ * Checks that a custom key store can be moved to 'cluster'. As on AWS, the new cluster must share a
+ * backup history with the current cluster.
  */
 MUST_CHECK int key_store_check_relation(struct estate *estate, const struct key_store *row,
     const struct cluster_row *cluster, struct error *err);
 
-/* Key store access (key-store-row.c). These functions start their own transactions. */
+/*
+ * Functions that load and update custom key stores (key-store-row.c). Each function starts its own
+ * transaction.
+ */
 
 /* Calls key_store_find() in a read transaction. The caller must free *row, even on failure. */
 MUST_CHECK int key_store_read(
@@ -49,37 +52,37 @@ MUST_CHECK int key_store_read(
 typedef int key_store_change_fn(
     struct estate *estate, struct key_store *row, void *context, struct error *err);
 /*
- * Loads a key store and calls change() on it. The changes to KMS and to the cluster are committed
- * atomically. If the caller has already called estate_bundle_begin(), the caller must roll back on
- * failure.
+ * Loads a custom key store and passes it to the change() callback. All changes to KMS and to the
+ * cluster are committed in one transaction. If the caller has already started a transaction with
+ * estate_bundle_begin(), the caller must roll it back on failure.
  */
 MUST_CHECK int key_store_change(struct estate *estate, const char *id, key_store_change_fn *change,
     void *context, struct error *err);
 
 /*
- * Operations on the key store's cluster (key-store-link.c). Call these functions outside a
- * transaction. They log in to the cluster when needed, and cache the login in the estate handle.
+ * Functions that access a custom key store's cluster (key-store-link.c). Call them outside a
+ * transaction. They log in to the cluster when needed, and cache the connection for later calls.
  */
 
 /*
- * Logs in as kmsuser, changes that user's password, and saves the new password in 'row'. If the
- * connection fails, returns 0 and sets 'error' to a KMS ConnectionErrorCode. If it succeeds,
- * 'error' is empty.
+ * Logs in to the cluster as kmsuser, changes that user's password, and saves the new password in
+ * 'row'. On success, 'error' is empty. If the connection fails, the function still returns 0, but
+ * sets 'error' to a KMS ConnectionErrorCode.
  */
 MUST_CHECK int key_store_connect(
     struct estate *estate, struct key_store *row, char error[48], struct error *err);
 /* Logs this process out of the key store's cluster, if it is logged in. */
 void key_store_disconnect(struct estate *estate, const char *id);
-/*
- * Ends the kmsuser logins that other processes, such as a server, have for a connected key store.
- */
+/* Logs kmsuser out of the key store's cluster in all processes, including any running server. */
 MUST_CHECK int key_store_end_logins(
     struct estate *estate, const struct key_store *row, struct error *err);
 /*
- * Logs in to the key store's cluster before 'key' is generated, unless this process is already
- * logged in. Raises CustomKeyStoreInvalidStateException if the key store is disconnected. Other
- * cluster failures raise KMSInvalidStateException, or CustomKeyStoreInvalidStateException if 'key'
- * is NULL.
+ * Logs in to a custom key store's cluster, unless this process is already logged in. 'key' is the
+ * KMS key that is about to be created, or NULL.
+ *
+ * Raises CustomKeyStoreInvalidStateException if the key store is disconnected. If the login fails,
+ * raises KMSInvalidStateException when there is a key, and CustomKeyStoreInvalidStateException when
+ * there isn't.
  */
 MUST_CHECK int key_store_login(
     struct estate *estate, const char *id, const struct kms_key *key, struct error *err);

@@ -180,7 +180,10 @@ static int create_key(
 	struct kms_key *key = &creation.key;
 	int rc = read_key(estate, input, key, err);
 
-	/* Key generation is slow, so do it before the write transaction blocks other processes. */
+	/*
+	 * Key generation is slow, so do it before starting the write transaction, which blocks
+	 * other processes.
+	 */
 	if (rc == 0 && key->origin == KMS_ORIGIN_AWS_KMS)
 		rc = kms_generate(
 		    estate_store(estate), key->spec, &creation.material, &key->public_key, err);
@@ -204,8 +207,8 @@ static const struct api_member describe_members[] = {
 
 /*
  * Creates the AWS managed key for a predefined alias, unless another process has just created it.
- * The creation is rolled back if 'name' still can't be resolved, for example because it is an ARN
- * in another account.
+ * 'name' is the KeyId from the request. If 'name' doesn't refer to the new key (for example, it is
+ * an ARN in another account), the transaction is rolled back.
  */
 static int create_managed_key(
     struct estate *estate, const char *name, const char *alias, struct error *err)

@@ -46,8 +46,8 @@ void kms_put_expiry(
 }
 
 /*
- * Writes the ValidTo date of imported key material, and sets *model to its ExpirationModel. *model
- * is unchanged if the key has no material.
+ * Writes the ValidTo field if the key's imported material expires. Sets *model to the value for the
+ * ExpirationModel field. Does nothing if the key has no material.
  */
 static int put_expiry(struct json_writer *answer, struct store *store, const struct kms_key *key,
     const char **model, struct error *err)

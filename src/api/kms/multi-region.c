@@ -17,8 +17,8 @@ static const struct api_shape region_name = {.type = JSON_STRING,
     .regex = "^([a-z]+-){2,3}[0-9]+$"};
 
 /*
- * Gets the estate handle for another Region in the same AWS partition. The caller must not free
- * *other.
+ * Sets *other to a handle for the simulated account in another Region. The Region must be in the
+ * same AWS partition. The caller must not free the handle.
  */
 static int find_region(
     struct estate *estate, const char *region, struct estate **other, struct error *err)
@@ -69,7 +69,7 @@ static int begin(struct estate *estate, const struct json *input, enum kms_actio
  * Describes the internal call that KMS makes in the other Region, for that Region's CloudTrail log.
  */
 struct remote_call {
-	struct estate *estate; /* Handle for the other Region. It isn't owned by this struct. */
+	struct estate *estate; /* Borrowed handle for the simulated account in the other Region. */
 	struct json_writer input, answer;
 };
 
@@ -88,7 +88,10 @@ static struct json *take_object(struct json_writer *writer)
 	return json_writer_take(writer);
 }
 
-/* Logs the call if 'rc' is 0, frees the call, and returns 'rc'. No transaction may be open. */
+/*
+ * Adds a cross-Region call to the other Region's CloudTrail log if 'rc' is 0. Always frees the
+ * contents of 'call' and returns 'rc'. Call this outside a transaction.
+ */
 static int remote_call_end(struct remote_call *call, const char *operation, int rc)
 {
 	static const struct api_caller caller = {

@@ -25,7 +25,10 @@ static inline const struct json *policy_next(const struct json *list, const stru
 	return at == list ? NULL : json_next(at);
 }
 
-/* Describes a future PutKeyPolicy call that the new policy must still allow. */
+/*
+ * A hypothetical PutKeyPolicy request from the current caller. The lockout safety check tests
+ * whether a new key policy would allow this request.
+ */
 struct policy_request {
 	const char *region, *account, *key_arn;
 	char root_arn[ARN_IAM_SIZE];
@@ -33,16 +36,16 @@ struct policy_request {
 };
 
 /*
- * Checks the policy's syntax, and checks that its principals are in the Region's AWS partition.
- * Returns ERR_KMS_POLICY if the policy is invalid.
+ * Checks the syntax of a key policy. Also checks that each principal's ARN is in the same AWS
+ * partition as the key. Returns ERR_KMS_POLICY if the policy is invalid.
  */
 MUST_CHECK int policy_check_form(
     const struct json *policy, const struct policy_request *request, struct error *err);
 
 /*
- * Returns true if the policy lets the caller change it later. The policy must have passed
- * policy_check_form(). By default, conditions that can't be evaluated are resolved in the caller's
- * favor.
+ * Returns true if a key policy allows the caller to call PutKeyPolicy. The policy must have passed
+ * policy_check_form(). By default, a condition that localhsm can't evaluate is assumed not to block
+ * the caller.
  */
 bool policy_allows_change(const struct json *policy, const struct policy_request *request);
 

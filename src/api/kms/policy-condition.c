@@ -33,8 +33,9 @@ bool policy_matches(const char *pattern, const char *text, bool ignores_case)
 }
 
 /*
- * OTHER covers numeric, date, IP address, and binary comparisons. These aren't evaluated, because
- * none of the simulated condition keys has such a value.
+ * Types of IAM condition operators. OTHER stands for the numeric, date, IP address, and binary
+ * operators. localhsm doesn't evaluate those, because it simulates no condition keys of those
+ * types.
  */
 enum comparison { EQUAL, EQUAL_ANY_CASE, LIKE, IS_NULL, OTHER };
 
@@ -113,8 +114,8 @@ bool policy_is_operator(const char *name)
 }
 
 /*
- * Looks up a condition key. Returns false if its value would depend on a real AWS account. Sets
- * *value to NULL if the key is known to be absent from the request.
+ * Sets *value to the value of an IAM condition key, or to NULL if the request wouldn't contain that
+ * key. Returns false if localhsm can't determine the value.
  */
 static bool look_up(const char *key, const struct policy_request *request, const char **value)
 {
@@ -164,7 +165,7 @@ static enum truth compare(enum comparison comparison, const struct json *given, 
 
 	if (json_type_of(given) == JSON_BOOL)
 		text = json_bool(given) ? "true" : "false";
-	/* Numbers and strings that contain policy variables can't be evaluated. */
+	/* localhsm can't evaluate a number, or a string that contains a policy variable. */
 	if (!text || strstr(text, "${"))
 		return TRUTH_UNKNOWN;
 	switch (comparison) {

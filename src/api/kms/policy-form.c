@@ -63,8 +63,8 @@ static bool is_principal(const char *kind, const char *text, const struct policy
 		return false;
 	if (strcmp(kind, "AWS") == 0)
 		/*
-		 * Always accept the caller's own ARN, because the moto emulator uses an ARN format
-		 * that IAM doesn't.
+		 * Always accept the caller's own ARN. It may come from the moto AWS emulator, whose
+		 * ARNs don't always follow IAM's format.
 		 */
 		return is_identity(text, request->region) || strcmp(text, request->caller.arn) == 0;
 	if (strcmp(kind, "Service") == 0)
@@ -172,7 +172,7 @@ static const char *const versions[] = {"2012-10-17", "2008-10-17", NULL};
 static const struct json_field policy_fields[] = {
     {"Version", JSON_STRING, 0, JSON_NOWHERE, .words = versions},
     {"Id", JSON_STRING, 0, JSON_NOWHERE},
-    /* This is the only field that is stored, so its offset is 0. */
+    /* Statement is the only field whose value is returned, so its output offset is 0. */
     {"Statement", JSON_ARRAY, JSON_REQUIRED | JSON_ANY_TYPE, 0},
 };
 

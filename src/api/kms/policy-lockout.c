@@ -1,7 +1,7 @@
 /*
- * Implements the policy lockout safety check, which tests whether a key policy lets the caller
- * replace it later. The caller is assumed to be an administrator, who has every permission that the
- * policy grants to the account.
+ * Implements the KMS policy lockout safety check. The check verifies that a new key policy still
+ * allows the caller to call PutKeyPolicy. The caller is assumed to be an administrator, who has
+ * every permission that the policy grants to the account.
  */
 #include "api/kms/policy-check.h"
 
@@ -27,8 +27,8 @@ static bool names_caller(const struct json *principals, const struct identity *c
 	    any_matches(principals, caller->principal, false))
 		return true;
 	/*
-	 * Role names are unique within an account, so a role with an unknown path can match by
-	 * name.
+	 * If the path of the caller's IAM role is unknown, match the role by name only. This is
+	 * safe because role names are unique within an account.
 	 */
 	(void)snprintf(in_any_path, sizeof(in_any_path), "arn:*:iam::%s:role/*/%s", caller->account,
 	    caller->name);
@@ -48,7 +48,10 @@ static bool covers_principal(const struct json *statement, const struct policy_r
 	    json_string(principals) ? principals : json_member(principals, "AWS");
 	bool has_caller = names_caller(list, &request->caller);
 
-	/* Listing an account in NotPrincipal doesn't exclude that account's users. */
+	/*
+	 * NotPrincipal exempts the caller only if it lists the caller. Listing the caller's account
+	 * isn't enough.
+	 */
 	if (!named)
 		return !has_caller;
 	return has_caller || any_matches(list, request->root_arn, false) ||

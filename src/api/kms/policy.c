@@ -63,8 +63,8 @@ static bool is_latin1(const char *text)
 }
 
 /*
- * Runs the policy checks that AWS performs. Failures are errors only in strict mode, because
- * earlier localhsm releases accepted such policies.
+ * Validates a key policy as AWS does. Earlier localhsm releases accepted invalid policies, so a
+ * failure here rejects the request only if the 'strict' setting is on.
  */
 static int check_as_aws(struct estate *estate, const struct json *input, const struct json *policy,
     const struct kms_key *key, struct error *err)

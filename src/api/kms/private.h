@@ -41,8 +41,8 @@ extern const struct api_group kms_key_operations, kms_change_operations, kms_imp
  */
 int kms_refuse_unsimulated(const char *feature, struct error *err);
 /*
- * Converts ERR_LIBRARY, which means that OpenSSL doesn't support an algorithm, into
- * UnsupportedOperationException. Returns any other code unchanged.
+ * If 'rc' is ERR_LIBRARY (OpenSSL doesn't support the algorithm), raises
+ * UnsupportedOperationException instead. Otherwise, returns 'rc' unchanged.
  */
 int kms_map_library_error(int rc, struct error *err);
 
@@ -91,9 +91,9 @@ struct kms_use {
 	const char *algorithm;
 };
 /*
- * Loads a key in its own transaction, and checks that its usage, state, and algorithm allow the
- * intended use. Also decrypts the key material, unless 'material' is NULL or the key is in a custom
- * key store.
+ * Loads a key in a separate transaction, and checks that it can be used as 'use' describes. Also
+ * decrypts the key material into 'material', unless that argument is NULL. For a key in a custom
+ * key store, no material is returned.
  */
 MUST_CHECK int kms_open_key(struct estate *estate, const char *name, const struct kms_use *use,
     struct kms_key *key, struct secret *material, struct error *err);
@@ -123,7 +123,7 @@ MUST_CHECK int kms_end(struct estate *estate, int rc, struct kms_key *key, struc
 
 /* Response output (metadata.c). */
 
-/* Writes a date, given a monotonic timestamp from store_stamp(). */
+/* Converts a monotonic timestamp to a date, and writes the date to the response. */
 void kms_put_time(
     struct json_writer *answer, const char *name, struct store *store, int64_t monotonic);
 void kms_put_arn(struct json_writer *answer, const char *name, const struct kms_key *key);
@@ -196,13 +196,13 @@ MUST_CHECK int kms_check_grant(const struct json *input, struct error *err);
 MUST_CHECK int kms_check_grant_for_key(
     const struct json *input, const struct kms_key *key, struct error *err);
 /*
- * In strict mode, raises InvalidArnException if a grant's principal is malformed. Does nothing if
- * 'principal' is NULL.
+ * Raises InvalidArnException if a grant's principal is malformed and the 'strict' setting is on.
+ * Does nothing if 'principal' is NULL.
  */
 MUST_CHECK int kms_check_principal(const char *principal, struct error *err);
 /*
- * Raises ValidationException if the request has both fields. If 'is_required' is set, also raises
- * it if the request has neither.
+ * Raises ValidationException if the request has both of the fields 'first' and 'second'. If
+ * 'is_required' is true, the request must have exactly one of them.
  */
 MUST_CHECK int kms_check_either(const struct json *input, const char *first, const char *second,
     bool is_required, struct error *err);
@@ -214,15 +214,15 @@ MUST_CHECK int kms_put_tags(
     struct store *store, const struct kms_key *key, const struct json *tags, struct error *err);
 extern const struct api_shape kms_tags;
 
-/* Replaces the ID of a new key with the ID from api_kms_declare_key_id(), if one was declared. */
+/* Replaces a new key's random ID with the ID passed to api_kms_declare_key_id(), if any. */
 MUST_CHECK int kms_apply_declared_id(struct estate *estate, struct kms_key *key, struct error *err);
 
 /* Key policies (policy.c). */
 
 /*
- * Validates the request's Policy field, if present. The lockout check is skipped if the request
- * sets BypassPolicyLockoutSafetyCheck. 'key' is the key that will receive the policy, and only its
- * Region, account, and ID are used.
+ * Validates the request's Policy field, if present. This includes the lockout safety check, unless
+ * the request sets BypassPolicyLockoutSafetyCheck. Only the Region, account, and ID fields of 'key'
+ * need to be set.
  */
 MUST_CHECK int kms_check_policy(
     struct estate *estate, const struct json *input, const struct kms_key *key, struct error *err);

@@ -44,8 +44,8 @@ static int check_spec(const struct kms_key *key, struct error *err)
 enum request { TURN_OFF, TURN_ON, ROTATE_NOW };
 
 /*
- * Checks whether a rotation request is allowed, in the same order as AWS. Replica keys are
- * rejected, because they inherit rotation from their primary key.
+ * Checks whether the key allows a rotation request. The checks run in the same order as on AWS.
+ * Replica keys are rejected, because their primary key controls their rotation.
  */
 static int check_rotation(const struct kms_key *key, enum request request, struct error *err)
 {
@@ -96,8 +96,8 @@ static int disable_rotation(struct estate *estate, const struct json *input,
 }
 
 /*
- * Checks whether GetKeyRotationStatus accepts the key. It accepts key pairs that KMS generated,
- * even though they can't be rotated.
+ * Checks that GetKeyRotationStatus can be called on the key. The operation accepts asymmetric keys
+ * that KMS generated, even though they can't be rotated.
  */
 static int check_has_status(const struct kms_key *key, struct error *err)
 {

@@ -5,15 +5,16 @@
  * - 5 bytes: 01 02 02 00 78
  * - 32 bytes: the key material ID, which also identifies the key
  * - 1 byte: 01
- * - 16 bytes: random data, of which the last four bytes are never all zero
+ * - 16 bytes: random data, whose last four bytes are never all zero
  * - 4 bytes: the length of the rest of the blob
- * - A DER envelope that contains the IV (see envelope.c). Its content is 11 random bytes, followed
- *   by the AES-256-GCM ciphertext and tag.
+ * - A DER envelope (see envelope.c) that contains the IV, 11 random bytes, and the AES-256-GCM
+ *   ciphertext and tag
  *
- * The first 38 bytes, the random bytes, and the encryption context are authenticated.
+ * The GCM tag also authenticates the first 38 bytes, both random fields, and the encryption
+ * context.
  *
- * Blobs from earlier releases can still be decrypted. In those, the 16-byte field contains the IV
- * and four zero bytes, and the ciphertext and tag have no envelope.
+ * Blobs from earlier localhsm releases can still be decrypted. They have no DER envelope, and their
+ * 16-byte field contains the IV followed by four zero bytes.
  */
 #include "api/kms/private.h"
 
@@ -28,8 +29,8 @@
 #include <string.h>
 
 #define HEAD_LEN 38
-#define OUTER_LEN 16 /* Number of random bytes before the envelope. */
-#define INNER_LEN 11 /* Number of random bytes inside the envelope. */
+#define OUTER_LEN 16 /* Number of random bytes that precede a ciphertext blob's DER envelope. */
+#define INNER_LEN 11 /* Number of random bytes inside a ciphertext blob's DER envelope. */
 #define REST_AT (HEAD_LEN + OUTER_LEN + 4)
 #define TAG_BITS 128
 static const unsigned char magic[] = {0x01, 0x02, 0x02, 0x00, 0x78};
@@ -109,8 +110,8 @@ static int unseal_in_cluster(struct estate *estate, const struct kms_key *key,
 }
 
 /*
- * Appends the blob's header and random bytes to 'aad'. The caller then appends the encryption
- * context.
+ * Appends the header and random bytes of a new ciphertext blob to 'aad', the additional
+ * authenticated data. The caller then appends the encryption context.
  */
 static int begin_blob(
     struct estate *estate, const struct kms_key *key, struct bytes *aad, struct error *err)
@@ -182,8 +183,8 @@ bool kms_is_blob(const struct secret *blob)
 }
 
 /*
- * Parses a blob in either the current or the legacy format, and appends its authenticated bytes to
- * 'aad'.
+ * Parses a ciphertext blob in the current or legacy format. Appends the bytes that AES-GCM must
+ * authenticate to 'aad'.
  */
 static int read_blob(
     const struct secret *blob, struct sealed *parts, struct bytes *aad, struct error *err)

@@ -77,8 +77,8 @@ static int refuse(struct estate *estate UNUSED, const struct json *input UNUSED,
 }
 
 /*
- * The unsimulated operations still declare their fields. This lets their commands parse their
- * options and report UnsupportedOperationException.
+ * Request fields of the KMS operations that localhsm doesn't simulate. They are declared so that
+ * the CLI reports UnsupportedOperationException instead of an unknown option.
  */
 static const struct api_member usage_members[] = {{"KeyId", &kms_key_name, true}};
 static const struct api_member encapsulate_members[] = {

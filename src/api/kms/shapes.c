@@ -10,7 +10,7 @@
 #define CIPHERTEXT_MAX 6144
 /*
  * Maximum total size of the keys and values in an encryption context, in bytes. AWS doesn't
- * document this limit, which was measured with a single key-value pair.
+ * document this limit. It was measured with a context that had a single key-value pair.
  */
 #define CONTEXT_MAX 8150
 

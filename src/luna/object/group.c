@@ -22,8 +22,9 @@ bool luna_group_has(const struct luna_group *group, uint64_t partition)
 }
 
 /*
- * Reads one member, and adds it to the group if the partition still exists. The lookup uses the row
- * ID because, unlike a serial number, it is never reused.
+ * Reads one member partition from a stored high-availability group, and adds it to 'group' if the
+ * partition still exists. The partition is looked up by row ID, because serial numbers can be
+ * reused.
  */
 static int read_member(
     struct store *store, struct bytes_reader *reader, struct luna_group *group, struct error *err)

@@ -10,8 +10,9 @@
 #include <inttypes.h>
 
 /*
- * Computes an object's handle. A cloned object has a different handle from the original, but a
- * high-availability group always reports the original's handle.
+ * Computes an object's PKCS #11 handle. A copy that was cloned to another partition has a different
+ * handle from the original. A session on a high-availability group always gets the original's
+ * handle.
  */
 static uint64_t handle_of(const struct luna_session *session, const struct luna_object *object)
 {

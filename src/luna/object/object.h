@@ -1,10 +1,12 @@
 /*
  * Declares the internals of Luna sessions and objects, for the files in this directory.
  *
- * Token objects are stored as database rows under their partition, and session objects are kept in
- * memory. Each operation starts with luna_session_begin() or luna_session_check(), which verify the
- * connection and the login. Reads use the session's first partition, and writes go to all of its
- * partitions.
+ * Token objects are stored in the database, and session objects are kept in memory. Each operation
+ * starts with luna_session_begin() or luna_session_check(), which verify the connection and the
+ * login.
+ *
+ * A session on a high-availability group is connected to several partitions. It reads from the
+ * first partition and writes to all of them.
  */
 #ifndef LOCALHSM_LUNA_OBJECT_OBJECT_H
 #define LOCALHSM_LUNA_OBJECT_OBJECT_H
@@ -33,8 +35,8 @@ struct luna_session {
 	const char *host;
 	struct luna_slot slot;
 	/*
-	 * The connected partitions. The first one performs all operations. A partition that becomes
-	 * unreachable is removed until the next login.
+	 * The HSM partitions that the session is connected to. Operations run on the first one. If
+	 * a partition becomes unreachable, it is removed from this list until the next login.
 	 */
 	struct luna_partition members[LUNA_GROUP_MAX];
 	size_t n_members;
@@ -100,12 +102,12 @@ MUST_CHECK int luna_check_capacity(
 /* Call the functions in clone.c inside a transaction. */
 
 /*
- * Checks that an object can be cloned between two partitions. If 'object' is NULL, skips the
- * policies that depend on the object's class.
+ * Checks that 'object' can be cloned from the source partition to the target partition. If 'object'
+ * is NULL, checks only the requirements that apply to all objects.
  */
 MUST_CHECK int luna_check_cloning(const struct luna_partition *source,
     const struct luna_partition *target, const struct luna_object *object, struct error *err);
-/* Clones objects between the partitions until every partition has all objects. */
+/* Clones objects between the given partitions, so that they all contain the same objects. */
 MUST_CHECK int luna_synchronize(
     struct store *store, const struct luna_partition *members, size_t count, struct error *err);
 
@@ -151,8 +153,8 @@ MUST_CHECK int luna_object_count_use(
 /* key.c */
 
 /*
- * Sets the attributes of a new secret or private key from the template. The key type determines the
- * class.
+ * Initializes the attributes of a new key from the template. The template's key type determines
+ * whether it is a secret key or a private key.
  */
 MUST_CHECK int luna_key_begin(struct luna_session *session, const struct luna_template *template,
     struct luna_object *key, struct error *err);

@@ -33,14 +33,19 @@ enum objects {
 /* Specifies when a template can set an attribute. */
 enum change {
 	COMPUTED, /* Only the HSM sets the attribute. */
-	MATERIAL, /* The attribute can be set when the object is created from explicit values. */
-	/* The attribute can be set when the object is created, generated, unwrapped, or derived. */
+	/*
+	 * The attribute is part of the object's value. It can be set when the object is imported,
+	 * but not when the HSM generates the object.
+	 */
+	MATERIAL,
+	/* The attribute can be set only on a new object, and is read-only afterward. */
 	AT_CREATION,
 	AT_COPY,  /* The attribute can be set when the object is created or copied. */
 	SET_ONCE, /* The attribute is absent until it is set, and can't be changed afterward. */
 	ONLY_TO_TRUE,
 	ONLY_TO_FALSE,
-	KEY_USAGE, /* The attribute can be changed only if the partition's policy allows it. */
+	/* The attribute is a key usage flag. A partition policy controls whether it can change. */
+	KEY_USAGE,
 	ANY_TIME,
 };
 

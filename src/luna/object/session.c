@@ -1,6 +1,6 @@
 /*
- * Implements slots, sessions, and logins. A session treats a single partition as a
- * high-availability group with one member.
+ * Implements PKCS #11 slots, sessions, and logins for Luna. A slot is either one partition or a
+ * high-availability group of partitions. A single partition is handled as a group with one member.
  */
 #include "luna/object/object.h"
 
