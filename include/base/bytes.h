@@ -75,8 +75,8 @@ MUST_CHECK bool bytes_from_hex(struct bytes *out, const char *text, size_t len);
 MUST_CHECK bool bytes_from_base64(struct bytes *out, const char *text, size_t len);
 
 /*
- * Reads integers and blobs that the bytes_append functions serialized. Reading past the end sets
- * 'failed', and all further reads return zero.
+ * A cursor for reading integers and length-prefixed byte strings (blobs) from serialized data.
+ * Reading past the end sets 'failed', and all further reads return zero.
  */
 struct bytes_reader {
 	const unsigned char *data;
@@ -87,13 +87,13 @@ void bytes_reader_init(struct bytes_reader *reader, const void *data, size_t len
 uint32_t bytes_read_u32(struct bytes_reader *reader);
 uint64_t bytes_read_u64(struct bytes_reader *reader);
 /*
- * Returns a pointer to the next blob inside the reader's data. On failure, returns NULL and sets
- * '*len' to 0.
+ * Returns a pointer to the next length-prefixed byte string, without copying it. On failure,
+ * returns NULL and sets '*len' to 0.
  */
 const unsigned char *bytes_read_blob(struct bytes_reader *reader, size_t *len);
 /*
- * These functions copy the next blob to 'to', and mark the reader as failed if the blob doesn't
- * fit. bytes_read_up_to() returns the blob's length.
+ * These functions copy the next length-prefixed byte string to 'to'. If the string doesn't fit,
+ * they mark the reader as failed. bytes_read_up_to() returns the string's length.
  */
 size_t bytes_read_up_to(struct bytes_reader *reader, void *to, size_t size);
 void bytes_read_exactly(struct bytes_reader *reader, void *to, size_t size);

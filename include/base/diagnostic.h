@@ -20,12 +20,15 @@
 
 enum diagnostic_kind {
 	DIAGNOSTIC_ERROR,
-	/* An error that usually results from an earlier failure, or that applications ignore. */
+	/*
+	 * An error that is probably not the root cause of a failure, such as a follow-on error or
+	 * one that applications routinely ignore.
+	 */
 	DIAGNOSTIC_SECONDARY_ERROR,
 	DIAGNOSTIC_WARNING,
 };
 
-/* No field is NULL, and no field may contain a secret. */
+/* An error or warning from a library. No field may be NULL or contain a secret. */
 struct diagnostic {
 	enum diagnostic_kind kind;
 	const char *library; /* library name, such as "PKCS #11" */
@@ -39,7 +42,10 @@ struct diagnostic {
 
 /* Appends a line to the file, if it exists. Failures are ignored, and errno is preserved. */
 void diagnostic_append(const char *path, const struct diagnostic *diagnostic);
-/* Splits a line in place; the fields point into it. Returns false if the line is malformed. */
+/*
+ * Parses one line of the diagnostics file. The line is modified, and the fields of 'diagnostic'
+ * point into it. Returns false if the line is malformed.
+ */
 MUST_CHECK bool diagnostic_parse(char *line, struct diagnostic *diagnostic);
 
 #endif

@@ -27,7 +27,10 @@ enum error_class {
 	CLASS_USAGE,
 	/* Startup failure. Printed to stderr as `Error: "text"`, with exit status 1. */
 	CLASS_START,
-	/* Failed command. Printed as a response with error_code 1, with exit status 1. */
+	/*
+	 * A command failed. The error is printed as a JSON response with "error_code": 1, and the
+	 * exit status is 1.
+	 */
 	CLASS_ANSWER,
 	/* AWS API exception. Printed as "An error occurred (Name) ...", with exit status 254. */
 	CLASS_API,
@@ -45,22 +48,30 @@ enum error_code {
 /* Distinguishes failures that share an error code, for callers that handle them differently. */
 enum error_cause {
 	CAUSE_NONE,
-	/* With ERR_CONFIG_FILE: the file is the cluster's CA certificate, not a mutual TLS file. */
+	/*
+	 * The bad file is the cluster's CA certificate, not a mutual TLS file. Used with
+	 * ERR_CONFIG_FILE.
+	 */
 	CAUSE_CA_FILE,
-	/* With ERR_ESTATE_BUSY: the process that holds the lock was stopped by a signal. */
+	/* The process that holds the lock was stopped by a signal. Used with ERR_ESTATE_BUSY. */
 	CAUSE_HOLDER_STOPPED,
-	/* With ERR_DATABASE_SCHEMA: the database schema is older than this version of localhsm. */
+	/*
+	 * The database schema is older than this version of localhsm. Used with
+	 * ERR_DATABASE_SCHEMA.
+	 */
 	CAUSE_SCHEMA_OLDER,
-	/* With an API error: a public source confirms that AWS sends this exact message. */
+	/* A public source confirms that AWS sends this exact message. Used with API errors. */
 	CAUSE_KNOWN_MESSAGE,
-	/* With ERR_API_INVALID_REQUEST: the input violates a constraint in the API model. */
+	/* The input violates a constraint in AWS's API model. Used with ERR_API_INVALID_REQUEST. */
 	CAUSE_VALIDATION,
-	/* With ERR_API_INVALID_REQUEST: there is no backup from which to create the new HSM. */
+	/*
+	 * There is no backup from which to create the new HSM. Used with ERR_API_INVALID_REQUEST.
+	 */
 	CAUSE_NO_BACKUP,
-	/* With an API error: AWS sends no message, so the text is localhsm's own advice. */
+	/* AWS sends this API exception without a message, so the message text is localhsm's own. */
 	CAUSE_NO_MESSAGE,
-	CAUSE_REGION_UNKNOWN, /* With ERR_LAB: the requested AWS Region doesn't exist. */
-	/* With ERR_LAB: a key's owner or one of its shared users is missing from an HSM. */
+	CAUSE_REGION_UNKNOWN, /* The requested AWS Region doesn't exist. Used with ERR_LAB. */
+	/* An HSM is missing a user who owns or shares the key. Used with ERR_LAB. */
 	CAUSE_USER_ABSENT,
 };
 
@@ -115,9 +126,10 @@ static inline int error_never_ok(int code)
 }
 
 /*
- * Like error_raise(), but formats the text that replaces "{}" in the message. Format strings in
- * this header may contain placeholders such as {up}. Long arguments are shortened as described in
- * sentence.h.
+ * Like error_raise(), but takes a printf-style format, whose output replaces "{}" in the message.
+ *
+ * All format strings in this header may contain the named placeholders in placeholders.def. If a
+ * message is too long, its arguments are shortened (see sentence.h).
  */
 int error_raisef(struct error *err, enum error_code code, const char *format, ...)
     PRINTF_LIKE(3, 4);
@@ -126,14 +138,15 @@ int error_vraisef(struct error *err, enum error_code code, const char *format, v
 /* Sets the 'cause' and 'number' fields of 'err' if 'rc' is nonzero. Returns 'rc'. */
 int error_classify(struct error *err, int rc, enum error_cause cause, int number);
 /*
- * Like error_raisef(), for an exception that AWS sends without a message. The text is localhsm's
- * own advice. In strict mode, api_call_tree() moves the text to the hint.
+ * Raises an API exception that AWS sends without a message. The arguments are the same as for
+ * error_raisef(), and they supply localhsm's own explanation. In strict mode, the message is left
+ * empty as on AWS, and the explanation becomes the error's hint.
  */
 #define error_raise_advice(err, ...)                                                               \
 	error_classify((err), error_raisef((err), __VA_ARGS__), CAUSE_NO_MESSAGE, 0)
 /*
- * Like error_raisef(), for an exception whose exact AWS message is known. Reports and
- * docs/fidelity.md count all other API messages as guessed.
+ * Like error_raisef(), for an API exception whose exact wording on AWS is known. Reports and
+ * docs/fidelity.md treat the wording of all other API exceptions as unconfirmed.
  */
 #define error_raise_known(err, ...)                                                                \
 	error_classify((err), error_raisef((err), __VA_ARGS__), CAUSE_KNOWN_MESSAGE, 0)
@@ -180,16 +193,16 @@ void error_fill(struct error *err, enum placeholder kind, const char *words);
  */
 bool error_subject(const struct error *err, struct bytes *subject);
 /*
- * For a message of the form "subject: reason", returns the reason. Returns the whole message if its
- * subject differs from 'subject'.
+ * Returns the reason from an error message of the form "subject: reason". If the message is about a
+ * different subject, returns the whole message.
  */
 struct error_words error_reason(const struct error *err, const char *subject);
 /*
- * Truncates the message at the {advice} or {unchanged} placeholder, so that the caller can add
- * different advice.
+ * Removes the advice from the end of the error's message, so that the caller can add its own. The
+ * advice starts at the {advice} or {unchanged} placeholder.
  */
 void error_drop_advice(struct error *err);
-/* Returns a copy of the message without the advice that error_drop_advice() removes. */
+/* Returns a copy of the error's message without the advice at its end. See error_drop_advice(). */
 struct error_words error_fact(const struct error *err);
 /*
  * Returns the separator to put between the message and a following sentence: ". ", or " " if the
@@ -205,7 +218,7 @@ const char *error_name(enum error_code code); /* such as "KEY_NOT_SINGLE" */
 const char *error_text(enum error_code code);
 /* Returns the template of the default hint, or "" if the error has no hint. */
 const char *error_hint(enum error_code code);
-/* Returns true if the message is only an unconfirmed guess at AWS's wording. */
+/* Returns true if the error's message imitates an AWS message whose exact wording is unknown. */
 bool error_is_guess(enum error_code code);
 enum error_class error_class_of(enum error_code code);
 int error_exit_status(enum error_code code);

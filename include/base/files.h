@@ -27,12 +27,12 @@ struct file_owner {
 };
 
 /*
- * Appends the contents of a file, pipe, or device to 'out'. Use these functions for paths that the
- * user specifies and that are read only once. They wait for input from a pipe or terminal, but give
- * up on a FIFO that has no writer after 5 seconds.
+ * These functions append the contents of a file, pipe, or device to 'out'. Use them for
+ * user-specified paths that are read only once. They wait for input from a pipe or terminal, but
+ * fail if a FIFO still has no writer after 5 seconds.
  *
- * They return ERR_FILE_READ if the path can't be read, is a directory, is larger than 'max' bytes,
- * or doesn't fit in memory.
+ * They return ERR_FILE_READ if the path is unreadable or is a directory. They also return it if the
+ * contents exceed 'max' bytes or don't fit in memory.
  */
 MUST_CHECK int file_read(const char *path, size_t max, struct bytes *out, struct error *err);
 MUST_CHECK int file_read_secret_any(
@@ -96,8 +96,9 @@ MUST_CHECK int file_write(const char *path, const void *data, size_t len, mode_t
  */
 struct file_draft;
 /*
- * Writes a draft, and leaves any existing file at 'path' untouched. 'data' must remain valid until
- * file_draft_place() is called, because a special file such as a FIFO is written only then.
+ * Writes the data to a temporary file (a draft), and leaves any existing file at 'path' untouched.
+ * A special file such as a FIFO isn't written until file_draft_place() is called, so 'data' must
+ * remain valid until then.
  */
 MUST_CHECK int file_draft_make(const char *path, const void *data, size_t len, mode_t mode,
     const struct file_owner *owner, struct file_draft **draft, struct error *err);
@@ -106,8 +107,8 @@ MUST_CHECK int file_draft_place(struct file_draft *draft, struct error *err);
 void file_draft_drop(struct file_draft *draft); /* discards the draft; accepts NULL */
 
 /*
- * Starts a draft for a large file that is written in chunks with file_draft_append(). A special
- * file such as a FIFO receives each chunk immediately.
+ * Starts writing a large file, which appears at 'path' only when it is complete. Add the data with
+ * file_draft_append(). A special file such as a FIFO receives the data immediately.
  */
 MUST_CHECK int file_draft_begin(const char *path, mode_t mode, const struct file_owner *owner,
     struct file_draft **draft, struct error *err);

@@ -1,6 +1,7 @@
 /*
- * Defines a set of entries from guesses.def and leniencies.def. The set has a fixed size, so that
- * adding an entry doesn't rebuild every file that includes this header.
+ * Defines a set that can contain assumptions about AWS (guesses.def), and requests that localhsm
+ * accepts but AWS might reject (leniencies.def). The set has a fixed size, so that editing those
+ * lists doesn't rebuild every file that includes this header.
  */
 #ifndef LOCALHSM_BASE_GUESS_SET_H
 #define LOCALHSM_BASE_GUESS_SET_H

@@ -43,24 +43,28 @@ const char *guess_text(enum guess_id id);
  */
 const char *guess_alternative(enum guess_id id);
 /*
- * Returns true if guesses.def marks the assumption as STANDING, which means that reports omit it.
+ * Returns true if reports omit this assumption about AWS. Such assumptions either apply all the
+ * time or can't be detected. They are marked STANDING in guesses.def.
  */
 bool guess_is_standing(enum guess_id id);
-/* Returns the program whose man page documents the assumption, such as "cloudhsm-cli". */
+/* Returns the program whose man page lists this assumption about AWS, such as "cloudhsm-cli". */
 const char *guess_page(enum guess_id id);
 
 /*
- * The environment variable that selects one assumption about AWS, for which localhsm then simulates
- * the alternative behavior. The variable is read only once.
+ * This environment variable names one of localhsm's assumptions about AWS. localhsm then behaves as
+ * if that assumption were wrong. The variable is read only once.
  */
 #define GUESS_VARIABLE "LOCALHSM_GUESS"
-/* Returns the assumption that LOCALHSM_GUESS selects, or GUESS_COUNT if none is selected. */
+/* Returns the assumption about AWS that LOCALHSM_GUESS names, or GUESS_COUNT if there is none. */
 enum guess_id guess_chosen(void);
-/* Overrides LOCALHSM_GUESS for this process. Pass GUESS_COUNT to clear the selection. */
+/*
+ * Makes this process behave as if the given assumption about AWS were wrong, overriding
+ * LOCALHSM_GUESS. Pass GUESS_COUNT to restore the normal behavior.
+ */
 void guess_choose(enum guess_id id);
 /*
- * Returns true if this thread should simulate the alternative behavior instead of the assumed one.
- * Always returns false during localhsm's own operations, which run without a struct leniency_judge.
+ * Returns true if localhsm should behave as if this assumption about AWS were wrong. Always returns
+ * false during operations that don't imitate an AWS tool, such as 'localhsm up'.
  */
 MUST_CHECK bool guess_is_other(enum guess_id id);
 /*
@@ -69,14 +73,15 @@ MUST_CHECK bool guess_is_other(enum guess_id id);
  */
 MUST_CHECK bool guess_holds(enum guess_id id);
 /*
- * Like guess_holds(), but also applies during localhsm's own operations. Use it for AWS's
- * background tasks, which are simulated by whichever command runs next.
+ * Like guess_holds(), but for assumptions about AWS's background tasks, such as scheduled backups.
+ * Any command may run those tasks, so the alternative behavior applies even during commands such as
+ * 'localhsm up'.
  */
 MUST_CHECK bool guess_holds_for_service(enum guess_id id);
 
 /*
- * Returns the index of the item to print at 'position' in a list of 'count' items. The order is
- * reversed when the alternative behavior for GUESS_LIST_ORDER is selected.
+ * Returns the index of the item to print at 'position' in a list of 'count' items. The order in
+ * which AWS lists items is unknown, so users can set LOCALHSM_GUESS to test the reverse order.
  */
 size_t guess_list_index(size_t position, size_t count);
 
@@ -88,18 +93,26 @@ void guess_record(enum guess_id id);
  */
 void guess_record_leniency(unsigned leniency);
 bool guess_any_recorded(void);
-/* Adds this thread's recorded entries to 'set'. Returns true if any of them were new. */
+/*
+ * Copies this thread's record into 'set', and returns true if the set grew. The record lists the
+ * assumptions about AWS that the thread relied on, and the accepted requests that AWS might reject.
+ */
 bool guess_add_recorded(struct guess_set *set);
 /*
- * The prefix that distinguishes leniency names from guess names in guess_print_recorded() output.
+ * In the output of guess_print_recorded(), this prefix marks a request that localhsm accepted but
+ * AWS might reject.
  */
 #define GUESS_LENIENCY_MARK "lenient: "
-/* Appends the names of this thread's recorded entries to 'out', one per line. */
+/*
+ * Appends the names of the assumptions about AWS that this thread has relied on, one per line. Also
+ * lists the requests that localhsm accepted but AWS might reject.
+ */
 void guess_print_recorded(struct bytes *out);
 void guess_clear_recorded(void);
 /*
- * Parses a line that guess_print_recorded() wrote. Returns an enum guess_id, or GUESS_COUNT plus an
- * enum leniency_id. Returns -1 if the name is unknown.
+ * Looks up one line of output from guess_print_recorded(). For an assumption about AWS, returns its
+ * enum guess_id. For a request that AWS might reject, returns GUESS_COUNT plus its enum
+ * leniency_id. Returns -1 if the line isn't recognized.
  */
 int guess_find_line(const char *line, size_t len);
 

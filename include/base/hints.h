@@ -2,8 +2,9 @@
  * Adapts an error's hint to the program, role, and command that the user is running.
  *
  * The code that raises an error doesn't know which program will print it, so hints contain
- * placeholders (see placeholders.def). Their default text suits an interactive cloudhsm-cli
- * session. A front end calls hint_fit() once, just before it prints the error.
+ * placeholders (see placeholders.def). By default, the placeholders expand to text for an
+ * interactive cloudhsm-cli session. Each program calls hint_fit() once, just before it prints the
+ * error.
  */
 #ifndef LOCALHSM_BASE_HINTS_H
 #define LOCALHSM_BASE_HINTS_H
@@ -20,17 +21,24 @@ enum hint_situation {
 	HINT_NO_APPROVAL = 1U << 3, /* the command has no --approval option */
 	/* The command has both the --payload-approval and --wrapping-approval options. */
 	HINT_TWO_APPROVALS = 1U << 4,
-	HINT_DESTINATION = 1U << 5,      /* the login to the destination cluster failed */
+	/*
+	 * The command copies between two clusters, and the user doesn't have the required role on
+	 * the destination cluster.
+	 */
+	HINT_DESTINATION = 1U << 5,
 	HINT_SEVERAL_CLUSTERS = 1U << 6, /* the configuration file lists several clusters */
 };
 
 struct hint_reader {
 	const char *program; /* program name, or NULL in a library */
-	/* The configure tool's suffix, such as "pkcs11". NULL selects configure-cli. */
+	/*
+	 * The suffix of the configure tool to suggest, such as "pkcs11" for configure-pkcs11. If
+	 * NULL, configure-cli is suggested.
+	 */
 	const char *component;
 	/* The --cluster-id value to add to suggested cloudhsm-cli commands, or NULL. */
 	const char *cluster_id;
-	/* The path of the configuration file if no configure tool can edit it. Otherwise, NULL. */
+	/* The path of a custom configuration file that the configure tools can't edit, or NULL. */
 	const char *foreign_config;
 	unsigned situation;
 };

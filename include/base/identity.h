@@ -1,6 +1,6 @@
 /*
- * Describes the IAM identity to which the simulated account attributes API calls. The caller's AWS
- * credentials never affect this identity.
+ * Describes the IAM identity that the simulator treats as the caller of every API request. The
+ * user's real AWS credentials never affect this identity.
  */
 #ifndef LOCALHSM_BASE_IDENTITY_H
 #define LOCALHSM_BASE_IDENTITY_H
@@ -34,8 +34,8 @@ struct identity {
 
 /*
  * Parses the ARN of an IAM user, a role, an assumed-role session, or an account's root user. The
- * ARN's partition and account are replaced with the partition of 'region' and with 'account'.
- * Returns false if 'text' is not such an ARN.
+ * result uses 'account' and the partition of 'region', regardless of the values in the ARN. Returns
+ * false if 'text' is not such an ARN.
  */
 bool identity_read(
     const char *text, const char *region, const char *account, struct identity *identity);

@@ -1,9 +1,9 @@
 /*
- * A leniency is a request that localhsm accepts by default, although AWS rejects it or might reject
- * it. Strict mode rejects all leniencies. They are listed in leniencies.def.
+ * A leniency is a request that localhsm accepts by default, although AWS might reject it. The
+ * leniencies are listed in leniencies.def, and strict mode rejects all of them.
  *
- * Code calls leniency_allows() or leniency_check() just before it accepts such a request. Only then
- * is the strict mode setting read, through a per-thread callback that the front end installs with
+ * Call leniency_allows() or leniency_check() just before accepting such a request. Those functions
+ * read the strict mode setting through a per-thread callback, which each program installs with
  * host_judge_leniencies().
  *
  * Include this header only from .c files, so that editing leniencies.def rebuilds few files.
@@ -33,9 +33,9 @@ struct leniency {
 const struct leniency *leniency_of(enum leniency_id id);
 
 /*
- * Returns true if the caller may accept a request that AWS might reject, and records that for the
- * command history. Returns false in strict mode, and the caller must then fail as AWS would. The
- * decision is written to the client's log in both cases.
+ * Decides whether to accept a request that AWS might reject. Normally, notes the request for the
+ * command history and returns true. In strict mode, returns false, and the caller must then fail as
+ * AWS would. Either decision is written to the client's log.
  */
 MUST_CHECK bool leniency_allows(enum leniency_id id);
 /*
@@ -50,23 +50,29 @@ MUST_CHECK int leniency_check(enum leniency_id id, struct error *err);
 int leniency_blame(enum leniency_id id, struct error *err);
 
 /*
- * Returns and clears this thread's last strict mode rejection that no error message has explained
- * yet. Returns NULL if there is none.
+ * Returns the last request that strict mode rejected on this thread, if no error message has
+ * mentioned that rejection yet. Otherwise, returns NULL. Each rejection is returned only once.
  */
 const struct leniency *leniency_take_unexplained(void);
 
-/* The format of strict mode's error message. Its arguments are the 'what' and 'aws' fields. */
+/*
+ * The format of strict mode's error message. The first argument describes what localhsm normally
+ * accepts, and the second describes what AWS does.
+ */
 #define LENIENCY_REFUSAL "Strict mode rejects this. %s %s"
 
-/* A callback that checks the strict mode setting to decide on a request, and logs the decision. */
+/*
+ * A callback that decides whether to accept a request that AWS might reject. It checks the strict
+ * mode setting, and logs its decision.
+ */
 struct leniency_judge {
 	bool (*allows)(void *context, enum leniency_id id);
 	void *context;
 };
 
 /*
- * An empty callback, with which every request is allowed and nothing is recorded. localhsm uses it
- * for its own operations, such as 'localhsm up'.
+ * Install this value to turn off strict mode checks, so that every request is allowed and none is
+ * recorded. It is for operations that don't imitate an AWS tool, such as 'localhsm up'.
  */
 #define LENIENCY_NO_JUDGE ((struct leniency_judge){0})
 

@@ -1,10 +1,11 @@
 /*
- * Keeps possible secrets out of stored commands and error messages. Input that wasn't recognized is
- * never stored, because it might be a password that was typed in the wrong position. SECURITY.md
- * describes this rule for users.
+ * Keeps possible secrets out of the commands and error messages that localhsm stores. Unrecognized
+ * input is never stored, because it might be a password that was typed in the wrong position.
+ * SECURITY.md describes this rule for users.
  *
- * Pass each value of a command to redaction_admit(). Then call redaction_append_refusal() or
- * redaction_apply() to get an error message without the withheld values.
+ * Pass each argument of a command to redaction_admit(), which decides whether it is safe to store.
+ * Then call redaction_append_refusal() or redaction_apply() to remove the unsafe arguments from the
+ * command's error message.
  */
 #ifndef LOCALHSM_BASE_REDACT_H
 #define LOCALHSM_BASE_REDACT_H
@@ -17,11 +18,11 @@
 
 struct bytes;
 
-/* The strings that replace a redacted value and a fully redacted message. */
+/* The replacement text for a single redacted value, and for an entire redacted message. */
 #define REDACTED "..."
 #define REDACTED_MESSAGE "The message was not saved, because it might contain a secret"
 
-/* No tool accepts a password with fewer characters than this. */
+/* None of the simulated tools accepts a password that is shorter than this. */
 #define SHORTEST_PASSWORD 7
 
 /* How the parser classified a command-line argument or a request field. */
@@ -44,7 +45,8 @@ struct redaction {
 	struct secret withheld;
 	size_t n_examined;
 	/*
-	 * True if some values didn't fit in 'withheld', so they can't be searched for in messages.
+	 * True if 'withheld' ran out of space, so some possible secrets can't be found and
+	 * redacted.
 	 */
 	bool is_incomplete;
 };
@@ -59,13 +61,13 @@ bool redaction_admit(struct redaction *redaction, enum value_kind kind, const ch
 /* Marks a value for removal from the stored error message. */
 void redaction_withhold(struct redaction *redaction, const char *value);
 
-/* Appends the command's error message to 'out', with the withheld values replaced by "...". */
+/* Appends the command's error message to 'out', and replaces possible secrets with "...". */
 void redaction_append_refusal(const struct redaction *redaction, struct bytes *out);
-/* Removes the withheld values from 'err', which must be the error in 'redaction->refusal'. */
+/* Removes possible secrets from 'err', which must be the error in 'redaction->refusal'. */
 void redaction_apply(const struct redaction *redaction, struct error *err);
 /*
- * Returns true if 'text', which is other output of the failed command, might contain a withheld
- * value.
+ * Returns true if 'text' might contain one of the failed command's redacted arguments. Use it for
+ * output other than the error message.
  */
 bool redaction_affects(const struct redaction *redaction, const char *text);
 

@@ -1,6 +1,7 @@
 /*
- * A revision identifies a version of the stored data, so that a process can detect changes. Every
- * commit changes the revision, except another process's commit that affects only logins and logs.
+ * A revision identifies a version of the stored data, so that a process can detect changes.
+ * Database commits change the revision. The exception is a commit by another process that only
+ * updates logins or logs.
  */
 #ifndef LOCALHSM_BASE_REVISION_H
 #define LOCALHSM_BASE_REVISION_H

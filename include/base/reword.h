@@ -1,6 +1,7 @@
 /*
- * Replaces error messages whose AWS wording is unconfirmed, so that users can test whether their
- * scripts depend on that wording.
+ * Some of localhsm's error messages only approximate AWS's, because the exact wording is unknown.
+ * This module can replace those messages, so that users can test whether their scripts depend on
+ * the wording.
  */
 #ifndef LOCALHSM_BASE_REWORD_H
 #define LOCALHSM_BASE_REWORD_H
@@ -8,19 +9,19 @@
 struct error;
 
 /*
- * If the error's wording is only a guess at AWS's, records that fact. If the alternative behavior
- * is selected, also replaces the message, but keeps the code and hint. Front ends call one of the
- * reword functions before they print an error.
+ * If AWS's exact wording for this error is unknown, records that the message is an assumption. If
+ * the user has asked to test that assumption, also replaces the message with different text. The
+ * error's code and hint are kept. Call one of the reword functions before you print an error.
  */
 void reword_refusal(struct error *err);
 /*
- * Like reword_refusal(), for cloudhsm-cli. This variant also covers the error for a filter that
- * matches no key, whose wording is unconfirmed only in cloudhsm-cli.
+ * Like reword_refusal(), for cloudhsm-cli. It can also replace the error for a filter that matches
+ * no key, because the real cloudhsm-cli's wording for that case is unknown.
  */
 void reword_answer(struct error *err);
 /*
- * Like reword_refusal(), for a cloudhsmv2 or KMS exception. The caller must have determined that
- * the message is unconfirmed.
+ * Like reword_refusal(), for a cloudhsmv2 or KMS exception. Call it only if the exception's exact
+ * wording on AWS is unknown.
  */
 void reword_exception(struct error *err);
 

@@ -3,9 +3,12 @@
  * command. This module lets the command's processes find the sandbox even if they have lost their
  * environment variables.
  *
- * One ancestor process, called the keeper, advertises the sandbox in its process name. The sandbox
- * contains the simulated account and a description file. That file lists the command's original
- * environment variables, and the user's own directories, which the command must not use.
+ * The sandbox contains a simulated AWS account and a description file. That file lists the
+ * command's original environment variables. It also lists the user's own localhsm directories,
+ * which the command must not use.
+ *
+ * To find the sandbox, a process looks for an ancestor with a special process name. That ancestor,
+ * called the keeper, holds the sandbox directory open.
  */
 #ifndef LOCALHSM_BASE_SANDBOX_H
 #define LOCALHSM_BASE_SANDBOX_H
@@ -18,14 +21,17 @@
 
 struct bytes;
 
-/* The types of directory that a sandbox's description lists. Each type may occur several times. */
-#define SANDBOX_ESTATE "estate"   /* a directory with the user's own simulated account */
-#define SANDBOX_CLIENT "client"   /* a directory with the user's own client configuration */
-#define SANDBOX_MOUNTED "mounted" /* a directory over which a private copy is mounted */
+/*
+ * The types of directory that a sandbox's description file lists. The file may list several
+ * directories of each type.
+ */
+#define SANDBOX_ESTATE "estate"   /* the user's own simulated account, outside the sandbox */
+#define SANDBOX_CLIENT "client"   /* the user's own client directory, outside the sandbox */
+#define SANDBOX_MOUNTED "mounted" /* a path where the sandbox mounts a private copy */
 
 /*
- * The signal that tells the processes that own the enclosing sandboxes that access to a directory
- * was denied. SIGURG is ignored by default.
+ * When a sandboxed process is denied access to a directory, it sends this signal to the process
+ * that owns the sandbox. SIGURG is harmless, because it is ignored by default.
  */
 #define SANDBOX_REFUSAL SIGURG
 
@@ -35,8 +41,8 @@ struct bytes;
  */
 void sandbox_add_place(struct bytes *places, const char *name, const char *path);
 /*
- * Returns the next path in the list with the given name, or NULL at the end. Pass NULL as
- * 'previous' to get the first path.
+ * Iterates over the paths of type 'name' in the list. Pass NULL as 'previous' to get the first
+ * path. Returns NULL after the last one.
  */
 const char *sandbox_next_place(const struct bytes *places, const char *name, const char *previous);
 /*
@@ -51,13 +57,13 @@ MUST_CHECK bool sandbox_resolve(const char *path, char resolved[PATH_MAX]);
  */
 
 /*
- * Writes the sandbox's description file, with 'places' and the current localhsm environment
- * variables.
+ * Writes the sandbox's description file. The file lists the directories in 'places' and the current
+ * values of localhsm's environment variables.
  */
 MUST_CHECK bool sandbox_describe(const char *directory, const struct bytes *places);
 /*
- * Advertises the sandbox in this process's name, and makes the process adopt orphaned descendants.
- * The process must be single-threaded.
+ * Makes this process the owner of the sandbox. It changes the process name so that descendants can
+ * find the sandbox, and it adopts orphaned descendants. The process must be single-threaded.
  */
 MUST_CHECK bool sandbox_become_keeper(const char *directory);
 
@@ -83,9 +89,12 @@ const struct bytes *sandbox_description(void);
  * returns the path of the sandbox itself.
  */
 const char *sandbox_value(const char *name);
-/* Like secure_getenv(3), but falls back to the sandbox's description if the variable is unset. */
+/*
+ * Like secure_getenv(3), but if the variable is unset, returns the value that it had when the
+ * enclosing sandbox was created.
+ */
 const char *sandbox_variable(const char *name);
-/* Sends SANDBOX_REFUSAL to each ancestor process that owns a sandbox. */
+/* Notifies the owners of all enclosing sandboxes that access to a directory was denied. */
 void sandbox_report_refusal(void);
 
 #endif

@@ -15,14 +15,14 @@ struct file_owner;
 struct scratch_kind {
 	const char *prefix; /* start of the directory name; six random characters follow */
 	/*
-	 * True if other users' abandoned directories are also removed. Use it only when the parent
-	 * directory belongs to localhsm.
+	 * If true, cleanup also removes directories that other users abandoned. Set it only if the
+	 * parent directory belongs to localhsm.
 	 */
 	bool of_any_user;
 	/*
-	 * These fields identify directories from earlier releases, which wrote no marker file. The
-	 * directory's name must match the fnmatch(3) pattern 'unmarked_name', and the directory
-	 * must contain 'unmarked_file'. Either field may be NULL.
+	 * Earlier releases created temporary directories without a marker file. Cleanup recognizes
+	 * such a directory if its name matches the fnmatch(3) pattern 'unmarked_name' and it
+	 * contains 'unmarked_file'. Either field may be NULL.
 	 */
 	const char *unmarked_name, *unmarked_file;
 };

@@ -1,14 +1,15 @@
 /*
- * Builds a message in a fixed-size buffer from literal text, values, and placeholders. Call
- * sentence_begin(), add the parts, and then call sentence_end().
+ * Builds a message in a fixed-size buffer. Call sentence_begin(), add the parts, and then call
+ * sentence_end(). There are three types of part:
+ * - Literal text, which is kept intact.
+ * - Values, such as file names. If the message is too long, the longest values are shortened in the
+ *   middle.
+ * - Placeholders, which are names in braces whose text can be replaced later. Braces inside a value
+ *   are never treated as a placeholder.
  *
- * If the message is too long, the longest values are shortened in the middle, and the literal text
- * is kept. A placeholder is a name in braces, such as {up}, whose text can be replaced later.
- * Values are never scanned for placeholders.
- *
- * The positions of placeholders and of the first few values are recorded, so that callers never
- * have to search the message. A short formatted string without placeholders counts as a single
- * value.
+ * The module records the positions of the placeholders and of the first few values, so that callers
+ * never have to search the message. To save time, short printf-style output without placeholders is
+ * recorded as a single value.
  */
 #ifndef LOCALHSM_BASE_SENTENCE_H
 #define LOCALHSM_BASE_SENTENCE_H
@@ -30,8 +31,8 @@ enum placeholder {
 #define SENTENCE_ELLIPSIS "..." /* replaces the middle of a shortened value */
 #define SENTENCE_PLACES_MAX 14
 /*
- * Only this many value positions are recorded, so that the remaining slots are free for
- * placeholders.
+ * The maximum number of values whose positions are recorded in a message. The rest of the position
+ * array is reserved for placeholders.
  */
 #define SENTENCE_VALUES_MAX 7
 
@@ -63,8 +64,8 @@ struct sentence {
 void sentence_begin(struct sentence *sentence, size_t size);
 void sentence_add(struct sentence *sentence, enum placeholder kind, const char *text);
 /*
- * Adds the template up to its first "{}". Returns the rest of the template after that marker, or
- * NULL if there is no marker.
+ * Adds the part of the template that precedes its first "{}". Returns the text after that "{}", or
+ * NULL if the template doesn't contain one.
  */
 const char *sentence_add_template(struct sentence *sentence, const char *template);
 /*
@@ -73,13 +74,13 @@ const char *sentence_add_template(struct sentence *sentence, const char *templat
  */
 void sentence_add_format(struct sentence *sentence, const char *format, va_list args)
     PRINTF_LIKE(2, 0);
-/* Adds an existing message, with the positions that sentence_end() recorded for it. */
+/* Adds a previously built message. 'places' has the positions of its values and placeholders. */
 void sentence_add_message(struct sentence *sentence, const char *text, const struct places *places);
 /* Substitutes 'text' for every placeholder of the given kind. */
 void sentence_fill(struct sentence *sentence, enum placeholder kind, const char *text);
 /*
- * Writes the finished message to 'out', which must not overlap any added string. 'places' may be
- * NULL.
+ * Writes the finished message to 'out', which must not overlap any added string. If 'places' isn't
+ * NULL, it receives the positions of the values and placeholders.
  */
 void sentence_end(struct sentence *sentence, char *out, struct places *places);
 

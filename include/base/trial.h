@@ -1,7 +1,7 @@
 /*
- * Connects the simulator to 'localhsm drill', which runs a command repeatedly with injected faults.
- * Each run is called a trial. During a trial, every request passes through a struct trial_port,
- * which records the request and selects the one that fails.
+ * Connects the simulator to 'localhsm drill', which runs a command repeatedly and injects a failure
+ * each time. Each run is called a trial. During a trial, the simulator passes every request to the
+ * callbacks in struct trial_port. They record the request and decide whether it fails.
  */
 #ifndef LOCALHSM_BASE_TRIAL_H
 #define LOCALHSM_BASE_TRIAL_H
@@ -13,13 +13,16 @@
 struct secret;
 
 enum trial_fault {
-	/* One HSM is unreachable. For a read, all HSMs or the API endpoint are unreachable. */
+	/*
+	 * One HSM is unreachable. For a read-only request, the whole cluster or the API endpoint is
+	 * unreachable instead.
+	 */
 	TRIAL_UNREACHABLE,
 	TRIAL_REFUSES,     /* one HSM rejects the change */
-	TRIAL_LOST_WRITE,  /* one HSM loses the write */
+	TRIAL_LOST_WRITE,  /* one HSM reports success but doesn't store the change */
 	TRIAL_LOST_ANSWER, /* the change is applied, but the response is lost */
 	TRIAL_THROTTLED,   /* the request is throttled until the client stops retrying */
-	TRIAL_KILLED,      /* the whole command is killed just after the change */
+	TRIAL_KILLED,      /* the command is killed right after its change is applied */
 	TRIAL_FAULTS,
 	TRIAL_NO_FAULT = TRIAL_FAULTS
 };
@@ -34,32 +37,51 @@ static inline const char *trial_fault_name(enum trial_fault fault)
 
 /* Environment variables that 'localhsm drill' sets for the command under test. */
 /*
- * The environment variable with the directory that contains the files below. Its value ends in a
- * slash.
+ * This environment variable names the directory in which a fault-injection test keeps its files.
+ * The value ends in a slash.
  */
 #define TRIAL_DIRECTORY "LOCALHSM_TRIAL"
 /*
- * The environment variable that selects the fault to inject, in the form "PROCESS_GROUP
- * KIND:ORDINAL:FAULT". If it is unset, no fault is injected.
+ * This environment variable selects the failure to inject. Its format is "PROCESS_GROUP
+ * KIND:N:FAULT", which injects FAULT into the Nth request of type KIND. If the variable is unset,
+ * no failure is injected.
  */
 #define TRIAL_TARGET "LOCALHSM_TRIAL_FAULT"
 #define TRIAL_ESTATE "estate"
-/* This file counts the requests of the targeted kind. Each request appends one byte. */
+/*
+ * This file counts the requests of the type that is selected to fail. Each such request appends one
+ * byte, so the file size is the count.
+ */
 #define TRIAL_COUNTER "counter"
 /*
- * This file has one line for each request. The tab-separated fields are 'kind', 'is_call',
- * 'is_read', 'is_made', whether the fault was injected, 'entry', the program name, and 'subject'.
+ * This file logs the requests of the command under test, one per line. The tab-separated fields
+ * are:
+ * - The request type.
+ * - Four flags that say whether the request was an API call, was read-only, was applied, and had a
+ *   failure injected.
+ * - The ID of the command history entry.
+ * - The program name.
+ * - The name of the affected resource.
  */
 #define TRIAL_CHANGES "changes"
-/* This file counts the changes that were applied. Each change appends one byte. */
+/*
+ * This file counts the changes that the command under test has applied. Each change appends one
+ * byte, so the file size is the count.
+ */
 #define TRIAL_MADE "made"
-/* This file contains a struct trial_password for each use of a password. */
+/*
+ * This file has a fingerprint (struct trial_password) of each password that the command under test
+ * sets or uses for an admin login.
+ */
 #define TRIAL_PASSWORDS "passwords"
-/* This file contains a struct trial_password for each encoding of each wrapped key. */
+/*
+ * This file has fingerprints (struct trial_password) of the wrapped keys that the command under
+ * test produces. Each key has three, for its binary, base64, and hex encodings.
+ */
 #define TRIAL_WRAPS "wraps"
 /*
- * The request kind that is recorded when a command uses a simulated account other than the test's
- * own.
+ * The request type that is logged if the command under test uses a simulated account other than the
+ * one that was created for the test.
  */
 #define TRIAL_ELSEWHERE "elsewhere"
 
@@ -73,7 +95,7 @@ struct trial_change {
 	bool is_read;
 	const char *subject;    /* name of the affected resource, or NULL */
 	int64_t entry;          /* ID of the command's entry in the command history, or 0 */
-	enum trial_fault fault; /* the fault to simulate; set by the 'begin' callback */
+	enum trial_fault fault; /* the failure to inject; set by the 'begin' callback */
 };
 
 enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };
@@ -83,11 +105,14 @@ enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };
  * without storing the password itself.
  */
 struct trial_password {
-	/* The first bytes of the password's salt, which identify the user's record in the HSM. */
+	/*
+	 * The first bytes of the password's salt. They identify the HSM user record that the
+	 * password belongs to.
+	 */
 	uint64_t verifier;
 	uint64_t fingerprint; /* PASSWORD_FINGERPRINT() of the password's rolling hash */
 	uint32_t len;
-	uint32_t use; /* an enum password_use */
+	uint32_t use; /* how the password was used (enum password_use) */
 };
 /*
  * The multiplier for a rolling hash, which is updated as sum = sum * PASSWORD_FACTOR + byte. A
@@ -99,16 +124,19 @@ struct trial_password {
 struct trial_port {
 	void (*begin)(struct trial_change *change);
 	/*
-	 * Records the result of a request. Call it outside any transaction, because it doesn't
-	 * return if the fault is TRIAL_KILLED.
+	 * Records the result of a request. Don't call it inside a database transaction, because it
+	 * kills the process if the injected failure is TRIAL_KILLED.
 	 */
 	void (*end)(const struct trial_change *change, bool is_made);
-	/* Records a password that is being set, or that an admin uses to log in. May be NULL. */
+	/*
+	 * Optional callback that records the fingerprint of a password. It is called when a
+	 * password is set, and when an admin logs in.
+	 */
 	void (*password)(
 	    enum password_use use, const struct secret *password, const unsigned char *salt);
 	/*
-	 * Records a fingerprint of a wrapped key, with the key reference in its 'verifier' field.
-	 * May be NULL.
+	 * Optional callback that records the fingerprint of a wrapped key, along with its key
+	 * reference.
 	 */
 	void (*wrapped)(uint64_t reference, const unsigned char *data, size_t len);
 };

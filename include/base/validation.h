@@ -1,7 +1,7 @@
 /*
  * Checks values against the constraints in AWS's API models, and reports violations with AWS's
- * wording. This module is below the API layer because 'localhsm up' and 'localhsm apply' call the
- * control plane directly, and their input needs the same checks.
+ * wording. These checks aren't part of the API layer, because 'localhsm up' and 'localhsm apply'
+ * bypass that layer but need the same checks.
  */
 #ifndef LOCALHSM_BASE_VALIDATION_H
 #define LOCALHSM_BASE_VALIDATION_H
@@ -18,7 +18,7 @@ struct error;
 struct validated {
 	const char *place; /* field path, such as "tagList.member.key" */
 	const char *shown; /* the value to quote, or NULL to omit it from the message */
-	/* true if the value is a list element, so the message refers to the list */
+	/* True if the value is a list element. The message then reports the list as invalid. */
 	bool is_element;
 };
 
@@ -35,8 +35,8 @@ struct validation {
 int pattern_match(const char *regex, const char *text);
 
 /*
- * Adds a violation unless 'text' matches 'regex'. The message quotes 'pattern', which is the same
- * expression as AWS's model writes it.
+ * Adds a violation unless 'text' matches the POSIX expression 'regex'. 'pattern' is the equivalent
+ * expression from AWS's API model, and is used only in the error message.
  */
 void validate_pattern(struct validation *validation, const struct validated *subject,
     const char *text, const char *pattern, const char *regex);

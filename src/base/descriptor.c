@@ -20,7 +20,9 @@ struct descriptor {
 	int flags;
 	pid_t process;
 	struct file_id file;
-	/* True after descriptor_close(), while close_unused() still has to keep the file open. */
+	/*
+	 * True if the caller has released the descriptor, but closing the file had to be postponed.
+	 */
 	bool is_unused;
 	struct descriptor *next;
 };
@@ -63,9 +65,9 @@ static void invalidate_all_in_child(void)
 }
 
 /*
- * Registers the fork handlers at load time, before our libraries register theirs. fork() runs
- * prepare handlers in reverse order, so it locks the list last. That matches the lock order of
- * normal calls, and avoids deadlocks.
+ * Registers the fork handlers at load time, before localhsm's libraries register theirs. fork()
+ * runs prepare handlers in reverse order, so it locks the descriptor list last. Normal calls also
+ * lock the list last, so they can't deadlock with fork().
  */
 __attribute__((constructor)) static void watch_forks(void)
 {
@@ -104,8 +106,8 @@ static struct descriptor *add(int fd, int flags)
 		return NULL;
 	}
 	/*
-	 * If an existing entry has the same number, the application must have closed that
-	 * descriptor.
+	 * If a tracked descriptor has the same number as the new one, the application must have
+	 * closed the old descriptor. Mark the old entry as invalid.
 	 */
 	for (struct descriptor *other = list; other; other = other->next) {
 		if (other->fd == fd)
@@ -160,9 +162,9 @@ struct descriptor *descriptor_open(const char *path, int flags, mode_t mode)
 }
 
 /*
- * Closes the descriptors that are no longer in use. close(2) releases all of the process's POSIX
- * locks on the file, including any held by the application's own SQLite. While such a lock exists,
- * the descriptor stays open for reuse.
+ * Closes the descriptors that are no longer in use. A descriptor stays open if the process holds a
+ * POSIX lock on the same file, because close(2) would release that lock. For example, the
+ * application's own copy of SQLite may hold one.
  */
 static void close_unused(void)
 {

@@ -57,7 +57,8 @@ bool diagnostic_parse(char *line, struct diagnostic *diagnostic)
 	diagnostic->cause = strsep(&line, "\t");
 	diagnostic->fix = strsep(&line, "\n");
 	/*
-	 * Reject a line that was truncated by a full disk, and possibly merged with the next line.
+	 * Reject incomplete lines, which a full disk can cause. Extra tabs mean that another line
+	 * was appended to an incomplete one.
 	 */
 	if (!line || strchr(diagnostic->fix, '\t'))
 		return false;

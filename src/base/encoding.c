@@ -11,8 +11,8 @@ static const unsigned char utf8_bom[] = {0xef, 0xbb, 0xbf};
 
 #define BYTE_ORDER_MARK 0xfeffU
 /*
- * Replaces invalid input. A lone surrogate is invalid in UTF-8, so later validation reports its
- * position.
+ * This code point replaces invalid input. Lone surrogates aren't allowed in UTF-8, so validating
+ * the converted text reports an error at the right position.
  */
 #define LONE_SURROGATE 0xd800U
 

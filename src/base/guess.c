@@ -29,13 +29,17 @@ static const struct {
 #include "base/guesses.def"
 };
 
-/* The record has one flag for each enum guess_id, followed by one for each enum leniency_id. */
+/*
+ * The number of flags that each thread records. There is one for each assumption about AWS,
+ * followed by one for each type of request that localhsm accepts but AWS might reject.
+ */
 #define RECORD_SIZE ((size_t)GUESS_COUNT + LENIENCY_COUNT)
 static_assert(RECORD_SIZE <= sizeof(struct guess_set), "a set has room for each");
 
 /*
- * The names that are stored in the command history. Fixed-size arrays are used because pointers
- * would need relocation at every program start.
+ * The names of the assumptions about AWS, and of the requests that AWS might reject, as stored in
+ * the command history. Fixed-size arrays are used because pointers would need relocation at every
+ * program start.
  */
 static const char names[RECORD_SIZE][48] = {
 #undef STANDING
@@ -108,8 +112,9 @@ bool guess_is_other(enum guess_id id)
 bool guess_holds(enum guess_id id)
 {
 	/*
-	 * Don't record a STANDING assumption during localhsm's own operations. Only 'localhsm
-	 * drill' reads those records, and it can't change the behavior of these operations.
+	 * Assumptions that are marked STANDING are recorded only so that 'localhsm drill' can test
+	 * what happens if they are wrong. Don't record them during commands such as 'localhsm up',
+	 * which that test can't affect.
 	 */
 	if (!guesses[id].is_standing || leniency_has_judge())
 		guess_record(id);

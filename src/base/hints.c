@@ -22,7 +22,10 @@ static const struct {
 #undef HINT
 };
 
-/* Programs that need an older HSM type than the one that 'localhsm up' creates by default. */
+/*
+ * Legacy tools that don't work with the default HSM type of 'localhsm up', and the type that each
+ * one needs.
+ */
 static const struct {
 	const char *program, *hsm_type;
 } older_programs[] = {
@@ -36,8 +39,9 @@ static const struct {
 };
 
 /*
- * Selects a program-specific hint, or else the default hint. The hint is stored in 'err', so that
- * its placeholders can be filled.
+ * Chooses the error's hint. A hint that is specific to the current program takes precedence over
+ * the error's own hint. If neither exists, the default hint is copied into 'err', so that its
+ * placeholders can be expanded.
  */
 static void choose(struct error *err, const struct hint_reader *reader)
 {

@@ -31,8 +31,8 @@ static bool read_last_name(const char *resource, char name[IDENTITY_NAME_MAX + 1
 		return false;
 	for (; path < last; path++) {
 		/*
-		 * IAM allows these characters, but they are special in STS's XML responses and in
-		 * policies.
+		 * IAM allows <, >, &, *, and ? in a path. Reject them anyway, because they have
+		 * special meanings in STS's XML responses or in IAM policies.
 		 */
 		if (*path <= ' ' || *path > '~' || strchr("<>&*?", *path))
 			return false;
@@ -99,6 +99,8 @@ bool identity_read(
 		return false;
 	if (is_iam && starts_with(arn.resource, "role/"))
 		begin_session(identity, region, SESSION);
-	/* User ARNs may have the service "sts", because the moto emulator reports them that way. */
+	/*
+	 * Accept user ARNs whose service is "sts", because the moto AWS emulator returns such ARNs.
+	 */
 	return identity->kind == IDENTITY_ROLE || starts_with(arn.resource, "user/");
 }

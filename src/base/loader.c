@@ -8,7 +8,10 @@
 void loader_load(const char *soname, const struct loader_symbol *symbols, size_t count,
     char failure[LOADER_FAILURE_SIZE])
 {
-	/* The library is never unloaded, because libpq registers callbacks with OpenSSL. */
+	/*
+	 * Never unload the library. For example, libpq registers callbacks with OpenSSL, and
+	 * unloading it would leave them dangling.
+	 */
 	void *library = dlopen(soname, RTLD_LAZY | RTLD_LOCAL | RTLD_NODELETE);
 
 	if (!library)

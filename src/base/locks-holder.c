@@ -52,8 +52,8 @@ static bool matches(struct search *search, const char *line, const char *wanted_
 }
 
 /*
- * Searches the lines that start with 'prefix' in a /proc file for a matching lock. 'file' is the
- * "major:minor:inode" string to match, or NULL to match any file.
+ * Searches a /proc file for a matching lock, and skips lines that don't start with 'prefix'. 'file'
+ * identifies the locked file as "major:minor:inode", or is NULL to match any file.
  */
 static enum outcome search_lines(
     struct search *search, const char *path, const char *prefix, const char *file)

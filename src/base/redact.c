@@ -13,13 +13,13 @@
 #define EXAMINED_MAX 256
 #define IDENTIFIER_MAX 512
 /*
- * A match of at least this many bytes is redacted even inside a longer word, or if it is only a
- * prefix of the value.
+ * If a message contains at least this many leading bytes of a possible secret, they are always
+ * redacted, even inside a longer word.
  */
 #define DISTINCT_LENGTH 7
 /*
- * A message may split a value at these characters, or escape them, so the parts between them are
- * searched for separately.
+ * An error message may split or escape a value at these characters. To redact the value, we
+ * therefore search for each of its parts separately.
  */
 #define SEPARATORS " =,:\"'\\[]{}"
 
@@ -41,12 +41,15 @@ static const char *const identifiers[] = {
     "^[^ ]+\\.(bin|cfg|crt|csr|der|json|pem|snapshot|token|txt)$",
 };
 
-/* What a command's error reveals about the names in its arguments. */
+/* What a failed command's error says about a user or resource name in its arguments. */
 enum verdict {
 	NO_VERDICT,
 	NAME_EXISTS,
 	NAME_UNKNOWN,
-	/* The name is unknown, and the message quotes it in a form that a search can't find. */
+	/*
+	 * The name is invalid, and the message quotes it in an altered form that a search for the
+	 * name wouldn't find.
+	 */
 	QUOTES_INPUT,
 };
 
@@ -118,8 +121,9 @@ static size_t part_length(const char *value)
 }
 
 /*
- * Returns how many bytes at 'text[at]' match the start of 'value', or 0 if they don't count as a
- * match. 'part_len' is the length of the value up to its first separator.
+ * Compares the text at offset 'at' with the start of 'value', ignoring case. Returns the number of
+ * bytes to redact, or 0 if there is no match. 'part_len' is the length of the value up to its first
+ * separator.
  */
 static size_t match_length(const char *text, size_t at, const char *value, size_t part_len)
 {
@@ -134,7 +138,8 @@ static size_t match_length(const char *text, size_t at, const char *value, size_
 	if (n < part_len || isalnum(here[part_len]) || isalnum(before))
 		return 0;
 	/*
-	 * A short word between spaces probably belongs to the message itself, so don't redact it.
+	 * A short word between spaces is probably the message's own wording and not the secret, so
+	 * don't redact it.
 	 */
 	return before == ' ' && here[part_len] == ' ' ? 0 : part_len;
 }
@@ -162,8 +167,8 @@ static bool find_shortened_tail(const char *text, const char *value, bool *marks
 }
 
 /*
- * Returns true if the text contains any part of the value. If 'marks' isn't NULL, sets its entry
- * for each matching byte.
+ * Returns true if the text contains any part of the value. If 'marks' isn't NULL, sets 'marks[i]'
+ * for each matching byte 'text[i]'.
  */
 static bool find_value(const char *text, const char *value, bool *marks)
 {

@@ -1,5 +1,6 @@
 /*
- * Replaces error messages whose AWS wording is unconfirmed, to test whether scripts depend on them.
+ * Replaces error messages whose exact wording on AWS is unknown, so that users can test whether
+ * their scripts depend on the wording.
  */
 #include "base/reword.h"
 
@@ -8,7 +9,10 @@
 
 #include <stdio.h>
 
-/* Replaces the entire message, because a script might search for any part of it. */
+/*
+ * Replaces the error's entire message with a generic one, because a script might depend on any part
+ * of the original wording.
+ */
 static void reword(struct error *err)
 {
 	char text[32];
@@ -32,8 +36,9 @@ void reword_answer(struct error *err)
 }
 
 /*
- * GUESS_REFUSAL_TEXTS also rewords API exceptions. It isn't recorded here, because 'localhsm drill'
- * would then test the same change twice.
+ * The message is replaced if the user is testing either GUESS_API_MESSAGE or GUESS_REFUSAL_TEXTS,
+ * which are both assumptions about AWS's wording. Only the first is recorded, so that 'localhsm
+ * drill' doesn't run the same test twice.
  */
 void reword_exception(struct error *err)
 {

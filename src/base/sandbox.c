@@ -20,8 +20,8 @@
 #include <unistd.h>
 
 /*
- * The process that owns a sandbox sets its name to this prefix followed by the descriptor number of
- * the sandbox directory. Any user can read a process's name.
+ * The process that owns a sandbox renames itself to this prefix followed by a number, which is its
+ * file descriptor for the sandbox directory. The process name is used because any user can read it.
  */
 #define KEEPER_NAME "localhsm:"
 /* The file that describes a sandbox. It contains NUL-terminated "name=value" entries. */
@@ -144,7 +144,7 @@ bool sandbox_become_keeper(const char *directory)
 /* A cursor for walking up the process tree. */
 
 struct ancestor {
-	pid_t process; /* 0 for the current process */
+	pid_t process; /* process ID, or 0 for the current process */
 	pid_t parent;
 	/* The process's descriptor for its sandbox directory, or -1 if it doesn't own a sandbox. */
 	long directory_fd;
@@ -182,8 +182,8 @@ static bool next_keeper(struct ancestor *at)
 			continue;
 		}
 		/*
-		 * The parent is either hidden from this user or has just exited. Read the child's
-		 * status again, in case it was reparented.
+		 * The parent process has just exited, or is hidden from this user. Read its child's
+		 * status again, in case the child now has a new parent.
 		 */
 		at->process = child;
 		if (!read_status(at)) {
@@ -214,8 +214,9 @@ static bool read_description(const char *path, uid_t owner)
 }
 
 /*
- * Reads the description file from the parent of the directory 'estate'. Anyone can create files in
- * /tmp, so the file and both directories must have the same owner.
+ * Reads the sandbox's description file from the parent directory of 'estate'. Anyone can create
+ * files in /tmp, so the file is trusted only if it has the same owner as 'estate' and the parent
+ * directory.
  */
 static bool read_description_next_to(const char *estate)
 {
@@ -231,9 +232,9 @@ static bool read_description_next_to(const char *estate)
 }
 
 /*
- * Finds the enclosing sandbox, and caches its description. The description names a process group to
- * kill, so another user's process must not trust it blindly. Such a process, for example under
- * sudo, accepts the description only if it has inherited LOCALHSM_HOME.
+ * Finds the enclosing sandbox, and caches its description file. The file must come from a trusted
+ * source, because it names a process group that this process may kill. Another user's file, as seen
+ * under sudo, is trusted only if LOCALHSM_HOME points into that sandbox.
  */
 static void find_sandbox(void)
 {
@@ -248,8 +249,8 @@ static void find_sandbox(void)
 		    read_description(path, geteuid()) ? SANDBOX_ACCESSIBLE : SANDBOX_INACCESSIBLE;
 	}
 	/*
-	 * Fall back to the environment, because a PID namespace or a change of user can hide the
-	 * sandbox's owner.
+	 * Fall back to finding the sandbox through LOCALHSM_HOME. The process that owns the sandbox
+	 * may be invisible from another PID namespace or to another user.
 	 */
 	if ((cached.state == SANDBOX_INACCESSIBLE ||
 		(cached.state == SANDBOX_NONE && secure_getenv(TRIAL_DIRECTORY))) &&

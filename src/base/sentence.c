@@ -69,8 +69,8 @@ const char *sentence_add_template(struct sentence *sentence, const char *templat
 }
 
 /*
- * Returns the length of the output for the first 'len' bytes of the format. This locates an
- * argument in the output without having to know the argument types.
+ * Returns the number of bytes that printf() would write for the first 'len' bytes of the format.
+ * Callers use it to find an argument's position in the output without knowing the argument types.
  */
 static size_t printed_length(const char *format, size_t len, va_list args)
 {

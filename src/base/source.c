@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/secret.h"
 
-/* The chunk size is large enough to need few calls, and small enough to use little memory. */
+/* This size balances the number of reads against memory use. */
 #define CHUNK_SIZE ((size_t)256 * 1024)
 
 int source_pass(const struct source *source, uint64_t at, uint64_t len,

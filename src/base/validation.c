@@ -12,8 +12,9 @@
 #define FAILED "at '%s' failed to satisfy constraint: Member must "
 #define COUNT_MAX 48 /* buffer size for the "N validation errors detected" prefix */
 /*
- * Quoted values are delimited with NUL bytes, so that they can be shortened separately from the
- * literal text. Only this many violations need delimiters, because no more fit in an error message.
+ * Values in the message text are delimited with NUL bytes, so that long values can be shortened
+ * later. Only the first DELIMITED_MAX violations get delimiters, because no more than that fit in
+ * an error message.
  */
 #define DELIMITED_MAX 20
 

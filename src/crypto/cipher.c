@@ -1,5 +1,5 @@
 /*
- * Encrypts, decrypts, and authenticates messages with a key that is already open. A struct cipher
+ * Encrypts, decrypts, and authenticates messages with a previously loaded key. A struct cipher
  * handles one message at a time.
  */
 #include "crypto/use.h"
@@ -51,7 +51,7 @@ struct cipher {
 	 */
 	struct cipher_parameters parameters;
 	struct bytes aad;
-	EVP_CIPHER_CTX *context; /* used only for FAMILY_BLOCKS */
+	EVP_CIPHER_CTX *context; /* used only for block cipher mechanisms */
 	EVP_MAC_CTX *mac;
 	uint64_t input_len; /* number of message bytes processed so far */
 };

@@ -50,8 +50,9 @@ int crypto_context_start(struct error *err)
 	if (rc != 0 || private_context)
 		return rc;
 	/*
-	 * On first use, OpenSSL loads the process's configuration into the current default context.
-	 * Trigger that now, so that the configuration isn't loaded into our private context.
+	 * On first use, OpenSSL loads its configuration file into whichever context is the default.
+	 * Make it load the file now, so that the configuration doesn't end up in our private
+	 * context.
 	 */
 	crypto_context_load_config();
 	first_thread = pthread_self();
@@ -80,8 +81,8 @@ void crypto_context_end(void)
 {
 	crypto_close_keys();
 	/*
-	 * Don't free the context if other threads used it. OpenSSL accesses it when those threads
-	 * exit, even if it has been freed.
+	 * Don't free the context if other threads used it. OpenSSL accesses the context when those
+	 * threads exit, which would be a use after free.
 	 */
 	if (has_other_threads)
 		return;

@@ -46,9 +46,12 @@ static void restore_entries(void)
 	is_saved = false;
 }
 
-#else /* In OpenSSL 4, ERR_STATE is opaque, and copying entries loses their marks. */
+#else /* OpenSSL 4 hides ERR_STATE, and doesn't preserve ERR_set_mark() marks in copies. */
 
-/* The saved error queue, as a list of the segments between marks. The oldest segment is first. */
+/*
+ * The application's saved OpenSSL error queue. It is split into segments at each ERR_set_mark()
+ * mark, so that the marks can be restored. The oldest segment is first.
+ */
 static _Thread_local struct segment {
 	ERR_STATE *entries;
 	struct segment *next;

@@ -165,8 +165,8 @@ int crypto_generate_stand_in(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err)
 {
 	/*
-	 * Only RSA keys with common parameters get a fast dummy key. OpenSSL generates or rejects
-	 * all others.
+	 * Dummy keys are supported only for RSA with common parameters. In all other cases,
+	 * generate a real key.
 	 */
 	if (spec->type != KEY_RSA || !is_rsa_spec(spec->size, spec->public_exponent) ||
 	    spec->public_exponent < RSA_EXPONENT_DEFAULT)

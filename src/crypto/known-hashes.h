@@ -1,6 +1,6 @@
 /*
- * Caches password hashes across the runs of 'localhsm drill', because every run repeats the same
- * logins and scrypt is slow.
+ * Caches password hashes for 'localhsm drill', which runs the same command many times. Every run
+ * repeats the same logins, and hashing a password with scrypt is slow.
  */
 #ifndef LOCALHSM_CRYPTO_KNOWN_HASHES_H
 #define LOCALHSM_CRYPTO_KNOWN_HASHES_H

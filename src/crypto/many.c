@@ -51,9 +51,7 @@ static void *run(void *context)
 	return NULL;
 }
 
-/*
- * Runs jobs on the calling thread, and reports progress and checks for interrupts after each one.
- */
+/* Runs jobs on the calling thread. After each job, reports progress and checks for an interrupt. */
 static int run_with_progress(struct work *work, const struct ports *ports, struct error *err)
 {
 	int rc = 0;

@@ -53,8 +53,9 @@ MUST_CHECK int crypto_hand_over(
 void crypto_borrow_error_queue(void);
 void crypto_return_error_queue(void);
 /*
- * These functions read or clear OpenSSL's error queue, and 0 means that there is no error. In a
- * library, they treat the queue as empty unless crypto_borrow_error_queue() has been called.
+ * These functions read or clear OpenSSL's error queue. A result of 0 means that there is no error.
+ * When localhsm is loaded as a library, the queue belongs to the application, so these functions
+ * treat it as empty until crypto_borrow_error_queue() is called.
  */
 unsigned long crypto_first_error(void);
 int crypto_last_error_reason(void);
@@ -82,8 +83,8 @@ struct gcm {
 MUST_CHECK bool crypto_gcm_encrypt(
     const struct gcm *gcm, const void *plain, size_t len, unsigned char *out);
 /*
- * Decrypts 'len' bytes of ciphertext, which are followed by the tag in 'data'. After a failure,
- * '*is_tried' is true if the tag didn't match, and false if memory ran out.
+ * Decrypts and authenticates 'data', which contains 'len' bytes of ciphertext followed by the GCM
+ * tag. After a failure, '*is_tried' is true if the tag didn't match, and false if memory ran out.
  */
 MUST_CHECK bool crypto_gcm_open(
     const struct gcm *gcm, const void *data, size_t len, unsigned char *plain, bool *is_tried);
@@ -117,8 +118,8 @@ MUST_CHECK int crypto_store_private(EVP_PKEY *key, struct secret *material, stru
 /* Encodes a public key as a SubjectPublicKeyInfo, and appends it to 'spki'. */
 MUST_CHECK int crypto_store_public(EVP_PKEY *key, struct bytes *spki, struct error *err);
 /*
- * Makes an EC key encode its public point uncompressed, and include the point in its private key
- * encoding. Other key types are unchanged.
+ * Sets the encoding options of an EC key, so that its public point is uncompressed and is included
+ * in the encoded private key. Does nothing for other key types.
  */
 MUST_CHECK bool crypto_make_canonical(EVP_PKEY *key);
 
@@ -188,14 +189,14 @@ enum mldsa_algorithm crypto_ml_dsa_of_object(const ASN1_OBJECT *object);
 enum mldsa_algorithm crypto_ml_dsa_of(const EVP_PKEY *key);
 
 /*
- * Converts a DER ECDSA signature to r followed by s, each 'width' bytes long, and appends the
- * result to 'signature'.
+ * Converts a DER-encoded ECDSA signature to raw form (r || s), and appends it to 'signature'.
+ * 'width' is the length of each integer in bytes.
  */
 bool crypto_ecdsa_halves(
     const unsigned char *der, size_t len, size_t width, struct bytes *signature);
 /*
- * Converts an ECDSA signature from r followed by s, each 'width' bytes long, to DER. Free the
- * result with OPENSSL_free(). Returns NULL if memory runs out.
+ * Converts a raw ECDSA signature (r || s) to DER. 'width' is the length of each integer in bytes.
+ * Free the result with OPENSSL_free(). Returns NULL if memory runs out.
  */
 unsigned char *crypto_ecdsa_der(const unsigned char *halves, size_t width, size_t *len);
 
@@ -219,13 +220,13 @@ MUST_CHECK int crypto_append_pem(
     const char *label, const void *der, size_t len, struct bytes *pem, struct error *err);
 
 /*
- * Returns true if the mechanism passes a digest to EVP_PKEY_sign(). Returns false if it passes the
- * message or ML-DSA's mu value to EVP_DigestSign().
+ * Returns true if the mechanism signs a digest, with EVP_PKEY_sign(). The other mechanisms use
+ * EVP_DigestSign(), and sign either the whole message or ML-DSA's mu value.
  */
 bool crypto_signs_digest(const struct sign_parameters *parameters);
 /*
- * Computes or extracts the digest to sign. 'digest' must have room for EVP_MAX_MD_SIZE bytes, and
- * the data must have passed crypto_check_sign_data().
+ * Hashes the data for signing, or extracts the digest if the data is already hashed. 'digest' must
+ * have room for EVP_MAX_MD_SIZE bytes. Validate the data with crypto_check_sign_data() first.
  */
 MUST_CHECK int crypto_sign_digest(const struct sign_parameters *parameters, const void *data,
     size_t len, unsigned char *digest, size_t *digest_len, struct error *err);
@@ -257,7 +258,8 @@ MUST_CHECK int crypto_verify_with(const struct sign_parameters *parameters, EVP_
  */
 EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent);
 /*
- * Like crypto_generate(), but creates RSA keys with crypto_rsa_stand_in(), so they can't be used.
+ * Like crypto_generate(), but RSA keys are dummies, which are fast to create but can't be used for
+ * cryptography.
  */
 MUST_CHECK int crypto_generate_stand_in(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err);

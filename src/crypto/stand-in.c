@@ -21,8 +21,8 @@ static bool has_small_factor(const BIGNUM *number)
 }
 
 /*
- * Picks a random odd number without small factors. Finding a real prime would take about a thousand
- * times as long.
+ * Picks a random odd number without small factors, to use in place of a prime in a dummy RSA key.
+ * Finding a real prime would take about a thousand times as long.
  */
 static bool choose_factor(BIGNUM *factor, int bits)
 {

@@ -93,8 +93,8 @@ size_t key_use_length(const struct key_use *use)
 }
 
 /*
- * Checks that the data can be signed. PKCS #1 v1.5 accepts any data that leaves enough room for the
- * padding.
+ * Checks that the data can be signed. With raw PKCS #1 v1.5, the data must be short enough to fit
+ * in the modulus along with the padding.
  */
 static int check_data(const struct key_use *use, const void *data, size_t len, struct error *err)
 {

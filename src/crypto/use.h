@@ -1,4 +1,7 @@
-/* Defines the internals of an opened key. include/localhsm/use.h declares the interface. */
+/*
+ * Defines the internals of a key that has been loaded for cryptographic operations. The interface
+ * is in include/localhsm/use.h.
+ */
 #ifndef LOCALHSM_CRYPTO_USE_H
 #define LOCALHSM_CRYPTO_USE_H
 

@@ -15,8 +15,8 @@
 
 #define CALL_TEXT_SIZE 128
 /*
- * Replaces the usual hint for ERR_STRICT, because turning off strict mode wouldn't fix the
- * application.
+ * The advice to report when strict mode rejects an application's request. The default advice is to
+ * turn off strict mode, which wouldn't fix the application.
  */
 #define STRICT_FIX                                                                                 \
 	"Change the application so that it doesn't make this request. localhsm accepts the "       \
@@ -44,8 +44,8 @@ static void send_to_run(const struct application *application, struct diagnostic
 }
 
 /*
- * Returns false if the database itself has failed, because writing the error to it would fail
- * again, possibly after a long wait.
+ * Returns true if the error can be written to the command history. Errors from the database itself
+ * are skipped, because that write would also fail, possibly after a long wait.
  */
 static bool can_write_journal(const struct application *application, enum error_code code)
 {
@@ -65,8 +65,8 @@ static void add_to_journal(struct application *application, const char *call,
 {
 	char line[CALL_TEXT_SIZE], output[CALL_TEXT_SIZE + sizeof("\nFix: ") + sizeof(err->hint)];
 	/*
-	 * Use ERR_LAB, so that reports don't mistake the message for one that imitates
-	 * cloudhsm-cli.
+	 * Store the generic code ERR_LAB, so that reports treat the message as localhsm's own and
+	 * not as an imitation of cloudhsm-cli's.
 	 */
 	const struct journal_entry entry = {.program = JOURNAL_LIBRARY,
 	    .line = line,

@@ -30,8 +30,8 @@
 #endif
 
 /*
- * The state that the fork handlers use, because they can't take an argument. Each library has its
- * own copy of this variable.
+ * The application that the fork handlers act on. It is global because the handlers can't take an
+ * argument. Each library has its own copy of this variable.
  */
 static struct application *fork_application;
 /* The simulated delay that this thread will sleep for when its current request ends. */
@@ -50,7 +50,8 @@ static _Thread_local bool is_exiting;
 void application_init(struct application *application, const struct application_options *options)
 {
 	/*
-	 * Read the variable now, because servers clear the environment of their worker processes.
+	 * Read the environment variable at startup, because servers often clear the environment of
+	 * their worker processes.
 	 */
 	const char *diagnostics = sandbox_variable(DIAGNOSTICS_VARIABLE);
 
@@ -69,8 +70,8 @@ void application_init(struct application *application, const struct application_
 }
 
 /*
- * Checks the strict mode setting. The check needs the mutex, which the calling thread may or may
- * not already hold.
+ * Checks the strict mode setting to decide whether to accept a request that AWS might reject. Locks
+ * the application's mutex, unless this thread already holds it.
  */
 static bool allows_leniency(void *context, enum leniency_id id)
 {
@@ -105,8 +106,9 @@ void application_begin_exclusive(struct application *application)
 void application_leave(struct application *application)
 {
 	/*
-	 * Save any assumptions about AWS that were recorded after the mutex was released.
-	 * application_unlock() writes them to the command history.
+	 * Save any assumptions about AWS that this thread has relied on since it released the
+	 * mutex. application_unlock() writes them to the command history, so lock and unlock the
+	 * mutex again.
 	 */
 	if (guess_any_recorded() && application->is_usable && !locked_application) {
 		application_lock(application);
@@ -163,8 +165,8 @@ void application_lock(struct application *application)
 }
 
 /*
- * Saves the assumptions about AWS that this thread relied on. A library runs no commands, so they
- * get their own entry in the command history.
+ * Adds a command history entry that lists the assumptions about AWS that this thread relied on. A
+ * separate entry is needed because a library has no command to attach them to.
  */
 static void journal_guesses(struct application *application)
 {
@@ -256,7 +258,8 @@ void application_exit(struct application *application)
 
 	/*
 	 * Do nothing in a forked child, because the database connection belongs to the parent. Also
-	 * avoid a deadlock if a signal handler called exit() during a request.
+	 * do nothing if this thread already holds the mutex, because locking it would deadlock.
+	 * That happens if a signal handler calls exit() during a request.
 	 */
 	if (application->process != getpid() || locked_application)
 		return;
@@ -331,8 +334,8 @@ void application_ensure_log(struct application *application)
 }
 
 /*
- * Prints the error to stderr, because applications often show only a return code, and CI jobs
- * discard the log.
+ * Prints the error to stderr. The user might not see it otherwise, because applications often show
+ * only a return code, and CI jobs discard log files.
  */
 static void print_detail(const struct application *application, const struct error *err)
 {
@@ -389,8 +392,8 @@ int application_open(struct application *application, struct error *err)
 }
 
 /*
- * Opens the connections if necessary. The caller must hold the 'gate' lock in shared mode, which is
- * temporarily released to acquire it exclusively.
+ * Opens the cluster connections if necessary. The caller must hold a read lock on 'gate'. This
+ * function may temporarily release that lock to acquire the write lock.
  */
 static int ensure_open(struct application *application, struct error *err)
 {
@@ -434,8 +437,8 @@ static int refresh(struct application *application, struct error *err)
 	if (failures == 0 || failures < application->n_clusters)
 		return 0;
 	/*
-	 * Force a retry on the next request, because the cause may be outside the database, such as
-	 * a missing file.
+	 * Every cluster connection failed, so try again on the next request even if the database
+	 * hasn't changed. The cause may be elsewhere, such as a missing file.
 	 */
 	application->revision.is_known = false;
 	*err = application->clusters[0].error;
@@ -446,7 +449,7 @@ static int enter_once(struct application *application, bool resumes, struct erro
 {
 	int rc = ensure_open(application, err);
 	struct client *client = application->host.client;
-	/* client_is_settled() is the slowest step, so call it before locking the mutex. */
+	/* Checking for pending background tasks is slow, so do it before locking the mutex. */
 	bool is_settled = rc == 0 && (resumes || client_is_settled(client));
 
 	application_lock(application);

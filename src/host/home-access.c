@@ -1,10 +1,12 @@
 /*
  * Grants or revokes a Unix group's access to the simulated account's files.
  *
- * The permissions of estate.key control access, and a group-readable key file is rejected unless
- * its directory is also shared. Access to the key file is therefore revoked first and granted last,
- * so that the owner keeps access even if the process is killed. After a failure, the steps are
- * undone in reverse order.
+ * Access depends on the permissions of the key file, estate.key. localhsm rejects a group-readable
+ * key file unless the group also has access to its directory. We therefore revoke the group's
+ * access to the key file first, and grant it last. That way, the owner isn't locked out if this
+ * process is killed.
+ *
+ * After a failure, the changes are undone in reverse order.
  */
 #include "host/home-private.h"
 
@@ -72,8 +74,8 @@ static struct rights wanted_rights(const struct change *change, const struct sta
 		    (rights.mode & S_IRWXU) >> 3 | (S_ISDIR(status->st_mode) ? S_ISGID : 0);
 	}
 	/*
-	 * When running as root, give shared files to the directory's owner, who could otherwise
-	 * lose access to files that other group members created.
+	 * When running as root, transfer each shared file to the user who owns the directory.
+	 * Otherwise, that user could lose access to files that other group members created.
 	 */
 	if (geteuid() == 0 && change->owner != 0 && (status->st_mode & shared))
 		rights.user = change->owner;
@@ -106,8 +108,10 @@ static bool set_rights(const char *path, struct rights rights)
 
 /*
  * Changes one file's permissions, and records the old ones for rollback. Symbolic links are
- * skipped. When access is revoked, another user's file is also skipped unless 'is_required' is
- * true, because its directory's permissions protect it.
+ * skipped.
+ *
+ * When revoking access, this function also skips files that other users own, because the
+ * directory's permissions protect them. Set 'is_required' to change those files too.
  */
 static int change_file(struct change *change, const char *path, bool is_required, struct error *err)
 {
@@ -176,8 +180,8 @@ static int change_client(struct change *change, const char *client, struct error
 }
 
 /*
- * Changes the permissions of the state and client directories. An empty file name selects the
- * directory itself, even if its path is a symbolic link.
+ * Changes the permissions of the simulated account's directory and the client directory. Passing ""
+ * to change_in() changes the directory itself, even if its path is a symbolic link.
  */
 static int change_home(
     struct change *change, const struct home *home, gid_t group, struct error *err)
@@ -192,8 +196,8 @@ static int change_home(
 	change->owner = status.st_uid;
 	change->group = NO_GROUP;
 	/*
-	 * Revoke access to the key file only if the group changes, so that current members aren't
-	 * interrupted.
+	 * Revoke the old group's access to the key file first. Skip this step if the group is
+	 * unchanged, so that its members don't briefly lose access.
 	 */
 	if (status.st_gid != group)
 		rc = change_in(change, home->estate, "estate.key", true, err);
@@ -209,8 +213,8 @@ static int change_home(
 }
 
 /*
- * Restores the old permissions in reverse order. Stops at the first failure, because every
- * intermediate state is safe.
+ * Restores the old permissions in reverse order. It is safe to stop at the first failure, because
+ * the owner has access after every step.
  */
 static bool undo(const struct change *change)
 {
@@ -247,8 +251,8 @@ int host_set_group(const struct host *host, const char *name, struct error *err)
 	if (rc != 0)
 		return rc;
 	/*
-	 * Create an external client directory now, because it would be private if it were created
-	 * later.
+	 * If the client directory is in a custom location, create it now, so that the group gets
+	 * access to it. If it were created later, only its owner would have access.
 	 */
 	if (name && !home_is_own(&host->home))
 		(void)!directory_make(host->home.client, home_client_owner(&host->home), NULL);

@@ -18,7 +18,7 @@ static bool has_client(const char *prefix)
 	if (file_exists_in(prefix, "etc/cloudhsm-cli.cfg") ||
 	    file_exists_in(prefix, CONFIG_CA_FILE))
 		return true;
-	/* The root directory also contains etc and run, but it isn't a client directory. */
+	/* Exclude "/", which also contains etc and run but isn't a CloudHSM client directory. */
 	return strcmp(prefix, "/") != 0 && file_exists_in(prefix, "etc") &&
 	       file_exists_in(prefix, "run");
 }
@@ -51,8 +51,8 @@ static const char *choose_client(const struct home *home, enum home_use use)
 	if (prefix == CONFIG_CONFIGURED)
 		return use == HOME_ADD || use == HOME_MAKE ? home->own : home->prefix;
 	/*
-	 * If nothing is configured, read the system-wide template, which produces the same error as
-	 * AWS's client.
+	 * If no client is configured, read the unmodified system-wide configuration file. It
+	 * produces the same error as a fresh installation of AWS's client.
 	 */
 	return use == HOME_READ && own == CONFIG_ABSENT && prefix == CONFIG_UNCONFIGURED
 		   ? home->prefix
@@ -99,7 +99,7 @@ bool home_is_own(const struct home *home)
 
 bool home_has_real_sdk(const struct home *home)
 {
-	/* The list has one program from each of AWS's packages. */
+	/* One program from each of AWS's CloudHSM client packages. */
 	static const char *const programs[] = {"bin/cloudhsm-cli", "bin/configure-pkcs11",
 	    "bin/configure-jce", "bin/configure-dyn", "bin/configure-openssl-provider",
 	    "bin/cloudhsm_client"};

@@ -8,8 +8,8 @@
 struct error;
 
 /*
- * Fills 'home' from the environment and the installation prefix. 'find_prefix' may be NULL. Returns
- * the errors of host_find().
+ * Finds localhsm's directories from the environment and the installation prefix, and stores them in
+ * 'home'. 'find_prefix' may be NULL. The possible errors are the same as for host_find().
  */
 MUST_CHECK int home_find(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err);
@@ -24,7 +24,10 @@ void home_add_sudo_hint(const struct home *home, struct error *err);
 #define HOME_VARIABLE "LOCALHSM_HOME"
 #define STATE_VARIABLE "XDG_STATE_HOME"
 #define CLIENT_VARIABLE "LOCALHSM_CLIENT"
-/* The default state directory, relative to $XDG_STATE_HOME and to $HOME. */
+/*
+ * The path of the default state directory. BELOW_STATE is relative to $XDG_STATE_HOME, and
+ * BELOW_HOME is relative to $HOME.
+ */
 #define BELOW_STATE "localhsm"
 #define BELOW_HOME ".local/state/" BELOW_STATE
 
@@ -36,8 +39,8 @@ bool home_read_id(const char *text, unsigned *number);
  * Converts a path from an environment variable to an absolute path, which the caller must free. On
  * failure, returns NULL and sets errno.
  *
- * A leading "~" is expanded unless the literal path exists, because shells don't expand it in
- * quotes or in environment files.
+ * Shells don't expand "~" in quotes or in environment files, so this function expands a leading
+ * "~". It doesn't do so if the unexpanded path exists.
  */
 char *home_resolve(const char *path);
 
@@ -47,50 +50,59 @@ char *home_resolve(const char *path);
  */
 char *home_find_prefix(host_prefix_fn *find_prefix);
 /*
- * Sets the 'client', 'own', and 'prefix' fields of 'home'. The 'estate' field must already be set.
+ * Finds the client configuration directories, and stores them in the 'client', 'own', and 'prefix'
+ * fields of 'home'. 'home->estate' must already be set.
  */
 MUST_CHECK int home_find_client(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err);
 
 /*
- * The next four functions confine processes that 'localhsm drill' or 'localhsm run' started in a
- * sandbox. They have no effect on other processes.
+ * 'localhsm drill' and 'localhsm run' can run a command in a temporary directory, called a sandbox.
+ * The next four functions keep the command's processes inside that sandbox. They have no effect on
+ * other processes.
  */
-/* Returns ERR_RUN if the process is in a sandbox but can't read which directories it may use. */
+/*
+ * Returns ERR_RUN if the process is in a sandbox, but can't read the file that says which
+ * directories it may use.
+ */
 MUST_CHECK int home_check_sandbox_access(struct error *err);
 /*
- * Returns the sandbox's state directory if it should replace 'default_estate', and otherwise NULL.
- * 'default_estate' may be NULL.
+ * Returns the sandbox's state directory if this process should use it instead of the default
+ * directory 'default_estate'. Otherwise, returns NULL. 'default_estate' may be NULL.
  */
 const char *home_sandbox_estate(const char *default_estate);
 /*
- * Replaces aliases of the sandbox's directories in 'home' with their real paths. Returns ERR_RUN if
- * 'home' refers to a directory that the sandbox forbids.
+ * Checks the directories in 'home' against the sandbox's rules, and returns ERR_RUN if one is
+ * forbidden. A path that leads to one of the sandbox's own directories is replaced with that
+ * directory's real path.
  */
 MUST_CHECK int home_apply_sandbox(struct home *home, struct error *err);
 /*
- * If the configured log file is in one of the user's own client directories, redirects it to the
- * sandbox. Returns 0 or ERR_MEMORY.
+ * If a sandboxed process would write its log to one of the user's own client directories, redirects
+ * the log into the sandbox. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int home_redirect_log(struct config *config, struct error *err);
 
 /*
- * Returns ERR_SUDO_DROPPED if sudo removed a variable that selected another directory. The message
- * shows how to preserve the variable.
+ * Returns ERR_SUDO_DROPPED if sudo removed an environment variable, such as LOCALHSM_HOME, that
+ * pointed to a different directory. The message shows how to preserve the variable.
  */
 MUST_CHECK int home_check_sudo(const struct home *home, struct error *err);
 
-/* Returns true unless strict mode is on, and logs the decision. 'id' is an enum leniency_id. */
+/*
+ * Decides whether to accept a request that AWS might reject, and logs the decision. Returns true
+ * unless strict mode is on. 'id' is an enum leniency_id.
+ */
 bool host_allows_leniency(struct host *host, unsigned id);
 /*
- * Installs a callback that logs a warning when a new HSM or backup is copied from HSMs whose
- * contents differ. Call it right after opening 'host->estate'.
+ * Installs a callback that logs a warning when an HSM or backup is created from HSMs that are out
+ * of sync. Call this function right after opening 'host->estate'.
  */
 void host_set_copy_logger(struct host *host);
 
 /*
- * Opens the log, for errors that occur before host_open_client() has opened it. If the
- * configuration can't be read, the default log is used, but no client directory is created for it.
+ * Opens the log early, so that errors can be logged before host_open_client() succeeds. If the
+ * configuration can't be read, opens the default log, provided that the client directory exists.
  * 'host->log' stays NULL if the log can't be written.
  */
 void host_ensure_log(struct host *host, const char *config_file);

@@ -1,4 +1,7 @@
-/* Lists the user's own localhsm directories, and keeps sandboxed processes out of them. */
+/*
+ * Lists the user's permanent localhsm directories, and prevents commands that run in a temporary
+ * sandbox from using them.
+ */
 #include "localhsm/host-places.h"
 
 #include "base/bytes.h"
@@ -115,8 +118,9 @@ const char *home_sandbox_estate(const char *default_estate)
 }
 
 /*
- * Returns true if a sandboxed process may use the directory. Under 'localhsm drill', only the
- * test's own directory and its private mounts are allowed.
+ * Returns true if a sandboxed process may use the directory. The user's permanent directories are
+ * never allowed. Under 'localhsm drill', the directory must also be inside the test's temporary
+ * directory or one of its mounts.
  */
 static bool is_allowed(const char *name, const char *path)
 {

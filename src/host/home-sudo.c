@@ -80,8 +80,9 @@ static char *value_before_sudo(const char *name)
 }
 
 /*
- * Adds a variable to 'dropped' if its value before sudo selected a directory other than 'found'.
- * 'below' is a subdirectory to append to the value, or NULL.
+ * Adds an environment variable to 'dropped' if it pointed to a directory other than 'found' before
+ * sudo removed it. If 'below' isn't NULL, it is appended to the variable's value before the
+ * comparison.
  */
 static void check_variable(
     struct dropped *dropped, const char *name, const char *below, const char *found)

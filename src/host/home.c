@@ -103,8 +103,8 @@ static int find_named_estate(struct home *home, const char *named, struct error 
 	if (!home->estate)
 		return error_raise(err, ERR_HOME_UNUSABLE, named, strerror(errno));
 	/*
-	 * Give files to the user who ran sudo only if that user owns the directory. Otherwise, the
-	 * user couldn't access them anyway.
+	 * Make the user who ran sudo the owner of new files only if that user owns the directory.
+	 * In any other directory, the user couldn't access the files anyway.
 	 */
 	if (home->has_owner && owner_of(home->estate) != home->owner.user)
 		home->has_owner = false;

@@ -1,6 +1,6 @@
 /*
- * Opens the configuration, log, simulated account, and client for a program or library, and
- * explains failures. host.h describes the call order.
+ * Opens the resources that a program or library needs: the configuration, the log, the simulated
+ * account, and the HSM client. host.h describes the call order.
  */
 #include "host/home-private.h"
 
@@ -46,10 +46,7 @@ void host_reset(struct host *host)
 	host->client = NULL;
 	estate_close(host->estate);
 	host->estate = NULL;
-	/*
-	 * A daemon may have dropped its root privileges, and then it can't change file owners
-	 * anymore.
-	 */
+	/* A daemon that has dropped its root privileges can no longer change the owner of files. */
 	if (geteuid() != 0)
 		host->home.has_owner = false;
 	if (host->is_config_adopted)
@@ -115,8 +112,8 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 void host_begin_entry(struct host *host)
 {
 	/*
-	 * Only the first ID is random. Incrementing it is faster, and is just as unlikely to
-	 * collide.
+	 * Choose a random ID for the first command history entry, and increment it for later ones.
+	 * Incrementing is faster, and collisions are no more likely.
 	 */
 	host->entry = host->entry > 0 && host->entry < INT64_MAX ? host->entry + 1
 								 : journal_new_number(&host->ports);
@@ -129,8 +126,8 @@ int host_add_entry(struct host *host, const struct journal_entry *entry, struct 
 	struct error ignored = ERROR_INIT;
 
 	/*
-	 * Don't try to connect to the database again, because the command has already waited for it
-	 * and failed.
+	 * If the command failed because it couldn't connect to the database, don't record it.
+	 * Another connection attempt would only add a delay.
 	 */
 	if (!host->estate &&
 	    (entry->error == ERR_DATABASE_CONNECT || entry->error == ERR_DATABASE_FULL))
@@ -283,8 +280,8 @@ static int note_cluster(void *found, const struct cluster_view *cluster, struct 
 }
 
 /*
- * Returns true if any Region has an initialized cluster with at least one HSM. The host's own state
- * isn't changed.
+ * Returns true if any Region has an initialized cluster with at least one HSM. It opens the
+ * database separately, so 'host' isn't modified.
  */
 static bool has_usable_cluster(const struct host *host)
 {
@@ -305,8 +302,9 @@ static bool has_usable_cluster(const struct host *host)
 }
 
 /*
- * Suggests 'localhsm join' if clusters already exist. The advice goes in the message, because hints
- * aren't shown without a terminal, as in a container.
+ * Suggests 'localhsm join' if there is no client configuration but clusters already exist. The
+ * suggestion goes in the error message, because separate hints are shown only on a terminal, and
+ * containers often have none.
  */
 static void explain_missing_config(const struct host *host, struct error *err)
 {
@@ -315,9 +313,9 @@ static void explain_missing_config(const struct host *host, struct error *err)
 }
 
 /*
- * Raises the error for a configuration file that still contains the placeholder address. A
- * library's file needs its own hint, because configure-cli and 'localhsm up' don't change that
- * file.
+ * Raises the error for a configuration file that still contains the placeholder HSM address. If the
+ * file belongs to a library, the error suggests that library's configure tool, because
+ * configure-cli and 'localhsm up' don't change the file.
  */
 static int refuse_template(const struct host *host, struct error *err)
 {

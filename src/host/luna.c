@@ -1,4 +1,4 @@
-/* Determines the client name that this process presents to Luna appliances. */
+/* Determines the name by which this process identifies itself to simulated Luna HSM appliances. */
 #include "localhsm/luna.h"
 
 #include <stdlib.h>

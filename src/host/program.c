@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 /*
- * Removes the last component of a path. Returns false if the path has no slash, or if 'name' isn't
- * NULL and differs from that component.
+ * Removes the last component of a path. If 'name' isn't NULL, the component is removed only if it
+ * equals 'name'. Returns false if nothing was removed.
  */
 static bool strip_component(char *path, const char *name)
 {
@@ -37,8 +37,8 @@ bool host_program_directory(char directory[PATH_MAX])
 }
 
 /*
- * Returns true if the prefix's cloudhsm-cli resolves to a file in 'directory', which means that it
- * is ours and not AWS's.
+ * Returns true if bin/cloudhsm-cli under 'prefix' is localhsm's program and not AWS's. That is the
+ * case if it resolves to a file in 'directory'.
  */
 static bool has_our_programs(const char *prefix, const char *directory)
 {

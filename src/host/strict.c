@@ -13,8 +13,8 @@ static_assert(LENIENCY_COUNT <= sizeof(((struct host *)0)->logged_leniencies),
     "struct host has room for each");
 
 /*
- * Returns true if strict mode is on. If 'host' hasn't opened the database yet, the temporary host
- * 'probe' opens it instead.
+ * Returns true if strict mode is on. The setting is stored in the database. If 'host' hasn't opened
+ * the database yet, the setting is read through the temporary object 'probe'.
  */
 static bool is_strict(const struct host *host, struct host *probe)
 {
@@ -30,8 +30,8 @@ static const struct ports *find_log(const struct host *host, struct host *probe)
 	if (host->log)
 		return &host->ports;
 	/*
-	 * Only libraries read CLOUDHSM_CONFIG_FILENAME here, because strict mode may forbid it for
-	 * cloudhsm-cli.
+	 * Honor CLOUDHSM_CONFIG_FILENAME only in libraries. In strict mode, cloudhsm-cli may not be
+	 * allowed to use that variable.
 	 */
 	host_ensure_log(probe, host->program ? getenv("CLOUDHSM_CONFIG_FILENAME") : NULL);
 	return probe->log ? &probe->ports : NULL;
@@ -59,8 +59,8 @@ static void log_verdict(struct host *host, struct host *probe, enum leniency_id 
 }
 
 /*
- * Initializes a temporary host for reading the setting. Opening 'host' itself would be premature,
- * because its command may not have chosen a client directory yet.
+ * Initializes a temporary struct host for reading the strict mode setting. 'host' itself can't be
+ * opened yet, because the command may still choose a different client directory.
  */
 static void probe_begin(const struct host *host, struct host *probe)
 {
@@ -91,8 +91,8 @@ bool host_allows_leniency(struct host *host, unsigned id)
 }
 
 /*
- * Logs that a new HSM or backup was copied from HSMs whose contents differ. The strict mode
- * callback is uninstalled meanwhile, because opening the log could trigger it.
+ * Logs that an HSM or backup was created from HSMs that are out of sync. Strict mode checks are
+ * suspended during the call, because opening the log could trigger one.
  */
 static void log_copy(void *context, enum copy_kind kind, const char *warning)
 {

@@ -1,6 +1,7 @@
 /*
- * Records the requests of a command that runs under 'localhsm drill', and selects the request that
- * fails. The counts are kept in files, so that they cover all of the command's processes.
+ * Injects failures into a command that runs under 'localhsm drill', and records the command's
+ * requests. Requests are counted in files, so that the counts include all of the command's
+ * processes.
  */
 #include "base/trial.h"
 
@@ -22,8 +23,8 @@
 
 #define KILL_WAIT_SECONDS 60
 /*
- * The number of bytes of a wrapped key to fingerprint. It is a multiple of 3, so that the base64
- * encoding has no padding, and it is shorter than an AES block.
+ * The number of leading bytes of a wrapped key that are used for its fingerprint. The value is less
+ * than the AES block size. It is also a multiple of 3, so that the base64 encoding has no padding.
  */
 #define WRAPPED_START 15
 
@@ -69,8 +70,9 @@ static void begin_change(struct trial_change *change)
 }
 
 /*
- * Kills the command's process group. If this process has left the group, it waits for 'localhsm
- * drill' to kill it, because exiting first would let its parent continue briefly.
+ * Kills the process group of the command under test. If this process has left that group, it waits
+ * for 'localhsm drill' to kill it. Exiting right away would let its parent process run a little
+ * longer.
  */
 static void kill_trial(void)
 {

@@ -24,9 +24,9 @@ int file_descriptor_named(const char *path);
  * Follows symbolic links, and returns the final path, which the caller must free. On failure,
  * returns NULL and sets errno.
  *
- * Unlike realpath(3), this function doesn't require the file to exist, and it stops at
- * /proc/self/fd/N. Following that link and replacing its target would disconnect the file from our
- * stdout.
+ * Unlike realpath(3), this function doesn't require the file to exist. It also doesn't follow
+ * /proc/self/fd/N. Otherwise, a write to /dev/stdout could replace the file that stdout is
+ * redirected to.
  */
 char *file_resolve(const char *path);
 
@@ -37,8 +37,8 @@ char *file_resolve(const char *path);
 char *file_directory(const char *path);
 
 /*
- * Sets a new directory's owner, and gives it group permissions if its parent is shared with a
- * group. Returns 0, or -1 with errno set.
+ * Sets a new directory's owner. If the parent directory is shared with a group, also gives that
+ * group access to the new directory. Returns 0, or -1 with errno set.
  */
 int directory_hand_over(const char *path, const struct file_owner *owner);
 

@@ -59,8 +59,8 @@ struct input {
 	/* True for a FIFO that was opened by name, and so might never get a writer. */
 	bool needs_writer;
 	/*
-	 * An optional check of the file's first bytes. It is supported only when reading into a
-	 * struct secret.
+	 * An optional callback that validates the file's first bytes. It runs only when the file is
+	 * read into a struct secret.
 	 */
 	const struct file_beginning *beginning;
 };

@@ -1,6 +1,7 @@
 /*
- * Creates and removes temporary directories. Removal uses directory descriptors instead of paths,
- * so that a directory's owner can't redirect root's deletions by swapping in symbolic links.
+ * Creates and removes temporary directories. Removal uses directory descriptors instead of paths.
+ * Otherwise, a user could replace a directory with a symbolic link and trick root into deleting
+ * other files.
  */
 #include "base/scratch.h"
 
@@ -27,8 +28,8 @@
 static int remove_contents(int parent, const char *name, const char *skipped_name);
 
 /*
- * Removes a file or directory tree, and returns 0 or an errno value. Mount points are never
- * entered, because removing one fails with EBUSY.
+ * Removes a file or directory tree, and returns 0 or an errno value. It never descends into a mount
+ * point, because it stops when removing the mount point fails with EBUSY.
  */
 static int remove_entry(int parent, const char *name)
 {
@@ -39,7 +40,10 @@ static int remove_entry(int parent, const char *name)
 		return 0;
 	if (errno != ENOTEMPTY)
 		return errno;
-	/* A command may have left a read-only directory, as Go does in its module cache. */
+	/*
+	 * Make the directory writable if necessary. Some tools, such as Go, create read-only
+	 * directories.
+	 */
 	if (faccessat(parent, name, R_OK | W_OK | X_OK, AT_EACCESS) != 0 &&
 	    fchmodat(parent, name, S_IRWXU, AT_SYMLINK_NOFOLLOW) != 0)
 		return errno;
@@ -132,8 +136,8 @@ void scratch_sweep(const struct scratch_kind *kind, const char *parent)
 }
 
 /*
- * Locks a new directory, and then creates its marker file. In the reverse order, another process
- * could remove the directory as abandoned.
+ * Locks a new directory, and then creates its marker file. The lock must come first, because other
+ * processes remove any directory that is marked but unlocked.
  */
 static bool lock_and_mark(struct scratch *scratch)
 {
@@ -144,8 +148,8 @@ static bool lock_and_mark(struct scratch *scratch)
 		return false;
 	fd = descriptor_fd(scratch->directory);
 	/*
-	 * If the file system has no locks, omit the marker, so that no other process removes the
-	 * directory.
+	 * If the file system doesn't support locks, don't create the marker file. Other processes
+	 * would remove a directory that is marked but unlocked.
 	 */
 	if (flock(fd, LOCK_EX) != 0)
 		return true;

@@ -100,8 +100,8 @@ static void remove_leftover(int dir, const char *name)
 	if (fd < 0)
 		return;
 	/*
-	 * Check that the name still refers to the opened file, because its writer may have renamed
-	 * and unlocked it since.
+	 * Check that the name still refers to the opened file. The process that wrote the file may
+	 * have renamed and unlocked it after we opened it.
 	 */
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &opened) == 0 &&
 	    S_ISREG(opened.st_mode) && fstatat(dir, name, &named, AT_SYMLINK_NOFOLLOW) == 0 &&

@@ -30,7 +30,8 @@ struct file_draft {
 	 */
 	bool is_direct;
 	/*
-	 * The caller's data, which is written to a special file only when the draft is committed.
+	 * The data to write to a special file, such as a FIFO. That write is postponed until
+	 * commit().
 	 */
 	const void *data;
 	size_t len;

@@ -25,8 +25,9 @@
 #define ED25519_TAIL " | base64 -d | tail -c 32; } | openssl pkey -pubin -inform DER"
 
 /*
- * These commands convert a JSON Web Key to DER, by prepending a fixed header to its decoded
- * numbers. RSA keys end with the exponent 65537.
+ * These macros build shell commands that convert a JSON Web Key to DER. The commands print a fixed
+ * DER header, followed by the key's decoded numbers. For RSA keys, they also append the exponent
+ * 65537.
  */
 #define JWK_HEAD(head) "{ echo " head " | base64 -d; "
 #define JWK_NUMBER(name, padding)                                                                  \
@@ -47,11 +48,12 @@
 #define CONVERT_SSH "ssh-keygen -e -m PKCS8 -f "
 
 /*
- * For each type of file content, this table has its singular and plural names, and a conversion
- * command for each enum wanted. A NULL command means that no conversion is possible.
+ * Describes each type of item that a key file can contain. A row has the item's singular and plural
+ * names, and the shell commands that convert the item to each format in enum wanted. A NULL command
+ * means that the conversion is impossible.
  *
- * In commands, "{der}" and "{in}" expand to OpenSSL's input options, "{file}" to the file's path,
- * and "{new}" to the path of an output file.
+ * In the commands, "{der}" and "{in}" expand to OpenSSL's input options. "{file}" expands to the
+ * input file's path, and "{new}" expands to the output file's path.
  */
 static const struct {
 	const char *name, *names;
@@ -161,7 +163,10 @@ static void append_command(
 			bytes_append_text(out, wrapping == WRAPPING_PEM ? "" : " -inform DER");
 			command += 5;
 		} else if (strncmp(command, "{in}", 4) == 0) {
-			/* Base64 input is piped from 'base64 -d', so it needs no -in option. */
+			/*
+			 * Omit OpenSSL's -in option for base64 input, which is piped in from
+			 * 'base64 -d'.
+			 */
 			if (wrapping != WRAPPING_BASE64) {
 				bytes_append_text(out, " -in ");
 				append_name(out, path, "");

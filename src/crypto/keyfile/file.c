@@ -170,8 +170,8 @@ void key_file_done(struct key_file *file)
 }
 
 /*
- * Sets 'file->reason' to a description of the file's first item and how to convert it, unless a
- * reason is already set.
+ * Sets 'file->reason' to a message that says what the file's first item is and how to convert it.
+ * Does nothing if a reason is already set.
  */
 static void advise(struct key_file *file, enum wanted wanted)
 {
@@ -238,8 +238,8 @@ static X509 *load_certificate(const struct key_file_piece *piece)
 }
 
 /*
- * Returns the key in a certificate, certificate request, or private key. Returns NULL for other
- * items, or if the key can't be read.
+ * Extracts the key from a certificate, a certificate request, or an encoded private key. Returns
+ * NULL for other types of item, or if the key can't be read.
  */
 static EVP_PKEY *key_of_other(const struct key_file_piece *piece)
 {
@@ -263,8 +263,8 @@ static EVP_PKEY *key_of_other(const struct key_file_piece *piece)
 }
 
 /*
- * Returns true if the file's other items belong to the public key, such as its private key or its
- * certificate chain.
+ * Returns true if the file's other items are consistent with the public key. For example, the file
+ * may also contain the matching private key or certificate chain.
  */
 static bool other_pieces_match(const struct key_file *file, const EVP_PKEY *key)
 {

@@ -29,16 +29,16 @@ struct key_file {
 	size_t count;
 	enum wrapping wrapping;
 	/*
-	 * Whether the file is in OpenSSL's exact PEM format, and whether any block has a label that
-	 * doesn't match its content.
+	 * 'is_plain' is true if the file is formatted exactly as OpenSSL writes PEM.
+	 * 'has_wrong_label' is true if any PEM label doesn't match its block's content.
 	 */
 	bool is_plain, has_wrong_label;
 	char reason[ADVICE_MAX]; /* why the file is unusable, or an empty string */
 };
 
 /*
- * Parses a file's contents. On failure, sets 'file->reason'. That includes running out of memory,
- * which callers can detect with crypto_ran_out_of_memory(). Always call key_file_done() afterward.
+ * Parses a file's contents. On failure, sets 'file->reason'. To check whether the failure was a
+ * lack of memory, call crypto_ran_out_of_memory(). Always call key_file_done() afterward.
  */
 void key_file_read(struct key_file *file, const char *path, const void *data, size_t len);
 void key_file_done(struct key_file *file);

@@ -166,8 +166,8 @@ enum piece piece_of_der(const unsigned char *data, size_t len)
 bool piece_is_truncated_der(const unsigned char *data, size_t len)
 {
 	/*
-	 * Require a SEQUENCE with a long-form length, because text files don't start with those two
-	 * bytes.
+	 * Treat the data as DER only if it starts with a SEQUENCE tag and a long-form length. Text
+	 * files don't start with those two bytes.
 	 */
 	size_t bytes = len > 1 && data[0] == 0x30 && data[1] > 0x80 ? data[1] & 0x7fU : 0;
 	size_t size = 0;
@@ -211,8 +211,8 @@ static const struct {
 };
 
 /*
- * The base64 encoding of "-----BEGIN ". The final character is omitted, because it depends on the
- * following byte.
+ * The base64 encoding of "-----BEGIN ". The last base64 digit is omitted, because it depends on the
+ * text that follows.
  */
 #define BEGIN_IN_BASE64 "LS0tLS1CRUdJTi"
 
@@ -256,8 +256,8 @@ static size_t length_of_member(const char *text, const char *name)
 }
 
 /*
- * Identifies the size of a JSON Web Key (RFC 7518, section 6) by the length of its
- * base64url-encoded modulus or x coordinate.
+ * Determines the key size of a JSON Web Key (RFC 7518, section 6) from the length of its
+ * base64url-encoded RSA modulus or EC x coordinate.
  */
 static const struct {
 	const char *member;

@@ -34,7 +34,7 @@ enum piece {
 	PIECE_PGP,
 	PIECE_KEYSTORE, /* Java keystore */
 	PIECE_JWK,
-	/* JSON Web Keys that a shell command can convert to DER by prepending a fixed header. */
+	/* JSON Web Keys of standard sizes, for which we can suggest a conversion command. */
 	PIECE_JWK_RSA_2048,
 	PIECE_JWK_RSA_3072,
 	PIECE_JWK_RSA_4096,
@@ -56,8 +56,8 @@ enum piece piece_of_der(const unsigned char *data, size_t len);
 /* Returns true if the data starts with a DER SEQUENCE whose declared length exceeds the data. */
 bool piece_is_truncated_der(const unsigned char *data, size_t len);
 /*
- * Identifies parameters, PGP keys, and OpenSSH keys by their PEM label. Returns PIECE_UNKNOWN for
- * other labels.
+ * Uses a PEM block's label to recognize algorithm parameters, PGP keys, and OpenSSH keys. Returns
+ * PIECE_UNKNOWN for other labels.
  */
 enum piece piece_of_label(const char *label, const unsigned char *data, size_t len);
 /*

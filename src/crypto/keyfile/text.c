@@ -20,8 +20,8 @@
 #define ESCAPES_MAX 4
 
 /*
- * Reads one UTF-8 character. An invalid byte is returned unchanged, because it probably comes from
- * a Windows code page.
+ * Reads one UTF-8 character. If a byte isn't valid UTF-8, returns the byte itself, because the text
+ * probably uses a Windows code page.
  */
 static uint32_t read_utf8(const unsigned char **at, const unsigned char *end)
 {

@@ -45,17 +45,14 @@ MUST_CHECK int certificate_check_time(
 
 struct certificate_check {
 	unsigned long flags; /* a combination of OpenSSL's X509_V_FLAG constants */
-	const int64_t
-	    /*
-	     * The verification time in seconds since the Unix epoch, or NULL to use the system
-	     * clock.
-	     */
-	    *now;
+	/* The verification time in seconds since the Unix epoch, or NULL for the current time. */
+	const int64_t *now;
 	int purpose; /* an X509_PURPOSE constant, or 0 for any purpose */
 };
 /*
  * Verifies a certificate against the 'trusted' certificates, with 'others' as intermediates.
- * Returns X509_V_OK, or an OpenSSL error code with its position in the chain in '*depth'.
+ * Returns X509_V_OK or an OpenSSL error code. On failure, '*depth' is the position of the bad
+ * certificate in the chain.
  */
 int certificate_verify(X509 *certificate, STACK_OF(X509) * trusted, STACK_OF(X509) * others,
     const struct certificate_check *check, int *depth);

@@ -56,8 +56,8 @@ static int check_anchor(STACK_OF(X509) * chain, int64_t now, struct error *err)
 	if (last >= CHAIN_MAX)
 		return certificate_invalid(err, subject, "has more than 4 certificates");
 	/*
-	 * The argument 1 makes X509_self_signed() verify the signature as well as compare the
-	 * names.
+	 * Passing 1 makes X509_self_signed() verify the signature, and not just compare the subject
+	 * with the issuer.
 	 */
 	if (X509_self_signed(sk_X509_value(chain, last), 1) != 1)
 		return certificate_invalid(err, subject,
