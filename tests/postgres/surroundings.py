@@ -189,7 +189,7 @@ class SurroundingsTest(SharedTest):
                      EXECUTE FUNCTION {self.team.schema}.refuse()""")
         result = host.cli(*make_key("key"), as_user=ALICE)
         self.refuses("нет места", result)
-        self.assertNotIn("refused a request", said(result))
+        self.assertNotIn("rejected a request", said(result))
 
     def stand_in(self, answer):
         """The address of a server that answers each client with these messages."""
