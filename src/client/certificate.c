@@ -75,8 +75,8 @@ int certificate_list(struct connection *connection, struct certificate **certifi
 }
 
 /*
- * Assigns a reference to a new certificate, and checks the capacity. Only the first HSM is
- * consulted, because all HSMs should have the same certificates.
+ * Assigns a reference number to a new certificate, or fails if the cluster can't store more
+ * certificates. Checks only the first HSM, because all HSMs should have the same certificates.
  */
 static int put_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
 {

@@ -17,12 +17,15 @@
 #include <string.h>
 
 #define MTLS_OPTIONS "--client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>"
-/* A format fragment that takes three arguments: the cluster ID twice, and then the Region. */
+/*
+ * Part of a printf format for a hint that tells the user to remove a cluster and add it again. Its
+ * arguments are the cluster ID, the cluster ID again, and the Region.
+ */
 #define REPLACE_CLUSTER                                                                            \
 	"{configure-clusters} remove-cluster --cluster-id %s', then '{configure-clusters} "        \
 	"add-cluster --cluster-id %s --region %s"
 
-/* The facts about a cluster that the hints need. */
+/* Whether a cluster exists, and its Region. Error hints use this to suggest a command. */
 struct known_cluster {
 	bool found;
 	char region[REGION_MAX + 1];
@@ -69,8 +72,8 @@ static const char *configure_tool(const struct client *client)
 }
 
 /*
- * Returns true if the configure tool has the add-cluster and remove-cluster commands. In the other
- * tools, --cluster-id replaces all configured clusters.
+ * Returns true if the configure tool has the add-cluster and remove-cluster commands. In a tool
+ * without these commands, the --cluster-id option replaces all configured clusters.
  */
 static bool supports_several_clusters(const struct client *client)
 {
@@ -105,8 +108,8 @@ static void advise_reconfigure(
 }
 
 /*
- * Appends a comma-separated list of the clusters that have at least one HSM. *first receives an HSM
- * of the first such cluster.
+ * Appends to 'ids' a comma-separated list of the clusters that have at least one HSM. Sets *first
+ * to one of the HSMs in the first listed cluster.
  */
 static void list_clusters_with_hsms(struct client *client, struct bytes *ids, struct hsm_row *first)
 {
@@ -129,8 +132,9 @@ static void list_clusters_with_hsms(struct client *client, struct bytes *ids, st
 }
 
 /*
- * Returns true if the user should run 'localhsm join'. In a shared database, another machine might
- * have created the remaining clusters, and this machine wouldn't have their CA files.
+ * Returns true if the hint for a deleted cluster should suggest 'localhsm join'. When machines
+ * share a database, another machine might have created the remaining clusters. This machine would
+ * then be missing their CA certificate files.
  */
 static bool needs_join(struct client *client, const char *deleted_id)
 {
@@ -139,8 +143,8 @@ static bool needs_join(struct client *client, const char *deleted_id)
 }
 
 /*
- * Adds a hint for a configured cluster that doesn't exist. The cluster was either deleted or
- * created in a different estate.
+ * Adds a hint for a cluster that is in the configuration file but doesn't exist. The cluster was
+ * either deleted, or created in a different simulated AWS account.
  */
 static void advise_absent(const struct connection *connection, struct error *err)
 {
@@ -348,9 +352,7 @@ void connection_advise(struct connection *connection, struct error *err)
 	struct store *store = connection->client->store;
 	struct error ignored = ERROR_INIT;
 
-	/*
-	 * Keep an existing hint, such as one from strict mode, because it already states the cause.
-	 */
+	/* If the error already has a hint, keep it, because that hint states the cause. */
 	if (!err || err->hint[0] != '\0' || store_begin_read(store, &ignored))
 		return;
 	if (config_is_sdk3(connection->client->config))
@@ -364,10 +366,14 @@ void connection_advise(struct connection *connection, struct error *err)
 	store_end_read(store);
 }
 
-/* The state of one user across the HSMs. Each mask has one bit for each link in the connection. */
+/*
+ * The state of one user across a cluster's HSMs. In each bit mask, bit n represents the HSM
+ * connection->links[n].
+ */
 struct account {
 	/*
-	 * 'differs' marks the HSMs whose password salt isn't that of the first HSM with the user.
+	 * 'holders' marks the HSMs that have the user, and 'locked' marks those where the user is
+	 * locked. 'differs' marks those whose password salt differs from the first salt found.
 	 */
 	uint32_t holders, locked, differs;
 	/* The actual role of the user with this name, which can differ from the requested role. */
@@ -410,7 +416,10 @@ static void advise_unlock(const struct connection *connection, const char *name,
     enum user_role role, uint32_t locked, struct error *err)
 {
 	const struct hsm_ids where = connection_name_hsms(connection, locked);
-	/* The user who could log in after the HSMs in 'to_replace' are replaced. */
+	/*
+	 * 'to_replace' is the smallest set of HSMs that must be replaced before this user or an
+	 * admin can log in again. 'unlocked_user' is the name of that user or admin.
+	 */
 	const char *unlocked_user = name;
 	uint32_t to_replace = locked;
 	struct user_row *users = NULL;
@@ -477,7 +486,10 @@ void client_advise_login(
 		error_advise(err, "The user %s has the role %s, not %s.", name,
 		    user_role_name(account.role), user_role_name(role));
 	else if (account.holders == 0)
-		/* Omit the name. Libraries log the hint, and the name might be a password. */
+		/*
+		 * Leave the username out of the hint, because the hint can be logged and the user
+		 * might have typed a password as the username.
+		 */
 		error_advise(err, "There is no user with this name. Run '{cli}user "
 				  "list{cluster}' to see the users.");
 	else if ((size_t)__builtin_popcount(account.holders) < connection->n_links)

@@ -8,8 +8,8 @@
 #include <string.h>
 
 /*
- * Sets *matches if the entry at 'index' refers to the cluster. If the entry has no cluster ID, the
- * first address that belongs to an HSM decides, as it does when the client connects.
+ * Sets *matches to true if the configuration entry at 'index' refers to the given cluster. An entry
+ * without a cluster ID refers to the cluster of the first HSM whose address it lists.
  */
 static int entry_matches(struct store *store, const struct config *config, size_t index,
     const char *cluster_id, bool *matches, struct error *err)

@@ -1,6 +1,7 @@
 /*
- * This file applies injected faults to client requests: throttling, lost responses, and rejected
- * changes. It also applies the faults that 'localhsm drill' injects.
+ * This file injects failures into client requests: throttling, lost responses, and rejected
+ * changes. The failures come from 'localhsm fault', or from the fault-injection test 'localhsm
+ * drill'.
  */
 #include "client/private.h"
 
@@ -13,8 +14,9 @@
 	50U /* Milliseconds before the first retry. The delay doubles each time. */
 
 /*
- * Sets *is_triggered if a fault of this kind applies to the current request, and decrements the
- * fault's remaining count. The links cache their faults, so no query is needed if there are none.
+ * Sets *is_triggered to true if an injected failure of this kind affects the current request. If
+ * so, decrements the number of times that the failure will still occur. To save time, the database
+ * is queried only if an HSM is known to have such a failure.
  */
 static int trigger_fault(
     struct connection *connection, enum fault_kind kind, bool *is_triggered, struct error *err)
@@ -103,8 +105,8 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 	if (!connection->meets_faults)
 		return 0;
 	/*
-	 * Only log a failure here. The change is already committed, and returning the store's error
-	 * would wrongly say that nothing was changed.
+	 * If the database update fails, log the error instead of returning it. The user's change is
+	 * already committed, and the error message would wrongly say that nothing was changed.
 	 */
 	if (trigger_fault(connection, FAULT_LOST_ANSWER, &is_lost, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
@@ -142,8 +144,8 @@ void connection_add_trial_fault(
 }
 
 /*
- * Sends one change with a fault from 'localhsm drill'. The fault isn't stored in the database, so
- * it affects no other process and no later request.
+ * Sends one change request, and injects the failure that the test command 'localhsm drill' chose
+ * for it. The failure isn't stored in the database, so it affects no other process or request.
  */
 static int send_with_fault(struct connection *connection, struct fan_out *fan_out,
     const struct trial_change *change, struct error *err)
@@ -176,8 +178,8 @@ int connection_send_in_trial(
 	else
 		rc = send_with_fault(connection, fan_out, &change, err);
 	/*
-	 * A change to a session key goes to only one HSM and isn't persistent, so don't count it as
-	 * committed.
+	 * Tell the fault-injection test whether a persistent change was committed. A request for a
+	 * single HSM doesn't count, because it changes only a session key.
 	 */
 	trial->end(&change, fan_out->committed && !fan_out->only);
 	return rc;
@@ -210,8 +212,9 @@ int connection_trial_read(struct connection *connection, const char *kind, struc
 int connection_trial_login(struct connection *connection, const char *username, struct error *err)
 {
 	/*
-	 * Inject login faults only into the user's programs. localhsm's own tools have no
-	 * strict-mode handler, and only KMS supplies its own trust anchor.
+	 * Inject login failures only into the program under test, not into localhsm's own tools or
+	 * the simulated KMS. Our tools are recognized by having no strict mode callback, and KMS by
+	 * having its own trust anchor.
 	 */
 	return connection->client->ports->trial && leniency_has_judge() &&
 		       !connection->client->anchor

@@ -1,12 +1,12 @@
 /*
  * This header declares the internals of the client. A client has one connection for each configured
- * cluster, and a connection has one link for each reachable HSM.
+ * cluster. A connection has one link (struct hsm_link) for each reachable HSM.
  *
  * To read from the HSMs, call connection_begin_read(), use the links, and call
- * connection_end_read(). To change them, fill in a struct fan_out and call connection_fan_out(),
- * which sends the request to each HSM in one write transaction.
+ * connection_end_read(). To make a change, fill in a struct fan_out and call connection_fan_out().
+ * That function sends the request to each HSM in one write transaction.
  *
- * Each transaction can rebuild the array of links, so don't keep a pointer to a link between
+ * Any transaction can rebuild the array of links, so don't keep a pointer to a link between
  * transactions. Do slow work, such as hashing passwords and generating keys, before the write
  * transaction begins.
  */
@@ -41,8 +41,8 @@ struct hsm_link {
 	bool lacks_user; /* This HSM doesn't have the user that the last request tried to change. */
 	bool refused;    /* This HSM rejected the last request. */
 	/*
-	 * The client certificate expired after the connection was made. The connection stays open
-	 * because the HSM doesn't require a certificate.
+	 * True if the client certificate expired after the connection was made. The connection
+	 * stays open because this HSM doesn't require a client certificate.
 	 */
 	bool outlived;
 };
@@ -77,36 +77,49 @@ struct connection {
 	size_t n_hsms;             /* Number of HSMs in the cluster, including unreachable ones. */
 	struct absent_hsm *absent; /* The HSMs that are unreachable or still joining. */
 	size_t n_absent;
-	/* The database state at the last refresh, used to detect changes. */
+	/*
+	 * Identifies the version of the database at the last refresh, so that later changes can be
+	 * detected.
+	 */
 	struct store_mark seen;
 	bool logs_only_changes;
 	/*
-	 * Number of HSMs that must accept a new key in Client SDK 3, or 0 for SDK 5. See
-	 * key_await_hsms().
+	 * With Client SDK 3, the minimum number of HSMs that must accept a new key. It is 0 with
+	 * Client SDK 5. See key_await_hsms().
 	 */
 	uint64_t minimum_hsms;
 	/*
-	 * Counter for the handles of session keys that aren't logged. It is 0 until the first use.
+	 * Counter that generates handles for session keys when their creation isn't recorded in the
+	 * audit log. It is 0 until the first such key is created.
 	 */
 	uint32_t handles;
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
-	/* Kept during the login, so that the client can log in to HSMs that join later. */
+	/*
+	 * The password is kept until logout, so that the client can log in to HSMs that join the
+	 * cluster later.
+	 */
 	struct secret password;
 	/* The login used MFA, so the client can't log in to new HSMs automatically. */
 	bool second_factor;
-	/* The delay of a slow HSM has already been applied since the last client_connect(). */
+	/*
+	 * True if the client has already waited for a slow HSM since the last call to
+	 * client_connect().
+	 */
 	bool has_answered;
-	/* Injected faults apply to this connection. Set by connection_request(). */
+	/* True if injected failures can affect this connection. Set by connection_request(). */
 	bool meets_faults;
 	/*
-	 * The change that 'localhsm drill' is currently injecting a fault into, or NULL.
-	 * 'missed_hsm' is set if that fault made an HSM unreachable.
+	 * The request into which the test command 'localhsm drill' is currently injecting a
+	 * failure, or NULL. 'missed_hsm' is true if that failure made an HSM unreachable.
 	 */
 	const struct trial_change *trial_change;
 	bool missed_hsm;
-	char *warning; /* The pending message for connection_take_warning(), or NULL. */
-	/* The warning is about a login that the client will complete automatically. */
+	char *warning; /* The warning that connection_take_warning() will return next, or NULL. */
+	/*
+	 * True if the warning reports a temporary problem: the login missed an HSM, but the client
+	 * will log in to that HSM automatically.
+	 */
 	bool warning_is_transient;
 	char *last_warning; /* The previous warning, kept to suppress duplicates. Can be NULL. */
 	/* Cached explanations of failed key searches. Allocated on first use. */
@@ -117,7 +130,7 @@ struct client {
 	struct store *store;
 	const struct config *config;
 	const struct ports *ports;
-	struct connection *connections; /* One for each cluster in the configuration. */
+	struct connection *connections; /* One connection for each configured cluster. */
 	size_t n_connections;
 	const char *anchor; /* The CA certificate from client_trust(), or NULL. */
 };
@@ -154,8 +167,8 @@ MUST_CHECK int connection_find_hsm(struct connection *connection, struct topolog
 /* Returns true if both connections go to the same cluster or to the same single HSM. */
 bool connection_is_same(const struct connection *a, const struct connection *b);
 /*
- * Returns the first HSM that the client is logged in to, or the first HSM if there is no login.
- * Must be called inside a transaction.
+ * Returns the first HSM that the client is logged in to. If the client isn't logged in, returns the
+ * first reachable HSM. Must be called inside a transaction.
  */
 struct hsm_link *connection_first_link(struct connection *connection);
 
@@ -175,17 +188,18 @@ void client_advise_login(
  */
 void client_advise_refusal(const struct error *refusal, const char *hsm_id, struct error *err);
 /*
- * Raises the error for a cluster that can't be selected. If 'cluster_id' is NULL, the error is
- * ERR_MANY_CLUSTERS. Otherwise, it is ERR_CLUSTER_UNKNOWN if the cluster exists but isn't
- * configured, and ERR_CLUSTER_NOWHERE if it doesn't exist.
+ * Raises an error that explains why no cluster could be selected:
+ * - ERR_MANY_CLUSTERS if 'cluster_id' is NULL.
+ * - ERR_CLUSTER_UNKNOWN if the cluster exists but isn't in the configuration file.
+ * - ERR_CLUSTER_NOWHERE if the cluster doesn't exist.
  */
 void client_refuse_choice(struct client *client, const char *cluster_id, struct error *err);
 
 /* links.c */
 
 /*
- * Rebuilds the links from the cluster's HSMs that are reachable and accept the client. An HSM that
- * was already linked keeps its session, unless its connection was lost.
+ * Rebuilds connection->links, with one entry for each HSM that is reachable and accepts the client.
+ * Existing sessions are kept, unless the connection to their HSM was lost.
  */
 MUST_CHECK int connection_adopt_links(
     struct connection *connection, const struct topology_cluster *cluster, struct error *err);
@@ -197,15 +211,16 @@ struct hsm_link *connection_first_login(struct connection *connection);
 /* request.c */
 
 /*
- * Begins a read transaction, and refreshes the connection. The refresh is needed because HSMs and
- * logins can disappear while a command waits for input. It invalidates all pointers to links.
+ * Begins a read transaction, and refreshes the connection's list of HSMs. The refresh is needed
+ * because HSMs and logins can disappear while a command waits for input. It invalidates all
+ * pointers into connection->links.
  *
  * On failure, no transaction is open. Returns ERR_HSM_DISCONNECTED if no HSM is reachable.
  */
 MUST_CHECK int connection_begin_read(struct connection *connection, struct error *err);
 /*
- * Works like connection_begin_read(), but uses store_begin_cached_read() if the 'logs' setting is
- * "changes".
+ * Works like connection_begin_read(). However, if the 'logs' setting is "changes" (reduced
+ * logging), it can use cached data instead of opening a transaction.
  */
 MUST_CHECK int connection_begin_cached_read(struct connection *connection, struct error *err);
 void connection_end_read(struct connection *connection);
@@ -213,8 +228,8 @@ void connection_end_read(struct connection *connection);
 /* The advice to give the user when a request didn't reach every HSM. */
 enum remedy {
 	/*
-	 * Use REMEDY_AGAIN for a persistent change, and REMEDY_NONE for a change that ends with the
-	 * login.
+	 * Selects the advice automatically: REMEDY_AGAIN (run the command again) for a persistent
+	 * change, or REMEDY_NONE for a change that lasts only until logout.
 	 */
 	REMEDY_BY_DURABILITY,
 	REMEDY_NONE, /* No warning is needed. */
@@ -222,35 +237,42 @@ enum remedy {
 	REMEDY_APPROVE_AGAIN, /* Repeat the command with a new quorum token. */
 	REMEDY_KEYS_FOLLOW,
 	REMEDY_REPLACE, /* The affected HSMs must be replaced. */
-	REMEDY_LOGIN,   /* The request was a login. */
+	REMEDY_LOGIN,   /* Give the advice for a login that didn't reach every HSM. */
 };
 
 /*
  * A request that is sent to each HSM in turn, in one write transaction.
  *
- * An HSM that returns the error 'absent' or 'standing' doesn't fail the request, as long as another
- * HSM accepts it. Any other error fails the request. The changes on the other HSMs are then rolled
- * back, unless 'keep_partial' is set, strict mode is on, or the error came from an injected
- * 'refuses' fault.
+ * The fields 'absent' and 'standing' specify errors that are ignored if at least one HSM accepts
+ * the request. Any other error fails the request, and the changes on the other HSMs are rolled
+ * back. However, those changes are kept in these cases:
+ * - 'keep_partial' is set.
+ * - Strict mode is on, which makes localhsm follow AWS more closely.
+ * - The error was an injected failure.
  */
 struct fan_out {
 	/*
-	 * Identify a persistent change for 'localhsm drill'. 'kind' is a name such as "key-delete".
-	 * 'subject' is the affected username or key label, or NULL.
+	 * The fault-injection test ('localhsm drill') uses these fields to identify a persistent
+	 * change. 'kind' is the type of change, such as "key-delete". 'subject' is the affected
+	 * username or key label, or NULL.
 	 */
 	const char *kind, *subject;
 	/*
-	 * An optional callback that runs inside the transaction, after the links are refreshed and
-	 * before the first call of 'each'.
+	 * An optional callback that runs once inside the transaction, before 'each' is called for
+	 * the first HSM. The connection's list of HSMs is up to date at that point.
 	 */
 	int (*before)(struct connection *connection, struct fan_out *fan_out, struct error *err);
 	int (*each)(struct hsm_link *link, void *context, struct error *err);
 	void *context;
-	/* The error which means that the HSM has nothing to do, or ERR_OK if there is none. */
+	/*
+	 * The error that an HSM returns if it has nothing to do, such as ERR_USER_UNKNOWN when
+	 * deleting a user. This error is ignored if another HSM accepts the request. Use ERR_OK if
+	 * no error should be ignored.
+	 */
 	enum error_code absent;
 	/*
-	 * The error which means that the HSM already has the requested state. Tolerating it lets a
-	 * repeated request repair the other HSMs.
+	 * The error that an HSM returns if it already has the requested change. This error is
+	 * ignored, so that users can repeat a request to update the HSMs that missed it.
 	 */
 	enum error_code standing;
 	bool keep_partial;
@@ -259,11 +281,12 @@ struct fan_out {
 	 * 'minimum_hsms' HSMs accept it.
 	 */
 	bool makes_key;
-	/* If any HSM rejects the request, roll it back everywhere, even in strict mode. */
+	/* If true, the request is always rolled back on every HSM when one HSM rejects it. */
 	bool all_or_none;
 	/*
-	 * The error to return for an injected 'refuses' fault, or ERR_OK to use ERR_HSM_REFUSED.
-	 * Its message must take two counts as arguments.
+	 * The error to return if an injected failure makes some HSMs reject the request. The
+	 * default is ERR_HSM_REFUSED. The error's message takes two arguments: how many HSMs
+	 * rejected the request, and how many received it.
 	 */
 	enum error_code failed_on_some;
 	/*
@@ -272,23 +295,26 @@ struct fan_out {
 	 */
 	enum store_durability durability;
 	/*
-	 * True if the request might not need to write when the 'logs' setting is "changes". It is
-	 * then tried in a cached read first, so the callbacks must be safe to run twice.
+	 * True if the request might need no database write when logging is reduced. The request is
+	 * then tried without a write transaction first, so the callbacks must be safe to run twice.
 	 */
 	bool may_skip_write;
 	/* The 'before' callback can set this to send the request to only one HSM. */
 	struct hsm_link *only;
 	/*
-	 * The quorum approvals for the request. They are consumed on every HSM, including those
-	 * that were skipped or had nothing to do.
+	 * The quorum approvals for the request. Their tokens are consumed on every HSM, even on
+	 * HSMs that the request doesn't change.
 	 */
 	const struct quorum_approval *approvals[2];
 	/* The advice to give if the request doesn't reach every HSM. See reach.c. */
 	enum remedy remedy;
 	const char *meanwhile; /* An additional sentence for the warning, or NULL. */
-	/* True if the error 'absent' means that the HSM is missing the user to be changed. */
+	/*
+	 * True if the request changes a user. The error in the 'absent' field then means that an
+	 * HSM doesn't have that user.
+	 */
 	bool changes_user;
-	/* Output: the number of HSMs that received and that accepted the request. */
+	/* Output: the number of HSMs that received the request, and the number that accepted it. */
 	size_t asked, accepted;
 	/* Output: the number of HSMs that rejected the request because of an injected fault. */
 	size_t faulted;
@@ -296,7 +322,10 @@ struct fan_out {
 };
 MUST_CHECK int connection_fan_out(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
-/* Works like connection_fan_out(), but bypasses the fault injection of 'localhsm drill'. */
+/*
+ * Sends a request to each HSM like connection_fan_out(), but doesn't let the test command 'localhsm
+ * drill' inject a failure.
+ */
 MUST_CHECK int connection_send(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
 
@@ -306,16 +335,20 @@ struct hsm_ids {
 	char list[ERROR_HINT_MAX];
 };
 #define LINK_BIT(index) (UINT32_C(1) << (index))
-/* Completes "ask ... admin", because admins can't repair their own login. */
+/*
+ * Returns the word that precedes "admin" in hints such as "Ask an admin to reset the password". An
+ * admin who can't log in must ask another admin.
+ */
 #define ADMIN_FOR(role) ((role) == ROLE_ADMIN ? "another" : "an")
 /*
- * Returns a comma-separated list of the HSM IDs whose link bits are set in 'mask'. If there are
- * none, returns the ID of the first unreachable or joining HSM.
+ * Returns a comma-separated list of the IDs of the HSMs in 'mask', where bit n selects
+ * connection->links[n]. If the mask selects no HSM, returns the ID of the first HSM that is
+ * unreachable or still joining the cluster.
  */
 struct hsm_ids connection_name_hsms(const struct connection *connection, uint32_t mask);
-/* Sets a warning if a successful change didn't reach every HSM. */
+/* Warns the user if a change succeeded but didn't reach every HSM. */
 void connection_report_change(struct connection *connection, const struct fan_out *fan_out);
-/* Sets a warning if a successful login didn't reach every HSM. */
+/* Warns the user if a login succeeded but didn't reach every HSM. */
 void connection_report_login(struct connection *connection);
 /*
  * Logs a warning, stores it for connection_take_warning(), and frees 'text'. Only the last warning
@@ -338,51 +371,58 @@ void connection_record_use(const struct connection *connection);
 MUST_CHECK int connection_receive_answer(struct connection *connection, struct error *err);
 
 /*
- * Decrements the remaining count of the 'refuses' fault after it has rejected a change. Must be
- * called outside a transaction.
+ * Records that an injected failure has rejected a change, by decrementing the number of times that
+ * the failure will still occur. Must be called outside a transaction.
  */
 void connection_count_refusal(struct connection *connection);
 
 /*
- * Applies the fault that 'localhsm drill' chose for the current change to the newest reachable HSM.
+ * While the test command 'localhsm drill' is injecting a failure, applies that failure to the
+ * newest reachable HSM in 'cluster'. Otherwise, does nothing.
  */
 void connection_add_trial_fault(
     const struct connection *connection, struct topology_cluster *cluster);
 /*
- * Reports a persistent change to 'localhsm drill', and sends the change with any fault that the
- * drill chooses.
+ * Sends a persistent change to the HSMs during a fault-injection test ('localhsm drill'). The test
+ * is notified first, and can choose a failure to inject.
  */
 MUST_CHECK int connection_send_in_trial(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
 
 /*
- * Reports a read to 'localhsm drill', if it is running. Returns ERR_THROTTLED or
- * ERR_HSM_DISCONNECTED if the drill injects a fault.
+ * Gives the fault-injection test ('localhsm drill'), if it is running, a chance to fail a read
+ * request. Returns ERR_THROTTLED or ERR_HSM_DISCONNECTED if the test injects a failure.
  */
 MUST_CHECK int connection_trial_read(
     struct connection *connection, const char *kind, struct error *err);
 /*
- * Works like connection_trial_read() for a login. Logins need their own function because they
- * happen before connection_request() enables faults.
+ * Gives the fault-injection test ('localhsm drill') a chance to fail a login. Unlike
+ * connection_trial_read(), this function works before the first call to connection_request().
  */
 MUST_CHECK int connection_trial_login(
     struct connection *connection, const char *username, struct error *err);
-/* Calls connection_trial_read(), and then connection_begin_read(). */
+/*
+ * Begins a read transaction for a list request. If a fault-injection test is running, the test can
+ * make the request fail first.
+ */
 MUST_CHECK int connection_begin_list(
     struct connection *connection, const char *kind, struct error *err);
 
 /* Simulated delays (wait.c). These functions must be called outside a transaction. */
 
-/* Returns true if the 'lag' setting is "realistic". Returns false if the setting can't be read. */
+/*
+ * Returns true if realistic delays are enabled, which means that the 'lag' setting is "realistic".
+ * Returns false if the setting can't be read.
+ */
 bool connection_has_lag(const struct connection *connection);
 /*
- * Returns true if the slowest HSM has a 'slow' fault without an explicit delay. Such a fault delays
- * every access, even one that could use a cache.
+ * Returns true if an HSM has been made slow with 'localhsm fault', and the slowest HSM uses the
+ * default delay. The default delay applies to every access, even one that a cache could serve.
  */
 bool connection_is_slow(const struct connection *connection);
 /*
- * Returns the explicit delay of the slowest HSM in milliseconds, or 0 if there is none.
- * connection_request() applies this delay.
+ * Returns the delay that the user specified for the slowest HSM with 'localhsm fault', in
+ * milliseconds. Returns 0 if no delay was specified. connection_request() applies this delay.
  */
 unsigned connection_chosen_delay(const struct connection *connection);
 /*
@@ -390,44 +430,48 @@ unsigned connection_chosen_delay(const struct connection *connection);
  */
 MUST_CHECK int connection_delay(
     const struct connection *connection, unsigned milliseconds, struct error *err);
-/* Waits for the delay of the slowest HSM, if any. The delays of several slow HSMs don't add up. */
+/* If any HSMs have been made slow with 'localhsm fault', waits for the longest of their delays. */
 void connection_wait_for_slow(struct connection *connection);
 /*
- * Waits for a slow HSM at most once per client_connect(), because one request can consist of
- * several transactions.
+ * Simulates the delay of a slow HSM after a transaction. One request can consist of several
+ * transactions, so only the first call after client_connect() waits.
  */
 void connection_answered(struct connection *connection);
 /*
- * Returns true if the operation that returned 'rc' should be retried. With realistic delays
- * enabled, ERR_KEY_AVAILABILITY is retried for a limited time. Before returning true, this function
- * waits and clears 'err'. Initialize *waited to 0.
+ * Returns true if the caller should retry the operation that returned 'rc'. Only
+ * ERR_KEY_AVAILABILITY is retried, for a limited time, and only if realistic delays are enabled.
+ * Before returning true, this function waits and clears 'err'. Set *waited to 0 before the first
+ * attempt.
  */
 bool connection_try_again(
     struct connection *connection, int rc, unsigned *waited, struct error *err);
 
 /* user/login.c */
 
-/* Reports the use of a password to 'localhsm drill', if it is running. */
+/*
+ * Notifies the fault-injection test ('localhsm drill'), if it is running, that a password was used.
+ */
 void client_tell_trial(const struct client *client, enum password_use use,
     const struct secret *password, const struct password_verifier *verifier);
 /* Hashes a new password with a random salt. Must be called outside a transaction. */
 MUST_CHECK int client_verifier(struct client *client, const struct secret *password,
     struct password_verifier *verifier, struct error *err);
 /*
- * Logs in to the HSMs that have joined since the login. An HSM that rejects the login isn't tried
- * again.
+ * Logs in to any HSMs that have joined the cluster since the user logged in. If an HSM rejects the
+ * login, the client doesn't try that HSM again.
  */
 MUST_CHECK int connection_login_joined(struct connection *connection, struct error *err);
 /*
- * Discards the login without contacting the HSMs. They close the session after this process exits.
+ * Clears the client's login state without logging out of the HSMs. The HSMs close the sessions
+ * after this process exits.
  */
 void connection_forget_login(struct connection *connection);
 
-/*
- * connection_login() logs in with a password. For an MFA login, 'proofs' contains the signed
- * challenges. Otherwise, it is NULL.
- */
 struct token_proofs;
+/*
+ * Logs in with a password. For an MFA login, 'proofs' contains the signed challenges. Otherwise, it
+ * is NULL.
+ */
 MUST_CHECK int connection_login(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, const struct token_proofs *proofs,
     struct error *err);
@@ -480,31 +524,35 @@ void absences_free(struct absences *absences);
 /* key/make.c */
 
 /*
- * Chooses a random handle that is free on all HSMs. 'key' can be NULL. Must be called inside a
- * transaction.
+ * Chooses a random key handle that no HSM is using. 'key' is the new key, and can be NULL. Must be
+ * called inside a transaction.
  */
 MUST_CHECK int make_handle(
     struct connection *connection, const struct key_view *key, uint64_t *handle, struct error *err);
 /*
- * Releases the capacity reserved for session keys if the 'logs' setting has changed to "full". Must
- * be called outside a transaction.
+ * Releases the unused HSM capacity that was reserved for session keys, if full logging has been
+ * turned back on. Capacity is reserved only while logging is reduced. Must be called outside a
+ * transaction.
  */
 void connection_release_room(struct connection *connection);
 /*
- * Checks that the HSM would accept the key, and fills in its attributes. Call this function before
- * generating the material, which can be slow.
+ * Checks that the HSM would accept a new key, and fills in the key's attributes. Call this function
+ * before generating the key material, which can be slow.
  */
 MUST_CHECK int make_prepare(struct connection *connection, enum key_origin origin,
     const struct key_kind *kind, const struct key_template *template, struct key_object *key,
     struct error *err);
-/* The unwrapping key, and its quorum approval, for a key that is being unwrapped. */
+/*
+ * For an unwrap operation: the handle of the unwrapping key, and the quorum approval to use that
+ * key.
+ */
 struct unwrapping {
 	uint64_t handle;
 	const struct quorum_approval *approval;
 };
 /*
- * Moves the material into a key from make_prepare(), and stores the key in the HSMs. 'unwrapping'
- * is NULL unless the key was unwrapped.
+ * Completes a key that make_prepare() filled in: adds the key material, and stores the key in the
+ * HSMs. Takes ownership of the material. 'unwrapping' is NULL unless the key was unwrapped.
  */
 MUST_CHECK int make_finish(struct connection *connection, struct key_object *key,
     struct secret *material, struct bytes *public_material, const struct unwrapping *unwrapping,
@@ -515,16 +563,19 @@ MUST_CHECK int make_finish(struct connection *connection, struct key_object *key
 /* A key that matched a filter, and the HSMs that have it. */
 struct selected_key {
 	uint64_t handle;
-	/* The key's version on the first HSM that has it, or 0 for a session key. */
+	/* The key's version number on the first HSM that has the key. It is 0 for a session key. */
 	int64_t version;
-	uint32_t holders; /* Bit n is set if link n has the key. */
+	uint32_t holders; /* Bit n is set if the HSM connection->links[n] has the key. */
 	bool differs;     /* True if the HSMs have different versions of the key. */
 };
 struct selection {
 	struct selected_key *keys;
 	size_t count;
 };
-/* Returns true if a key must exist on two HSMs before it can be used. */
+/*
+ * Returns true if the key availability check is on. That check requires a key to exist on two HSMs
+ * before it can be used.
+ */
 bool connection_checks_availability(const struct connection *connection);
 /*
  * Returns ERR_KEY_AVAILABILITY if the key availability check is on and fewer than two HSMs are
@@ -539,7 +590,7 @@ void selection_done(struct selection *selection);
 MUST_CHECK int check_usable(
     struct connection *connection, const struct selected_key *key, struct error *err);
 /*
- * Finds the only key that matches the filter, without the availability check. Returns
+ * Finds the key that matches the filter, regardless of how many HSMs have it. Returns
  * ERR_KEY_NOT_SINGLE unless exactly one key matches.
  */
 MUST_CHECK int select_single(struct connection *connection, const struct key_filter *filter,
@@ -550,7 +601,10 @@ MUST_CHECK int select_one(struct connection *connection, const struct key_filter
 /* Looks up a key by handle with select_one(), and chooses an HSM that has the key. */
 MUST_CHECK int select_holder(
     struct connection *connection, uint64_t handle, struct hsm_link **link, struct error *err);
-/* Works like select_one(), but uses a selection that select_keys() already made with 'filter'. */
+/*
+ * Works like select_one(), but takes the result of an earlier select_keys() call instead of
+ * searching again. 'filter' must be the filter that was used for that call.
+ */
 MUST_CHECK int use_one(struct connection *connection, const struct key_filter *filter,
     const struct selection *selection, struct selected_key *key, struct error *err);
 /*
@@ -584,18 +638,21 @@ MUST_CHECK int load_selected(struct connection *connection, const struct selecte
 
 /* key/sign.c */
 
-/*
- * key_use_open() opens a key for use_cache_open(). It sets *differs if the key is inconsistent
- * between HSMs, so that another HSM might give a different result.
- */
 struct key_use;
 struct key_wanted;
+/*
+ * Loads a key for repeated cryptographic operations. Sets *differs to true if the key differs
+ * between HSMs, in which case the caller must not cache it.
+ */
 MUST_CHECK int key_use_open(struct connection *connection, const struct key_wanted *wanted,
     struct key_use **use, bool *differs, struct error *err);
 
 /* coverage.c */
 
-/* Sets the coverage fields of a key that is identical on all HSMs that have it. */
+/*
+ * Sets the cluster coverage that is displayed for a key and its users. 'is_everywhere' is true if
+ * every HSM has the key. All copies of the key must be identical.
+ */
 void set_coverage(struct key_view *view, bool is_everywhere);
 /*
  * Loads a key for display. The result lists the shared users from all HSMs, and marks the

@@ -1,7 +1,7 @@
 /*
  * This file runs the scheduled tasks of KMS keys. When KMS deletes a key in a custom key store, it
- * tries to delete the key material in the cluster. The material remains if the key store is
- * disconnected, and on any HSM that is unreachable or rejects the deletion.
+ * also tries to delete the key material from the cluster. Nothing is deleted from the cluster if
+ * the key store is disconnected. An HSM that is unreachable or rejects the deletion keeps its copy.
  */
 #include "estate/private.h"
 

@@ -1,6 +1,7 @@
 /*
- * This file tracks when the 'logs' setting reduced logging. Every log query ends at the current
- * time, so it is enough to store when logging was last reduced.
+ * This file detects whether a log is incomplete because the 'logs' setting reduced logging. Every
+ * log query extends to the current time, so only the end of the last period of reduced logging is
+ * stored.
  */
 #include "localhsm/logs.h"
 
@@ -45,7 +46,8 @@ int estate_log_gap(struct estate *estate, int64_t since, struct log_gap *gap, st
 	if (!gap->exists)
 		rc = store_setting_get(estate->store, until_setting, &text, err);
 	/*
-	 * 'until' uses the monotonic clock, so setting the simulated clock back can't hide a gap.
+	 * 'until' is the time when reduced logging ended. It uses the monotonic clock, so setting
+	 * the simulated clock back can't make an incomplete log look complete.
 	 */
 	until = text ? strtoll(text, NULL, 10) : INT64_MIN;
 	if (text && until >= since)

@@ -1,14 +1,14 @@
 /*
- * This header declares the internals of the control plane. Outside src/estate, only the code for
- * twins and rehearsals may include it.
+ * This header declares the internals of the simulated control plane. Outside src/estate, only the
+ * code that builds local replicas of real clusters or rehearses migrations may include it.
  *
  * An API operation validates its request, begins a transaction, updates the rows, and ends with
  * estate_finish_change(). If the operation takes time on AWS, it schedules a task with
- * estate_after(). The task runs at the start of the first transaction after it is due. Most
+ * estate_after(). Once the task is due, it runs at the start of the next transaction. Most
  * functions in this header expect the caller to have a transaction open.
  *
- * Code that changes or removes an HSM's contents must clear whole->frozen, so that a later backup
- * doesn't reuse a stale copy.
+ * Code that changes or removes an HSM's contents must clear the backup cache
+ * (estate->whole->frozen), so that a later backup doesn't reuse stale data.
  */
 #ifndef LOCALHSM_ESTATE_PRIVATE_H
 #define LOCALHSM_ESTATE_PRIVATE_H
@@ -40,34 +40,50 @@ struct source;
 /* Determines what a backup contains if the cluster's HSMs are inconsistent. */
 enum backup_scope {
 	BACKUP_OF_CLUSTER,
-	/* A backup to initialize a new HSM. AWS documents that it copies one HSM. */
+	/*
+	 * The backup from which a new HSM is created. AWS documents that this backup is a copy of a
+	 * single HSM.
+	 */
 	BACKUP_FOR_NEW_HSM,
-	BACKUP_OF_HSM, /* A backup of exactly one HSM, even outside strict mode. */
+	/* A backup of one specific HSM. Data from the other HSMs is never merged into it. */
+	BACKUP_OF_HSM,
 };
 
 /*
- * Caches the last copy that was made for a backup. Later backups of the same partition reuse the
- * copy until the cache is cleared.
+ * Caches the most recent copy of an HSM's data that was made for a backup. Later backups of the
+ * same HSM reuse that copy until the cache is cleared.
  */
 struct frozen {
 	int64_t partition, copy;
-	int64_t source; /* The partition that was copied, or that the merge started from. */
+	/* The partition that was copied. If several HSMs were merged, this is the first one. */
+	int64_t source;
 	enum backup_scope scope;
 };
 
 struct estate {
 	struct store *store;
 	char region[REGION_MAX + 1];
-	/* The handle that estate_open() returned, which stores the shared state. */
+	/*
+	 * Each Region has its own struct estate. 'whole' points to the one that estate_open()
+	 * returned, which stores the state that all Regions share.
+	 */
 	struct estate *whole;
-	struct estate *next; /* The next Region's handle, in a list that starts at 'whole'. */
-	/* The remaining fields are valid only in the 'whole' handle. */
+	/* The struct for the next Region, in a linked list that starts at 'whole'. */
+	struct estate *next;
+	/* The remaining fields are shared by all Regions. Access them only through 'whole'. */
 	bool skips_lag;
-	/* The journal state as of the last transaction. See estate_journal_look(). */
+	/*
+	 * Whether commands were being recorded as of the last transaction. See
+	 * estate_journal_look().
+	 */
 	enum journal_state { JOURNAL_UNKNOWN, JOURNAL_OFF, JOURNAL_ON } journal;
-	/* True if the 'logs' setting was "changes" in the last transaction. */
+	/*
+	 * True if logging was reduced (the 'logs' setting was "changes") as of the last
+	 * transaction.
+	 */
 	bool logs_only_changes;
-	int64_t settles_by; /* The monotonic time up to which due tasks are being run. */
+	/* Scheduled tasks that are due by this monotonic time are run in the current pass. */
+	int64_t settles_by;
 	struct frozen frozen;
 	struct copy_logger copy_logger; /* All fields are NULL if no logger is set. */
 	struct attachment *attachments;
@@ -82,8 +98,8 @@ struct estate {
 MUST_CHECK int estate_finish(struct estate *estate, int rc, struct error *err);
 
 /*
- * The control plane changes that the journal records. These values are stored in the database, so
- * add new ones at the end.
+ * The types of control plane change that are recorded in the command history. These values are
+ * stored in the database, so add new ones at the end.
  */
 enum change {
 	CHANGE_CREATE_CLUSTER,
@@ -100,10 +116,11 @@ enum change {
 	CHANGE_UNTAG_RESOURCE,
 	CHANGE_PUT_RESOURCE_POLICY,
 	CHANGE_DELETE_RESOURCE_POLICY,
-	CHANGE_CALL, /* A KMS or Classic call. The note's name is "<operation> <resource>". */
+	/* A KMS or CloudHSM Classic API call. change_note.name is "<operation> <resource>". */
+	CHANGE_CALL,
 	/*
-	 * The two Classic values only add to the estimated duration. The call itself is recorded as
-	 * CHANGE_CALL.
+	 * The next two values are used only to estimate how long a CloudHSM Classic operation
+	 * takes. The API call itself is recorded as CHANGE_CALL.
 	 */
 	CHANGE_CLASSIC_SETUP,
 	CHANGE_CLASSIC_DELETION,
@@ -114,9 +131,16 @@ struct change_note {
 	enum change change;
 	const char *cluster_id; /* NULL if the change isn't specific to a cluster. */
 	const char *name;       /* ID of the resource that was changed. */
-	size_t hsms; /* Number of HSMs that a migration replaces, or that a new twin cluster has. */
+	/*
+	 * For a migration, the number of HSMs that it replaces. For a new local replica of a real
+	 * cluster, the number of HSMs in the replica.
+	 */
+	size_t hsms;
 };
-/* Records a change if the journal is on. Must be called inside a transaction. */
+/*
+ * Records a control plane change in the command history, if the history is enabled. Must be called
+ * inside a transaction.
+ */
 MUST_CHECK int estate_note_change(
     struct estate *estate, const struct change_note *note, struct error *err);
 /* Records the change if 'rc' is 0, and then ends the transaction with estate_finish(). */
@@ -124,15 +148,15 @@ MUST_CHECK int estate_finish_change(
     struct estate *estate, int rc, const struct change_note *note, struct error *err);
 
 /*
- * Reads and caches whether the journal is on. This function runs at the start of a transaction
- * whenever the database has changed.
+ * Reads and caches the 'journal' setting, which says whether commands are being recorded. This
+ * function runs at the start of a transaction whenever the database has changed.
  */
 void estate_journal_look(struct estate *estate);
 extern const char journal_setting[], journal_before_setting[];
 
 /*
- * Records when reduced logging ended. Call this function just before setting 'logs' to "full", in
- * the same transaction.
+ * Records the current time as the end of a period of reduced logging. Call this function just
+ * before changing the 'logs' setting to "full", in the same transaction.
  */
 MUST_CHECK int estate_end_log_gap(struct estate *estate, struct error *err);
 
@@ -161,15 +185,18 @@ enum lag {
 };
 /* Returns how long an operation takes on AWS, in microseconds. */
 int64_t estate_lag_realistic(enum lag lag);
-/* Gets the delay to simulate, in microseconds. It is 0 unless the 'lag' setting is "realistic". */
+/*
+ * Sets *lasts to the simulated duration of an operation, in microseconds. The duration is 0 unless
+ * the 'lag' setting is "realistic".
+ */
 MUST_CHECK int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, struct error *err);
-/* Schedules a task to run after the simulated delay for 'lag'. */
+/* Schedules a task to run when the simulated duration of the operation 'lag' has passed. */
 MUST_CHECK int estate_after(struct estate *estate, enum lag lag, enum task_kind kind,
     const char *resource_id, struct error *err);
 
 /*
- * The callbacks for struct store_settling. The first runs all due tasks, and the second returns
- * when the next task is due.
+ * These two callbacks let the store run scheduled tasks. estate_settle_all() runs all tasks that
+ * are due. estate_next_due() returns the time when the next task is due.
  */
 
 MUST_CHECK int estate_settle_all(void *context, struct error *err);
@@ -205,7 +232,7 @@ MUST_CHECK int estate_backup_ready(struct estate *estate, const char *backup_id,
 MUST_CHECK int estate_backup_purged(
     struct estate *estate, const char *backup_id, struct error *err);
 
-/* Writes a snapshot file from an encryption key and a database image. */
+/* Writes a snapshot file that contains a database image and its encryption key. */
 MUST_CHECK int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
     const struct secret *key, const struct source *image, struct error *err);
 
@@ -222,8 +249,8 @@ MUST_CHECK int estate_check(
 /* cluster/subnet.c */
 
 /*
- * The CIDR prefix length for a subnet whose ID came from the user. Its real range is unknown, so
- * any address is accepted.
+ * The CIDR prefix length for a subnet that isn't predefined. The subnet's real address range is
+ * unknown, so any IP address is accepted.
  */
 #define SUBNET_RANGE_UNKNOWN 0
 /* Returns the predefined subnet for a zone index, which must be less than STANDARD_SUBNETS. */
@@ -386,11 +413,14 @@ MUST_CHECK int estate_check_retention(
  * case for an uninitialized cluster that wasn't created from a backup.
  */
 bool estate_wants_identity(const struct cluster_row *cluster);
-/* Returns true if a new HSM must be restored from the cluster's data instead of starting empty. */
+/*
+ * Returns true if a new HSM in this cluster must start with the cluster's existing users and keys,
+ * instead of starting empty.
+ */
 bool estate_holds_data(const struct cluster_row *cluster);
 /*
- * Finds an active HSM in the cluster. Prefers one that is reachable and doesn't lose writes. 'hsm'
- * can be NULL.
+ * Finds an active HSM in the cluster. If possible, avoids HSMs that are unreachable or drop writes
+ * because of an injected failure. 'hsm' can be NULL.
  */
 MUST_CHECK int estate_find_active_hsm(struct estate *estate, const char *cluster_id,
     struct hsm_row *hsm, bool *found, struct error *err);
@@ -421,9 +451,9 @@ MUST_CHECK int estate_watch_health(
 MUST_CHECK int estate_record_client(
     struct estate *estate, const struct cluster_row *cluster, struct error *err);
 /*
- * Replaces the HSM 'old' with a new HSM at the same address. The new HSM is restored from the
- * backup 'from', or filled by estate_fill() if 'from' is NULL. If there is nothing to restore from,
- * the old HSM is only removed.
+ * Replaces the HSM 'old' with a new HSM at the same IP address. The new HSM is restored from the
+ * backup 'from'. If 'from' is NULL, the data comes from an active HSM or from the latest backup. If
+ * no data is available, the old HSM is removed without a replacement.
  */
 MUST_CHECK int estate_swap_hsm(struct estate *estate, struct cluster_row *cluster,
     const struct hsm_row *old, enum hsm_type type, const struct backup_row *from,
@@ -441,8 +471,9 @@ MUST_CHECK int estate_limit_writes(
 MUST_CHECK int estate_find_obstacle(struct estate *estate, const char *cluster_id, int64_t began,
     const char **message, struct error *err);
 /*
- * These two functions start an in-place migration or its rollback, which TASK_CLUSTER_MODIFIED then
- * continues. Starting a rollback fails with ERR_API_INVALID_REQUEST if its backup was deleted.
+ * These two functions start an in-place migration to another HSM type, or its rollback. The
+ * scheduled task TASK_CLUSTER_MODIFIED does the remaining work. A rollback fails with
+ * ERR_API_INVALID_REQUEST if the pre-migration backup was deleted.
  */
 
 MUST_CHECK int estate_begin_migration(
@@ -453,14 +484,17 @@ MUST_CHECK int estate_begin_rollback(
 /* Creating a cluster from a backup (backup/restore.c) */
 
 /*
- * Marks a backup's contents as assumed rather than known. This applies to the backups of a twin (a
- * local replica of a real cluster), because an inventory doesn't show what backups contain.
+ * Marks a backup's contents as assumed rather than known. This is used when localhsm builds a local
+ * replica of a real cluster, because it can't see what the real backups contain.
  */
 MUST_CHECK int estate_presume_backup(
     struct estate *estate, const char *backup_id, struct error *err);
 MUST_CHECK int estate_backup_is_presumed(
     struct estate *estate, const char *backup_id, bool *is_presumed, struct error *err);
-/* Sets *fits unless the partition has 3DES keys that the given HSM type and mode don't support. */
+/*
+ * Sets *fits to true if the partition can be restored to an HSM of the given type and mode. Sets
+ * it to false if the partition has 3DES keys that such an HSM doesn't support.
+ */
 MUST_CHECK int estate_fits(struct estate *estate, int64_t partition, enum hsm_type type,
     enum cluster_mode mode, bool *fits, struct error *err);
 /*
@@ -471,7 +505,8 @@ MUST_CHECK int estate_restore_cluster(
     struct estate *estate, const char *id_or_arn, struct cluster_row *cluster, struct error *err);
 
 /*
- * Copies the lineage ID, the cluster key, and the certificates from a source cluster to its clone.
+ * Copies the cluster key and the certificates from a source cluster to its clone. Also copies the
+ * lineage ID, which identifies clusters as clones of each other.
  */
 MUST_CHECK int estate_inherit(
     const struct cluster_row *source, struct cluster_row *cluster, struct error *err);
@@ -483,9 +518,11 @@ MUST_CHECK int estate_inherit(
 MUST_CHECK int estate_hsm_tampered(struct estate *estate, const char *hsm_id, struct error *err);
 
 /*
- * Creates the partition for a backup, and returns its ID in *copy. If the cluster's HSMs are
- * inconsistent, they are merged, or one of them is copied in strict mode. If 'partition' doesn't
- * belong to an active HSM, only that partition is copied. The result is cached in whole->frozen.
+ * Copies the cluster's data into a new partition for a backup, and sets *copy to that partition's
+ * ID. The result is cached in estate->whole->frozen.
+ *
+ * By default, inconsistent HSMs are merged. In strict mode, which follows AWS more closely, only
+ * one HSM is copied. If 'partition' doesn't belong to an active HSM, only that partition is copied.
  */
 MUST_CHECK int estate_freeze(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, enum backup_scope scope, int64_t *copy, struct error *err);
@@ -550,8 +587,8 @@ MUST_CHECK int estate_check_policy(const char *policy, const char *arn, struct e
 /* cluster/ca.c */
 
 /*
- * The identity that a cluster's first HSM generates: the cluster key, its CSR, and the hardware
- * certificates.
+ * The cluster key, its CSR, and the hardware certificates. The first HSM of a cluster generates
+ * them.
  */
 struct hsm_identity {
 	struct secret key;
@@ -563,18 +600,21 @@ struct hsm_identity {
 		SECRET_INIT, BYTES_INIT, BYTES_INIT, BYTES_INIT, BYTES_INIT                        \
 	}
 /*
- * Generates a new identity. Key generation is slow, so call this function outside a transaction if
- * possible.
+ * Generates a cluster key, its CSR, and the hardware certificates. Key generation is slow, so call
+ * this function outside a transaction if possible.
  */
 MUST_CHECK int hsm_identity_make(struct estate *estate, enum cluster_mode mode,
     struct hsm_identity *identity, struct error *err);
 void hsm_identity_done(struct hsm_identity *identity);
-/* Moves the identity into the cluster's row, and encrypts the private key. */
+/*
+ * Moves the cluster key, the CSR, and the hardware certificates into the cluster's row. The private
+ * key is stored encrypted.
+ */
 MUST_CHECK int hsm_identity_give(struct estate *estate, struct hsm_identity *identity,
     struct cluster_row *row, struct error *err);
 /*
- * Removes the identity from the row. This happens if a cluster's only HSM is deleted before the
- * cluster is initialized.
+ * Removes the cluster key, the CSR, and the hardware certificates from the cluster's row. This
+ * happens if a cluster's only HSM is deleted before the cluster is initialized.
  */
 void hsm_identity_drop(struct cluster_row *row);
 
@@ -591,8 +631,8 @@ struct page_mark {
 MUST_CHECK int page_mark_read(const char *token, struct page_mark *mark, struct error *err);
 MUST_CHECK int page_mark_write(int64_t created, const char *id, char **token, struct error *err);
 /*
- * Returns true if the item comes after the mark, and so belongs on the page. Call this function for
- * each item in order. It works even if the marked item has been deleted.
+ * Returns true if the item comes after the last item of the previous page ('mark'). Call this
+ * function for each item in order. It works even if that last item has since been deleted.
  */
 bool page_mark_passed(struct page_mark *mark, int64_t created, const char *id, bool ascending);
 

@@ -42,8 +42,8 @@ enum audit_opcode {
 	AUDIT_DEREGISTER_MFA,
 	AUDIT_EXTRACT_USER, /* A user was exported for replication to a cloned cluster. */
 	/*
-	 * The audit log prints the next two opcodes as AUDIT_UNWRAP_KEY and AUDIT_GENERATE_KEY.
-	 * Only localhsm's reports distinguish them.
+	 * In the audit log, AUDIT_IMPORT_KEY appears as an unwrap, and AUDIT_DERIVE_KEY appears as
+	 * a key generation. Only localhsm's own reports show them as separate operations.
 	 */
 	AUDIT_IMPORT_KEY,
 	AUDIT_DERIVE_KEY,
@@ -71,8 +71,8 @@ enum audit_response {
 };
 
 /*
- * Return an opcode or a response as the audit log prints it (see struct audit_event), or "" if the
- * value is unknown.
+ * These two functions return the text that the audit log shows for an opcode or a response code.
+ * They return "" if the value is unknown.
  */
 const char *audit_opcode_text(int opcode);
 const char *audit_response_text(int response);
@@ -85,15 +85,15 @@ enum audit_log_type audit_opcode_log_type(int opcode);
 /* Writes a short description of an event to 'what', such as "key generated" or "login". */
 void audit_describe(int opcode, int response, char what[AUDIT_WHAT_SIZE]);
 /*
- * Returns true if the user named in an event with this opcode is the one who ran the command. For
- * other opcodes, find that user in the session's login event.
+ * Returns true if audit events with this opcode name the user who ran the command. For other
+ * opcodes, that user's name is in the session's login event.
  */
 bool audit_names_actor(int opcode);
 
 /*
- * Convert the quorum details of an event to and from an integer. The integer is stored in the
- * column for the public key handle, which user events don't need. 0 means no details, as in rows
- * that earlier releases wrote.
+ * These two functions convert an audit event's quorum details to and from an integer. The integer
+ * is stored in the column for the public key handle, which these events don't otherwise use. The
+ * value 0 means that there are no details, as in events from earlier localhsm releases.
  */
 uint64_t audit_quorum_pack(const struct audit_quorum *quorum);
 struct audit_quorum audit_quorum_unpack(uint64_t packed);

@@ -1,14 +1,14 @@
 /*
  * A partition is the contents of one HSM or one backup: its users, keys, quorum tokens, and trust
- * anchors. This module enforces every rule that the real hardware enforces. It knows nothing about
- * other HSMs, except in the functions that explicitly copy or merge partitions.
+ * anchors. This module enforces the rules of a single HSM. Only the functions that copy or merge
+ * partitions deal with more than one HSM.
  *
- * Call partition_open() or partition_create() first. Most other functions also take a
- * partition_session, which partition_login() logs in.
+ * Call partition_open() or partition_create() first. Most other functions also take a struct
+ * partition_session. To log that session in, call partition_login().
  *
- * Every call must run inside a store transaction. A function that fails can leave partial writes,
- * so the caller must roll back the transaction or a savepoint (store_part_begin()). Session keys
- * are in process memory, and a rollback doesn't affect them.
+ * Every call must run inside a database transaction. A function that fails can leave partial
+ * writes, so the caller must roll back the transaction or a savepoint (see store_part_begin()).
+ * Session keys are in process memory, and a rollback doesn't affect them.
  *
  * Programs and libraries don't include this header. They use the client, which sends each request
  * to every HSM of a cluster.
@@ -44,12 +44,13 @@ struct partition {
 
 /* The capacity that a session has reserved for session keys. See key/room.c. */
 struct reservation {
-	/* The count stored in the login's row. It includes the existing keys. */
+	/* The number of keys that capacity is reserved for, including the existing session keys. */
 	struct key_counts room;
-	struct key_counts block; /* The maximum amount of reserved capacity that can be unused. */
+	/* The maximum reserved capacity that the session can leave unused. */
+	struct key_counts block;
 	/*
-	 * The value of store_undos() when the reservation was written. If that value has changed,
-	 * the write might have been rolled back.
+	 * The value of the rollback counter, store_undos(), when this reservation was saved. If the
+	 * counter has changed since then, the reservation might have been rolled back.
 	 */
 	int64_t undos;
 };
@@ -63,13 +64,14 @@ struct partition_session {
 	enum user_role role; /* ROLE_NONE if no user is logged in. */
 	int64_t login;       /* ID of the login's database row. */
 	/*
-	 * A rollback doesn't undo changes to the session keys, so the client must undo them itself.
+	 * The session keys. A database rollback doesn't restore them, so the client must undo any
+	 * changes itself.
 	 */
 	struct session_keys keys;
 	struct reservation reserved;
 	/*
-	 * 'is_asked' is true while the MFA challenge is outstanding. A challenge can be used only
-	 * once.
+	 * True if 'challenge' contains an MFA challenge that hasn't been used yet. Each challenge
+	 * can be used only once.
 	 */
 	bool is_asked;
 	unsigned char challenge[MFA_CHALLENGE_LEN];
@@ -81,8 +83,8 @@ void partition_session_done(struct partition_session *session);
 /* Creating and copying partitions (partition.c) */
 
 /*
- * Creates a new HSM with no keys and two users: the unactivated admin and app_user. 'lineage' is a
- * random ID that a cluster shares with its clones.
+ * Creates a new HSM with no keys and two users: the unactivated admin and app_user (the appliance
+ * user). 'lineage' is a random ID that a cluster shares with its clones.
  */
 MUST_CHECK int partition_create(struct store *store, enum hsm_type type, enum cluster_mode mode,
     const unsigned char lineage[16], struct partition *partition, struct error *err);
@@ -96,9 +98,9 @@ MUST_CHECK int partition_check(struct store *store, int64_t id, struct error *er
 /* Decrypts and verifies every key in every partition. */
 MUST_CHECK int partition_check_keys(struct store *store, struct error *err);
 /*
- * Copies the partition 'from', for a backup, a restore, or a new HSM. The copy can have a newer HSM
- * type, but keeps the mode and the lineage. Returns ERR_POLICY if the partition has 3DES keys that
- * the new type doesn't allow.
+ * Copies the partition 'from' to create a backup or a new HSM. The copy can have a newer HSM type,
+ * but always has the same cluster mode. Returns ERR_POLICY if the partition has 3DES keys that the
+ * new type doesn't allow.
  */
 MUST_CHECK int partition_copy(struct store *store, int64_t from, enum hsm_type type,
     struct partition *partition, struct error *err);
@@ -120,28 +122,33 @@ MUST_CHECK int partition_audit_backup(const struct partition *partition, struct 
 MUST_CHECK int partition_audit_restore(const struct partition *partition, struct error *err);
 /*
  * Merges the contents of a cluster's HSMs into 'into', which must be a copy of the first HSM. Each
- * user and key is taken from the HSM that changed it last, and deleted items are removed.
+ * user and key is copied from the HSM that changed it last, and deleted items are removed.
  *
- * If a quorum protects admins or trust anchors, the majority of the HSMs decides about them
- * instead, or the first HSM if there is no majority. This is because a single admin could have
- * changed an HSM that missed the quorum setting.
+ * If changes to admins or trust anchors require quorum approval, the merge instead uses the version
+ * that most HSMs have. If there is no majority, it uses the first HSM's version. The newest version
+ * is unsafe, because a single admin could have created it on an HSM where the quorum was never
+ * enabled.
  *
- * If 'left_out' isn't NULL, it receives the names of the users whose changes were dropped, either
- * by that rule or because the HSM is full.
+ * If 'left_out' isn't NULL, it receives the names of the users whose changes were dropped. That
+ * happens if a change has no majority, or if the HSM is full.
  */
 MUST_CHECK int partition_gather(const struct partition *members, size_t count,
     struct partition *into, struct bytes *left_out, struct error *err);
-/* Lists the users that partition_gather() would report in 'left_out', without writing anything. */
+/*
+ * Appends to 'left_out' the names of the users whose changes partition_gather() would drop when
+ * merging these HSMs. Nothing is written to the database.
+ */
 MUST_CHECK int partition_find_left_out(
     const struct partition *members, size_t count, struct bytes *left_out, struct error *err);
 /*
- * Returns the index of the HSM to pass first to partition_gather(). That is the first HSM with the
- * most services that require quorum approval.
+ * Returns the index of the HSM that a merge with partition_gather() should start from. This is the
+ * HSM on which the most services require quorum approval. In a tie, the first HSM is chosen.
  */
 size_t partition_choose_merge_base(const struct partition *members, size_t count);
 /*
- * The partition_fill functions populate a new HSM from the inventory of a real one. They enforce
- * the limits of the HSM type and mode. They require no login, and write nothing to the audit log.
+ * The partition_fill functions populate a new HSM from a saved listing of a real cluster's users,
+ * keys, and settings. They enforce the limits of the HSM type and mode. They require no login, and
+ * write nothing to the audit log.
  */
 
 /* Replaces all users except the appliance user. Returns ERR_USER_LIMIT if there are too many. */
@@ -153,8 +160,8 @@ MUST_CHECK int partition_fill_quorum(
 MUST_CHECK int partition_fill_anchor(
     struct partition *partition, unsigned reference, const char *pem, struct error *err);
 /*
- * Adds a key under its existing reference, and sets its lineage to that of the partition. Fails
- * like partition_key_insert().
+ * Adds a key, keeping its existing key reference. Sets key->lineage so that the key appears to have
+ * been created in this cluster. Returns the same errors as partition_key_insert().
  */
 MUST_CHECK int partition_fill_key(
     struct partition *partition, struct key_object *key, struct error *err);
@@ -272,15 +279,21 @@ MUST_CHECK int partition_user_salt(const struct partition *partition, const char
  * and quorum registration.
  */
 bool partition_user_consistent(const struct user_copy *a, const struct user_copy *b);
-/* Returns true if two copies of a user are consistent and also have the same password hash. */
+/*
+ * Returns true if two copies of a user match according to partition_user_consistent(), and also
+ * have the same password hash.
+ */
 bool partition_user_equal(const struct user_copy *a, const struct user_copy *b);
 /*
- * Inserts a replicated user, and sets *is_locked if the user is locked on this HSM. The errors are:
- * - ERR_CLUSTERS_UNRELATED if the source cluster isn't a clone.
+ * Inserts a user who was replicated from another cluster. Sets *is_locked to true if the user is
+ * locked on this HSM. The errors are:
+ * - ERR_CLUSTERS_UNRELATED if the two clusters aren't clones.
  * - ERR_POLICY if the user comes from a newer HSM type.
- * - ERR_USER_EXISTS if a different user has the name. Failed login counts are ignored.
+ * - ERR_USER_EXISTS if a user with this name exists and differs in more than the number of failed
+ *   logins.
  * - ERR_USER_LIMIT if the HSM is full.
- * - ERR_QUORUM_REQUIRED if creating users requires a quorum, because replication can't be approved.
+ * - ERR_QUORUM_REQUIRED if creating users requires quorum approval. There is no way to pass an
+ *   approval to a replication request.
  */
 MUST_CHECK int partition_user_insert(struct partition *partition,
     const struct partition_session *session, const struct user_copy *copy, bool *is_locked,
@@ -298,8 +311,9 @@ MUST_CHECK int partition_quorum_set_value(struct partition *partition,
     const struct partition_session *session, enum quorum_service service, unsigned value,
     const struct quorum_approval *approval, struct error *err);
 /*
- * Checks a request for an admin token when no HSM requires a quorum for the service. Returns
- * ERR_QUORUM_OFF in strict mode.
+ * Checks a request to generate a quorum token for an admin service that doesn't require quorum
+ * approval. localhsm allows this by default, but returns ERR_QUORUM_OFF in strict mode, which
+ * follows AWS more closely.
  */
 MUST_CHECK int partition_check_unneeded_token(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, struct error *err);
@@ -323,12 +337,15 @@ int64_t partition_token_left(const struct partition *partition, const struct tok
 MUST_CHECK int partition_token_delete(struct partition *partition,
     const struct partition_session *session, bool all, struct error *err);
 /*
- * Reads the service and the key handle from a token record. Returns false if the record has an
- * unknown service.
+ * Reads the quorum service and the key handle from a serialized quorum token. Returns false if the
+ * service is unknown.
  */
 bool partition_record_read(
     const unsigned char record[TOKEN_RECORD_LEN], enum quorum_service *service, uint64_t *handle);
-/* Checks that the session is allowed to request a token for registering a public key. */
+/*
+ * Checks that the logged-in user is allowed to generate a registration token, which is needed to
+ * register a quorum signing key.
+ */
 MUST_CHECK int partition_may_register(
     const struct partition *partition, const struct partition_session *session, struct error *err);
 /* Deletes a token that this session has just generated. */
@@ -361,9 +378,9 @@ MUST_CHECK int partition_write_refusals(struct store *store, struct error *err);
 MUST_CHECK int partition_admit(
     const struct partition *partition, const char *chain, bool *mtls, struct error *err);
 /*
- * Sets *still if an existing connection can stay open even though partition_admit() now rejects its
- * chain. That is the case if the certificate has only expired, and the HSM doesn't enforce mutual
- * TLS.
+ * Sets *still to true if an open connection can continue even though partition_admit() now rejects
+ * its certificate chain. This is allowed if the only problem is an expired certificate and the HSM
+ * doesn't enforce mutual TLS.
  */
 MUST_CHECK int partition_admits_still(
     const struct partition *partition, const char *chain, bool *still, struct error *err);
@@ -409,15 +426,16 @@ MUST_CHECK int partition_password_cost(struct store *store, uint64_t *cost, stru
 MUST_CHECK int partition_login_parameters(const struct partition *partition, const char *name,
     enum user_role role, struct password_verifier *parameters, struct error *err);
 /*
- * Logs in, or counts a failed attempt. The caller must commit in both cases. For a user with MFA,
- * 'signature' is the signed challenge of the session. Otherwise, it is NULL.
+ * Logs in a user, or counts a failed attempt. The caller must commit the transaction in both cases.
+ * For a user with MFA, 'signature' is the user's signature of the session's challenge. Otherwise,
+ * it is NULL.
  *
  * Errors include ERR_CREDENTIALS, ERR_USER_LOCKED, and ERR_NOT_ACTIVATED. A wrong password, a wrong
  * signature, a locked user, and an unknown user all produce the same message.
  *
- * Two errors aren't counted as failed attempts. ERR_LOGIN_STALE means that the password was hashed
- * with an outdated salt or cost. ERR_MFA_REQUIRED means that the user has MFA, but 'signature' is
- * NULL.
+ * These two errors don't count as failed attempts:
+ * - ERR_LOGIN_STALE: the password was hashed with an outdated salt or cost.
+ * - ERR_MFA_REQUIRED: the user has MFA, but 'signature' is NULL.
  */
 MUST_CHECK int partition_login(struct partition *partition, const char *name, enum user_role role,
     const struct password_verifier *offered, const struct bytes *signature,
@@ -425,8 +443,8 @@ MUST_CHECK int partition_login(struct partition *partition, const char *name, en
 MUST_CHECK int partition_logout(
     struct partition *partition, struct partition_session *session, struct error *err);
 /*
- * Closes the sessions of processes that have exited, and the sessions that this process lost
- * without logging out. Call this function before a login.
+ * Closes the sessions that were never logged out, either because their process exited or because
+ * this process discarded them. Call this function before a login.
  */
 MUST_CHECK int partition_close_abandoned(const struct partition *partition, struct error *err);
 
@@ -467,11 +485,15 @@ MUST_CHECK int partition_key_load_public(const struct partition *partition,
 void partition_expect_key(
     const struct partition *partition, const struct partition_session *session, uint64_t handle);
 /*
- * Reads the results that partition_expect_key() queued, so that the store caches them. Otherwise,
- * inserting the key into another HSM first would invalidate them.
+ * Fetches and caches the results of the queries that partition_expect_key() queued. Call this
+ * function before inserting the key into any HSM, because a write invalidates the results that
+ * haven't been fetched.
  */
 MUST_CHECK int partition_read_ahead(const struct partition *partition, struct error *err);
-/* Queues the query that partition_session_check() will run, to save a database round trip. */
+/*
+ * Sends the query for a later partition_session_check() call in advance, to save a round trip to
+ * the database server.
+ */
 void partition_expect_session(
     const struct partition *partition, const struct partition_session *session);
 MUST_CHECK int partition_handle_is_free(const struct partition *partition,
@@ -483,7 +505,11 @@ MUST_CHECK int partition_handle_is_free(const struct partition *partition,
 struct key_kind {
 	struct key_spec spec;
 	enum key_class class;
-	bool is_complete; /* If false, a 0 in 'spec' means that the value isn't known yet. */
+	/*
+	 * If false, the key's parameters aren't all known yet, and the unknown fields in 'spec' are
+	 * 0.
+	 */
+	bool is_complete;
 };
 /*
  * Validates a request for a new key, and fills in *key except for its material and handle. On
@@ -511,8 +537,11 @@ MUST_CHECK int partition_release_room(
 /* Returns true if creating or deleting this key is recorded in the audit log. */
 bool partition_logs_key(const struct partition *partition, const struct key_view *key);
 /*
- * Session keys that aren't logged get consecutive handles with this bit set. Random handles never
- * have it. These handles fit in 32 bits, because earlier releases of the PKCS #11 library treat
+ * This bit is set in the handles of session keys whose creation isn't recorded in the audit log.
+ * Those handles are assigned consecutively. All other handles are random, and never have this bit
+ * set.
+ *
+ * The handles must fit in 32 bits, because earlier releases of localhsm's PKCS #11 library treat
  * larger handles as certificates.
  */
 #define HANDLE_COUNTED 0x80000000U
@@ -525,16 +554,16 @@ MUST_CHECK int partition_check_id(const struct partition *partition,
 /* Tells the audit log whether a key was created on this HSM or copied from another one. */
 enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
 /*
- * Stores a complete key, as a token key or a session key depending on its 'token' attribute. Checks
- * the policy, the key size, the users, and the capacity again, now that the material is known.
- * Returns ERR_KEY_EXISTS if the handle is in use.
+ * Stores a new key, as either a token key or a session key according to its 'token' attribute. Now
+ * that the key material is known, checks the HSM's policy, the key's size and users, and the free
+ * capacity again. Returns ERR_KEY_EXISTS if the handle is in use.
  */
 MUST_CHECK int partition_key_insert(struct partition *partition, struct partition_session *session,
     const struct key_object *key, enum key_arrival arrival, struct error *err);
 
 /*
- * Changing keys (key/change.c). These functions return ERR_KEY_NOT_SINGLE if the session can't see
- * the key, and then ERR_KEY_NOT_OWNER if the user doesn't own it.
+ * Changing keys (key/change.c). These functions return ERR_KEY_NOT_SINGLE if the user can't see the
+ * key, and ERR_KEY_NOT_OWNER if the user can see the key but doesn't own it.
  */
 
 /*
@@ -546,10 +575,10 @@ MUST_CHECK int partition_key_set_attribute(struct partition *partition,
     const struct quorum_approval *approval, struct error *err);
 /*
  * Starts converting a session key to a token key. Removes the key from the session, and returns it
- * in *promoted for the caller to insert into every HSM and to free with key_object_done().
+ * in *promoted. The caller must insert it into every HSM, and then free it with key_object_done().
  *
- * Returns ERR_ATTRIBUTE_VALUE if the key isn't a session key or the value is token=false, and
- * ERR_KEY_NOT_MODIFIABLE if the key can't be modified.
+ * Returns ERR_ATTRIBUTE_VALUE if the key isn't a session key, or if 'value' sets the 'token'
+ * attribute to false. Returns ERR_KEY_NOT_MODIFIABLE if the key can't be modified.
  */
 MUST_CHECK int partition_key_promote(struct partition *partition, struct partition_session *session,
     uint64_t handle, const struct attribute_value *value, struct key_object *promoted,
@@ -574,9 +603,9 @@ MUST_CHECK int partition_key_unshare(struct partition *partition, struct partiti
 MUST_CHECK int partition_key_delete(struct partition *partition, struct partition_session *session,
     uint64_t handle, struct error *err);
 /*
- * Logs the deletion of session keys whose session is closing, and releases their capacity. This
- * includes keys that aren't destroyable. Unknown handles are skipped. The caller must remove the
- * keys from the session after the commit.
+ * Logs the deletion of the given session keys when their session closes, and releases their
+ * capacity. The 'destroyable' attribute is ignored, and unknown handles are skipped. After the
+ * commit, the caller must remove the keys from the session.
  */
 MUST_CHECK int partition_keys_end(struct partition *partition, struct partition_session *session,
     const uint64_t *handles, size_t count, struct error *err);
@@ -604,8 +633,8 @@ MUST_CHECK int partition_wrap_at_once(struct partition *partition,
     uint64_t payload, uint64_t wrapping, const struct wrap_approvals *approvals,
     struct wrapped_key *wrapped, struct error *err);
 /*
- * Completes partition_wrap() by consuming the quorum approvals and logging the export. Repeats the
- * permission checks, because the keys might have changed since they were wrapped.
+ * Completes a partition_wrap() call by consuming the quorum approvals and logging the export.
+ * Checks the permissions again, because either key might have changed since that call.
  */
 MUST_CHECK int partition_wrapped(struct partition *partition,
     const struct partition_session *session, enum wrap_mechanism mechanism, uint64_t payload,
@@ -616,14 +645,15 @@ MUST_CHECK int partition_extract(struct partition *partition,
     struct error *err);
 /*
  * Unwraps key material, and verifies that it is a valid key of the given type and class. On
- * failure, 'material' is left empty. If 'template' isn't NULL, it receives the unwrapping key's
- * unwrap template (see key/conditions.h).
+ * failure, 'material' is left empty. If 'template' isn't NULL, it receives the unwrap template of
+ * the unwrapping key (see key/conditions.h).
  *
- * To complete the operation, call partition_key_insert(), which decides whether the HSM accepts the
- * key, and partition_unwrapped(). The checks run in this order:
+ * To complete the operation, call partition_key_insert() and then partition_unwrapped().
+ *
+ * This function checks the following, in order:
  * 1. The caller and the mechanism: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY.
- * 2. The unwrapping key: ERR_KEY_NOT_SINGLE, ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED, and its
- *    quorum approval.
+ * 2. The unwrapping key and its quorum approval. Errors include ERR_KEY_NOT_SINGLE,
+ *    ERR_KEY_TYPE_MISMATCH, and ERR_KEY_NOT_PERMITTED.
  * 3. The wrapped data: ERR_UNWRAP_FAILED.
  */
 MUST_CHECK int partition_unwrap(const struct partition *partition,
@@ -667,8 +697,9 @@ MUST_CHECK int partition_inspect_key(
 MUST_CHECK int partition_count_keys(const struct partition *partition,
     const struct partition_session *session, struct key_counts *counts, struct error *err);
 /*
- * Applies the rules of partition_key_set_attribute() to 'key' in memory. Assumes that the caller is
- * an admin for the 'trusted' attribute, and the owner otherwise.
+ * Changes an attribute of 'key' in memory only, with the same validation as
+ * partition_key_set_attribute(). Assumes that an admin sets the 'trusted' attribute, and that the
+ * key's owner sets any other attribute.
  */
 MUST_CHECK int partition_apply_attribute(const struct partition *partition, struct key_object *key,
     const struct attribute_value *value, struct error *err);
@@ -679,8 +710,8 @@ MUST_CHECK int partition_apply_attribute(const struct partition *partition, stru
 MUST_CHECK int partition_inspect_same_key(const struct partition *a, const struct partition *b,
     uint64_t handle, bool *same, struct error *err);
 /*
- * Shares 'key' in memory like partition_key_share(), but doesn't check the user. Returns
- * ERR_SHARE_LIMIT if the key is already shared with the maximum number of users.
+ * Shares 'key' with a user in memory only. Unlike partition_key_share(), doesn't validate the user.
+ * Returns ERR_SHARE_LIMIT if the key is already shared with the maximum number of users.
  */
 MUST_CHECK int partition_apply_share(
     struct key_object *key, const char *username, struct error *err);
@@ -691,23 +722,24 @@ MUST_CHECK int partition_apply_unshare(
 MUST_CHECK int partition_check_limits(const struct partition *partition,
     const struct key_counts *present, const struct key_counts *more, struct error *err);
 /*
- * Checks that partition_wrap() could wrap a secret or private key with a new wrapping key.
- * 'is_trusted' is the wrapping key's 'trusted' attribute.
+ * Checks that the secret or private key 'payload' could be wrapped with a wrapping key that doesn't
+ * exist yet. 'is_trusted' is the 'trusted' attribute that the wrapping key would have.
  */
 MUST_CHECK int partition_check_wrap(const struct partition *partition,
     enum wrap_mechanism mechanism, const struct key_object *payload, bool is_trusted,
     struct error *err);
 /*
- * Checks that this HSM could unwrap or import a key with the same attributes, shared users, and
- * quorum values as 'key'. The users don't have to exist yet.
+ * Checks that a copy of 'key' could be unwrapped or imported on this HSM with the same attributes,
+ * shared users, and quorum values. The users don't have to exist yet.
  */
 MUST_CHECK int partition_check_remake(
     const struct partition *partition, const struct key_view *key, struct error *err);
 /* Returns true if the data that was signed for the approval includes this token. */
 bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token);
 /*
- * Checks that every signature in the approval is valid and comes from an eligible user. If not,
- * *refused points to the first invalid signature. 'key' is NULL for admin services.
+ * Checks that every signature in the approval is valid and comes from a user who can approve the
+ * request. On failure, *refused points to the first rejected signature. Pass NULL as 'key' for an
+ * admin operation.
  */
 MUST_CHECK int partition_check_signatures(const struct partition *partition,
     const struct key_object *key, const struct quorum_approval *approval,
@@ -717,33 +749,40 @@ bool partition_user_approves_key(const struct user_row *user, const struct key_o
 /* Checks that partition_key_delete() could delete the key. */
 MUST_CHECK int partition_check_deletable(const struct key_object *key, struct error *err);
 /*
- * The expected state of an HSM at the time when a key will be replicated to it.
- * partition_check_insertable() uses this state to predict the result of partition_insert_masked().
- * It doesn't check the key's users, because they might be created later.
+ * The state that an HSM is expected to have when a key is later replicated to it.
+ * partition_check_insertable() uses this state to predict whether the replication will succeed.
+ * That function doesn't check the key's users, because they might be created in the meantime.
  */
 struct partition_outlook {
 	struct key_counts keys; /* The number of keys that the HSM will have. */
-	bool is_free; /* True if any key with the same reference will have been deleted. */
+	/*
+	 * True if the key reference will be free, because any key that uses it now will have been
+	 * deleted.
+	 */
+	bool is_free;
 };
 MUST_CHECK int partition_check_insertable(const struct partition *partition,
     const struct key_object *key, const struct partition_outlook *outlook, struct error *err);
 /*
- * Checks that the HSM has capacity for a new user after 'more' other users are added. 'more' can be
- * negative. Returns ERR_USER_LIMIT if the HSM would be full.
+ * Returns ERR_USER_LIMIT if the HSM has no capacity for another user. 'more' is a pending change in
+ * the number of users, which can be negative. It is added to the current count first.
  */
 MUST_CHECK int partition_check_user_room(
     const struct partition *partition, int64_t more, struct error *err);
-/* Checks that partition_user_insert() could add a new user after 'more' other users are added. */
+/*
+ * Checks that partition_user_insert() could add a new user. 'more' is the number of other users
+ * that will be added first.
+ */
 MUST_CHECK int partition_check_user_insertable(const struct partition *partition,
     const struct user_copy *copy, int64_t more, struct error *err);
 
 /*
  * The next two functions copy a key between cloned clusters as a masked object. Only an admin or
- * the key's owner can extract it.
+ * the key's owner can extract the key.
  *
- * Inserting checks that the clusters are clones, that the policy allows the key, and that its users
- * exist. The handle must be free or refer to an identical key. For a new key, the HSM must also
- * support its attributes and have capacity.
+ * To insert the key, the clusters must be clones, the HSM's policy must allow the key, and the
+ * key's users must exist. The key's handle must either be free or refer to an identical key. If the
+ * handle is free, the HSM must also support the key's attributes and have capacity for it.
  */
 MUST_CHECK int partition_extract_masked(struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct key_object *key,
@@ -768,11 +807,12 @@ MUST_CHECK int partition_unmask(struct partition *partition, struct partition_se
  */
 
 /*
- * Signs data. If 'approval' isn't NULL, the caller must pass it to partition_spend() before
- * releasing the signature.
+ * Signs data. If 'approval' isn't NULL, the caller must consume it with partition_spend() before
+ * returning the signature to the user.
  *
- * Returns ERR_MECHANISM if the ECDSA hash is weaker than the key, unless the policy or 'weak_hash'
- * allows that. *key_strength then contains the key's security strength in bits.
+ * For ECDSA, returns ERR_MECHANISM if the hash is weaker than the key, and sets *key_strength to
+ * the key's security strength in bits. A weaker hash is accepted if 'weak_hash' is true or the
+ * HSM's policy allows it.
  */
 MUST_CHECK int partition_sign(const struct partition *partition,
     const struct partition_session *session, const struct sign_parameters *parameters,

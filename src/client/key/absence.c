@@ -1,6 +1,6 @@
 /*
- * This file explains a failed key search by looking where the user can't: among other users' keys,
- * on other HSMs, and in other clusters.
+ * This file explains why a key search found nothing. It looks for the key in places that the user
+ * can't see: other users' keys, other HSMs, and other clusters.
  */
 #include "localhsm/key-absence.h"
 
@@ -17,7 +17,8 @@
 #include <string.h>
 
 #define CACHE_ENTRIES 32
-#define LOGGED_MAX 256 /* Maximum number of explanations that one connection logs. */
+/* Maximum number of "key not found" explanations that are logged for one connection. */
+#define LOGGED_MAX 256
 #define CAUSE_SIZE ERROR_HINT_MAX
 
 struct searched_hsm {
@@ -26,8 +27,9 @@ struct searched_hsm {
 };
 
 /*
- * A cache of recent explanations. Some applications search for a missing key on every request, and
- * the cache keeps that from being slow or flooding the log.
+ * Caches the explanations of recent key searches that found nothing. Some applications search for a
+ * missing key on every request. Without the cache, those searches would be slow and would flood the
+ * log.
  */
 struct absences {
 	/*
@@ -43,9 +45,10 @@ struct absences {
 		char cause[CAUSE_SIZE];
 	} latest[CACHE_ENTRIES];
 	size_t n_searches;
-	uint64_t logged[LOGGED_MAX]; /* Hashes of the explanations that were logged. */
+	/* Hashes of the messages already logged, so that none is logged twice. */
+	uint64_t logged[LOGGED_MAX];
 	size_t n_logged;
-	size_t keys_examined; /* Total work done by near_miss_explain(). */
+	size_t keys_examined; /* Total number of keys that near_miss_explain() has examined. */
 };
 
 struct failed_search {
@@ -54,7 +57,7 @@ struct failed_search {
 	const struct key_test *test;
 };
 
-/* A key that was found, formatted for use in an explanation. */
+/* The name and the owner of a matching key, as they appear in an error hint. */
 struct found_key {
 	char name[KEY_LABEL_SIZE + 48], owner[USERNAME_MAX + 1];
 };
@@ -83,7 +86,10 @@ static bool is_current(const struct connection *connection, const struct store_m
 	       seen->others == connection->seen.others && seen->own == connection->seen.own;
 }
 
-/* Refreshes the list of HSMs to search. Errors are ignored, because the explanation is optional. */
+/*
+ * Refreshes the list of HSMs in which to look for a missing key. Errors are ignored, because the
+ * result is used only for a hint.
+ */
 static void list_hsms(struct connection *connection)
 {
 	struct absences *absences = connection->absences;
@@ -115,8 +121,8 @@ static void list_hsms(struct connection *connection)
 }
 
 /*
- * Finds the first matching token key on an HSM. The search uses the logged-in username with the
- * given role, which determines the keys that are visible.
+ * Looks for a token key on the HSM that matches the query, and returns true if there is one. Only
+ * the keys that the logged-in user could see with the given role are considered.
  */
 static bool find_matching_key(const struct failed_search *query, const struct searched_hsm *hsm,
     enum user_role role, struct found_key *found_key)
@@ -159,9 +165,11 @@ static const struct hsm_link *link_to(
 }
 
 /*
- * Searches one HSM of the connection's own cluster, and writes any explanation to 'cause'. Returns
- * false if the user can see a matching key. In that case, the caller rejected the key for its own
- * reasons, and there is nothing to explain.
+ * Looks for the missing key on one HSM of the connected cluster, and writes to 'cause' why the
+ * user's search didn't find it.
+ *
+ * Returns false if no explanation is needed, because the user can see a matching key. Otherwise,
+ * returns true.
  */
 static bool search_own_cluster(
     const struct failed_search *query, const struct searched_hsm *hsm, char cause[CAUSE_SIZE])
@@ -236,7 +244,10 @@ static void find_cause(const struct failed_search *query, char cause[CAUSE_SIZE]
 
 /* Caching */
 
-/* Combines hashes. A weak hash is fine, because a collision only affects a hint. */
+/*
+ * Adds data to a running hash. A weak hash is sufficient, because a collision can only cause a
+ * wrong or missing hint in an error message.
+ */
 static uint64_t hash_more(uint64_t hash, const void *data, size_t len)
 {
 	return hash * UINT64_C(0x100000001b3) + names_hash(data, len);
@@ -315,7 +326,10 @@ static struct absence *find_cache_entry(const struct failed_search *query)
 	return absence;
 }
 
-/* Recomputes the cached explanation, and logs it. Must be called inside a transaction. */
+/*
+ * Determines why a key search found nothing, and caches and logs the explanation. Must be called
+ * inside a transaction.
+ */
 static void refresh_cause(const struct failed_search *query, struct absence *absence)
 {
 	find_cause(query, absence->cause);
@@ -330,8 +344,8 @@ const char *key_explain_absence(
 	const struct failed_search query = {connection, filter, test};
 	struct store *store = connection->client->store;
 	/*
-	 * Don't explain an unfiltered search by a logged-in user, because it is normal to have no
-	 * keys.
+	 * If a logged-in user lists all keys and gets none, no explanation is needed. It is normal
+	 * for a user to have no keys.
 	 */
 	struct absence *absence =
 	    filter->count > 0 || connection->role == ROLE_NONE ? find_cache_entry(&query) : NULL;

@@ -98,7 +98,10 @@ static void expect_keys(
 	    connection->client->store, holder_of(connection, keys)->hsm.partition, handles, n);
 }
 
-/* Loads the keys into 'packed', or into page->keys if 'packed' is NULL. */
+/*
+ * Loads the attributes of the given keys. Appends them to 'packed' in compact form, or stores them
+ * in page->keys if 'packed' is NULL.
+ */
 static int read_keys(struct connection *connection, const struct selected_key *keys, size_t count,
     struct bytes *packed, struct key_page *page, struct error *err)
 {

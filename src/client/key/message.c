@@ -10,8 +10,8 @@
 #include "localhsm/digest.h"
 
 /*
- * Files up to this size are read into memory. No digest, ML-DSA mu value, or Ed25519 message is
- * longer.
+ * Files up to this size are read into memory whole. This is enough for any digest, ML-DSA mu value,
+ * or Ed25519 message.
  */
 #define SHORT_MAX ED25519_MESSAGE_MAX
 /* Maximum size of a file that can't be hashed while it is read. */
@@ -44,9 +44,9 @@ static bool can_hash(const struct sign_parameters *parameters)
 }
 
 /*
- * Called when the message first exceeds SHORT_MAX. Starts hashing if possible. If the message is
- * too long for the mechanism, the error is reported later, because errors about the key take
- * precedence.
+ * Handles a message that has just grown beyond SHORT_MAX, by switching to incremental hashing if
+ * the mechanism allows that. A message that is too long for the mechanism is only flagged here,
+ * because any error about the key must be reported first.
  */
 static int begin_long(struct message *message, struct error *err)
 {

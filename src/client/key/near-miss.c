@@ -12,28 +12,31 @@
 #include <string.h>
 
 /*
- * No index finds similar labels, so each search examines every key. Without a limit, an application
- * that looks for each key before it creates it would take quadratic time.
+ * Limits the total number of keys that are examined to suggest a similar label. Each such lookup
+ * scans every key. Without a limit, an application that searches for each key before creating it
+ * would take quadratic time.
  */
 #define KEYS_EXAMINED_MAX 20000
 
 struct search {
 	const struct hsm_link *link;
 	const struct key_filter *filter;
-	/* The condition on the label, or on the ID if the filter has no label. */
+	/* The filter's condition on the key label, or on the key ID if no label was specified. */
 	struct key_condition *name;
 	size_t *keys_examined;
 };
 
-/* The key that fails the fewest conditions so far. */
+/* The closest match so far, which is the key that fails the fewest filter conditions. */
 struct closest {
 	bool is_found;
 	uint64_t reference;
 	char label[KEY_LABEL_SIZE];
 	enum key_class class;
-	size_t n_differences; /* Number of failed conditions, excluding the label or ID. */
+	/* Number of filter conditions that the key fails, not counting its label or ID. */
+	size_t n_differences;
 	/*
-	 * The failed condition to report: the key class if it differs, and otherwise the first one.
+	 * The mismatch to show to the user. This is the key class if the class differs, and
+	 * otherwise the first filter condition that the key fails.
 	 */
 	const struct key_condition *difference;
 };
@@ -91,8 +94,8 @@ static void consider(const struct search *search, const struct key_view *key, st
 }
 
 /*
- * Finds the closest key. If 'is_exact' is set, considers the keys with exactly the requested label
- * or ID. Otherwise, considers the keys with a similar label.
+ * Finds the key that comes closest to matching the filter. If 'is_exact' is true, only keys with
+ * the requested label or ID are considered. Otherwise, keys with a similar label are considered.
  */
 static void find_closest(const struct search *search, bool is_exact, struct closest *best)
 {

@@ -1,4 +1,4 @@
-/* This header lets absence.c find a key that a failed search almost matched. */
+/* This header declares a function that suggests a similar key when a key search finds nothing. */
 #ifndef LOCALHSM_CLIENT_KEY_NEAR_MISS_H
 #define LOCALHSM_CLIENT_KEY_NEAR_MISS_H
 
@@ -9,12 +9,13 @@ struct connection;
 struct key_filter;
 
 /*
- * Appends an explanation if the logged-in user can see a key that almost matches the filter. Such a
- * key either has the requested label or ID but differs in another attribute, or has a label that
- * differs only in case or whitespace.
+ * If the logged-in user can see a key that almost matches the filter, appends a description of the
+ * mismatch to 'explanation'. A key almost matches in either of these cases:
+ * - It has the requested label or ID, but another attribute differs.
+ * - Its label differs only in case or whitespace.
  *
- * Must be called inside a transaction. *keys_examined accumulates over all calls, and the search is
- * skipped once it reaches a fixed limit.
+ * Must be called inside a transaction. Adds the number of keys examined to *keys_examined, and does
+ * nothing once that total has reached a fixed limit.
  */
 void near_miss_explain(const struct connection *connection, const struct key_filter *filter,
     size_t *keys_examined, struct bytes *explanation);

@@ -1,6 +1,6 @@
 /*
- * This file caches open keys, so that repeated operations skip the lookup and the permission
- * checks.
+ * This file caches the keys that have been loaded for cryptographic operations, so that repeated
+ * operations can skip the key lookup and the permission checks.
  */
 #include "localhsm/use-cache.h"
 

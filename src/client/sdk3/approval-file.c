@@ -1,6 +1,6 @@
 /*
- * This file parses the approval files of Client SDK 3. They consist of comments and of "name =
- * value;" lines in a fixed order.
+ * This file parses the quorum approval files of Client SDK 3. Apart from comments, each line has
+ * the form "name = value;", and the lines must be in a fixed order.
  */
 #include "localhsm/held-token.h"
 

@@ -42,8 +42,8 @@ int hsm_connect(struct client *client, const char *address, const char *ca_file,
 	rc = connection_begin_read(made, err);
 	if (rc != 0) {
 		/*
-		 * Skip the hint for an unreachable HSM. It explains how to change the client
-		 * daemon's address, which this connection doesn't use.
+		 * If the HSM is unreachable, don't add the usual hint. That hint explains how to
+		 * reconfigure the client daemon, but this connection doesn't use the daemon.
 		 */
 		if (rc != ERR_HSM_DISCONNECTED)
 			connection_advise(made, err);
@@ -102,8 +102,9 @@ int hsm_get_status(struct connection *connection, struct hsm_status *status, str
 	if (rc != 0)
 		return rc;
 	/*
-	 * Reset the flag so that a slow HSM delays this request too. client_connect() normally does
-	 * that, but it isn't called for a single HSM.
+	 * Make sure that the simulated delay of a slow HSM also applies to this request.
+	 * client_connect() normally resets this flag, but it isn't called for a connection to a
+	 * single HSM.
 	 */
 	if (connection->single.address)
 		connection->has_answered = false;

@@ -14,9 +14,9 @@
 #include <string.h>
 
 /*
- * Opens the partitions of the cluster's active HSMs, starting with the one that
- * estate_find_active_hsm() picks. If 'partition' doesn't belong to an active HSM, opens only that
- * partition.
+ * Opens the partitions of all active HSMs in the cluster, and stores them in 'members'. The HSM
+ * that estate_find_active_hsm() chooses comes first. If 'partition' doesn't belong to an active
+ * HSM, only that partition is opened.
  */
 static int open_members(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
     struct partition *members, size_t *count, struct error *err)
@@ -33,7 +33,10 @@ static int open_members(struct estate *estate, const struct cluster_row *cluster
 	for (size_t i = 0; i < n; i++)
 		is_member =
 		    is_member || (hsms[i].state == HSM_ACTIVE && hsms[i].partition == partition);
-	/* During a rollback, don't merge data from the HSMs that haven't been rolled back yet. */
+	/*
+	 * While a migration is being rolled back, use only the given partition. The other HSMs
+	 * might not have been rolled back yet.
+	 */
 	is_member = is_member && cluster->state != CLUSTER_PENDING_ROLLBACK &&
 		    cluster->state != CLUSTER_ROLLBACK_IN_PROGRESS;
 	if (rc == 0)
@@ -116,9 +119,11 @@ static int copy_one(struct estate *estate, const struct partition *source,
 }
 
 /*
- * Merges the HSMs, or copies one of them in strict mode. This function reads the 'strict' setting
- * instead of calling leniency_allows(), because a backup is a background task that can run during
- * any command.
+ * Creates the contents of a backup. By default, inconsistent HSMs are merged. In strict mode, which
+ * follows AWS more closely, only one HSM is copied.
+ *
+ * A backup can run in the background during any command, so this function reads the 'strict'
+ * setting directly instead of calling leniency_allows().
  */
 static int copy_members(struct estate *estate, const char *cluster_id, struct partition *members,
     size_t count, struct frozen *frozen, struct error *err)
@@ -137,8 +142,8 @@ static int copy_members(struct estate *estate, const char *cluster_id, struct pa
 			    &(struct backup_origin){.hsm_id = ""}, err);
 	} else if (disagree && !is_for_hsm && !guess_holds_for_service(GUESS_BACKUP_OF_ONE)) {
 		/*
-		 * We are assuming that AWS also merges the HSMs, so don't record a difference from
-		 * AWS.
+		 * The user chose to simulate the possibility that AWS also merges inconsistent
+		 * HSMs. The merge therefore isn't reported as a difference from AWS.
 		 */
 		rc = merge(estate, cluster_id, members, count, frozen, err);
 	} else if (rc == 0) {

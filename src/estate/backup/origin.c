@@ -1,10 +1,10 @@
 /*
- * This file records which backups were made from inconsistent HSMs. A serialized origin has one
- * line with the HSM ID, followed by one line "<kind> <reference> <length> <name>" for each missing
- * item.
+ * This file records how a backup was made when the cluster's HSMs were inconsistent. The record is
+ * stored as text. Its first line is the ID of the HSM that was copied. Each further line describes
+ * an item that the HSM was missing, in the form "<kind> <reference> <length> <name>".
  *
- * The journal note is written in the same transaction as the copy, because most copies are
- * background tasks that belong to no command.
+ * Most backups run in the background, so no command can report them. Therefore, the transaction
+ * that copies the data also adds a note to the command history.
  */
 #include "estate/backup/origin.h"
 
@@ -18,7 +18,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The log lists at most this many missing items. 'localhsm report' lists all of them. */
+/*
+ * Maximum number of missing users, keys, and other items to name in a log message. 'localhsm
+ * report' lists all of them.
+ */
 #define LOGGED_MAX 10
 
 static const char *const subjects[COPY_KINDS] = {
@@ -96,8 +99,8 @@ static bool is_merge(const struct backup_origin *origin)
 }
 
 /*
- * Logs a copy of inconsistent HSMs. The message also covers the case in which strict mode was
- * turned on or off between the backup and the restore.
+ * Logs that a backup or a new HSM was created from inconsistent HSMs. If the 'strict' setting has
+ * changed since the backup was made, the message says so.
  */
 static void log_copy(struct estate *estate, enum copy_kind kind, const char *cluster_id,
     const struct backup_origin *origin)
@@ -112,9 +115,9 @@ static void log_copy(struct estate *estate, enum copy_kind kind, const char *clu
 	}
 	bytes_append_format(&warning, "%s of %s ", subjects[kind], cluster_id);
 	if (is_merge(origin))
-		bytes_append_text(
-		    &warning, "contains merged data from inconsistent HSMs, because strict mode "
-			      "was off when the backup was created. AWS might copy only one HSM");
+		bytes_append_text(&warning,
+		    "contains merged data from inconsistent HSMs, because strict mode "
+		    "was off when the backup was created. AWS might copy only one HSM");
 	else
 		write_lacks(origin, &warning);
 	if (!is_merge(origin) && !is_strict)
@@ -167,7 +170,10 @@ static enum copy_kind kind_of(const struct cluster_row *cluster, const struct ba
 	return strcmp(backup->cluster_id, cluster->cluster_id) == 0 ? COPY_NEW_HSM : COPY_CLONE;
 }
 
-/* Removes from 'lacks' the keys that synchronization will copy from 'from' to 'to'. */
+/*
+ * Removes from the list of missing items ('lacks') the keys that background synchronization will
+ * copy from the HSM 'from' to the HSM 'to'.
+ */
 static int remove_keys_synced_from(const struct partition *from, const struct partition *to,
     struct lacks *lacks, struct error *err)
 {
@@ -194,8 +200,9 @@ static int remove_keys_synced_from(const struct partition *from, const struct pa
 }
 
 /*
- * Removes from 'lacks' the keys that synchronization will copy from any active HSM. During a
- * rollback, the HSMs that are about to be replaced aren't used as sources.
+ * Removes from the list of missing items ('lacks') the keys that background synchronization will
+ * copy to the new HSM. While a migration is being rolled back, keys aren't copied from the HSMs
+ * that are about to be replaced.
  */
 static int remove_keys_synced_later(struct estate *estate, const char *cluster_id,
     enum copy_kind kind, const struct partition *made, struct lacks *lacks, struct error *err)

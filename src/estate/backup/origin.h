@@ -1,7 +1,7 @@
 /*
- * A backup's origin records how the backup was made from inconsistent HSMs: by merging them, or by
- * copying one. The origin is stored with the backup, so that each restore can report it in the log
- * and the journal.
+ * If a cluster's HSMs are inconsistent, a backup either merges them or copies one of them. A struct
+ * backup_origin records which of these happened. It is stored with the backup, so that each restore
+ * can report it in the log and in the command history.
  */
 #ifndef LOCALHSM_ESTATE_BACKUP_ORIGIN_H
 #define LOCALHSM_ESTATE_BACKUP_ORIGIN_H
@@ -11,24 +11,24 @@
 struct backup_origin {
 	/* The HSM that was copied, or "" if all HSMs were merged. */
 	char hsm_id[RESOURCE_ID_MAX + 1];
-	struct lacks lacks; /* The items that the copied HSM was missing. */
+	struct lacks lacks; /* The users, keys, and settings that the copied HSM was missing. */
 };
 
 /*
- * Stores the origin of the new backup partition 'frozen', and reports the copy in the log and the
- * journal.
+ * Records that a new backup was made from inconsistent HSMs, and reports this in the log and in the
+ * command history. 'frozen' is the ID of the partition that contains the backup's data.
  */
 MUST_CHECK int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
     enum copy_kind kind, const struct backup_origin *origin, struct error *err);
 /*
- * Reports that the new HSM partition 'made' was restored from a backup of inconsistent HSMs. Does
- * nothing if the backup has no origin record.
+ * If the backup was made from inconsistent HSMs, reports in the log and in the command history that
+ * a new HSM was restored from it. 'made' is the new HSM's partition.
  */
 MUST_CHECK int origin_record_restore(struct estate *estate, const struct cluster_row *cluster,
     const struct backup_row *backup, const struct partition *made, struct error *err);
 /*
- * Parses a serialized origin, such as the 'name' field of a NOTE_LACKS row. The caller calls
- * lacks_done() on origin->lacks, even on failure.
+ * Parses the text form of a struct backup_origin. The caller must call lacks_done() on
+ * origin->lacks, even on failure.
  */
 MUST_CHECK int origin_parse(const char *text, struct backup_origin *origin, struct error *err);
 

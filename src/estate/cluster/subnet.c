@@ -169,14 +169,16 @@ int estate_place_subnet(
 	return rc;
 }
 
-/* Subnets for a new cluster */
+/* Validating and creating the subnets of a new cluster */
 
 struct subnet_request {
 	struct estate *estate;
 	struct subnet_row *rows; /* The subnets of all Regions, as they were before this request. */
 	size_t n_rows;
 	struct declared_subnets declared;
-	/* The first declared subnet among the IDs checked so far. */
+	/*
+	 * The first subnet in the request whose VPC is known, or NULL if none has been found yet.
+	 */
 	const struct declared_subnet *first_declared;
 	const char *const *ids;
 	size_t n_ids;
@@ -212,8 +214,8 @@ static int check_exists(
 }
 
 /*
- * Checks that all declared subnets in the request are in the same VPC. Other subnets can't be
- * checked, because their VPC is unknown.
+ * Checks that the subnet is in the same VPC as the earlier subnets in the request. A subnet's VPC
+ * is known only if the user has declared the subnet, so other subnets are skipped.
  */
 static int check_vpc(struct subnet_request *subnet_request, const char *id, struct error *err)
 {

@@ -1,6 +1,7 @@
 /*
- * A census counts each user's keys by type, and each cluster's users, HSMs, and backups. One census
- * is saved when the journal starts, and a report compares it with the current one.
+ * This file counts resources: each user's keys by type, and each cluster's users, HSMs, and
+ * backups. A set of counts is called a census. One census is saved when localhsm starts recording
+ * commands, and 'localhsm report' compares it with the current counts.
  */
 #include "estate/journal/private.h"
 
@@ -117,8 +118,8 @@ static int add_keys(struct census *census, const struct topology_cluster *cluste
 			break;
 		name_kind(&key.view, kind);
 		/*
-		 * Key versions are immutable and their numbers are never reused, so any change to a
-		 * key changes this value.
+		 * Include the key's version number in the checksum. Every change to a key produces
+		 * a new version number, so the checksum also reveals modified keys.
 		 */
 		rc = add(census, cluster->cluster_id, key.view.owner, kind,
 		    at->handle ^ (uint64_t)at->version << 32, err);

@@ -72,19 +72,23 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		const struct journal_event *event = &events[i];
 
 		/*
-		 * Take the HSM count from the notes' running total, which includes HSMs that a
-		 * killed program added or deleted.
+		 * Update the number of HSMs from the running total of all control plane changes.
+		 * That total also includes the changes of programs that were killed before their
+		 * command was recorded.
 		 */
 		if (event->group == JOURNAL_GROUP_NOTE && event->order >= meter->order) {
 			meter->order = event->order;
 			meter->hsms = meter->initial_hsms + event->hsms_since;
 		}
 		command->hsms += event->hsms;
-		/* An HSM that is being deleted still counts until the deletion completes. */
+		/* An HSM keeps accruing HSM hours until its deletion completes. */
 		add_time(report, command, event->duration,
 		    meter->hsms - (event->hsms < 0 ? event->hsms : 0));
 	}
-	/* Add the time for one request, unless a control plane delay already includes it. */
+	/*
+	 * Add the duration of one request, unless the command already includes the duration of a
+	 * longer operation such as CreateHsm.
+	 */
 	if (command->duration == 0 && is_call(command))
 		add_time(report, command, meter->call_duration, meter->hsms);
 }

@@ -1,7 +1,7 @@
 /*
- * This file lists the changes since the journal started. It reads them from the HSMs' audit logs
- * and from the notes that the control plane writes. Each HSM logs a change separately, so matching
- * events are combined into one.
+ * This file lists the changes that were made since localhsm started recording commands. It reads
+ * them from the HSMs' audit logs and from the records of control plane operations. Each HSM logs a
+ * change separately, so matching events are combined into one.
  */
 #include "estate/journal/private.h"
 
@@ -47,8 +47,9 @@ static struct journal_event *add(struct journal_events *events)
 /* Audit logs */
 
 /*
- * Maps all opcodes that add a key to one group. One HSM creates a key and the others copy it, but
- * the report shows that as one change.
+ * Returns the group that is used to match an audit event with those of other HSMs. All opcodes that
+ * add a key share one group. One HSM creates a key and the others copy it, but the report shows
+ * this as a single change.
  */
 static int group_of(int opcode)
 {
@@ -74,15 +75,16 @@ static char *name_key(uint64_t handle)
 }
 
 /*
- * A cursor over the notes that record key labels. They are in the same order as their audit events.
+ * An iterator over the saved key labels. Each label belongs to one audit event, and the labels are
+ * in the same order as the events.
  */
 struct labels {
 	const struct note_row *next, *end;
 };
 
 /*
- * Returns a copy of the label that the key had at the time of the audit event. Earlier releases
- * didn't record labels, so for their journals this is the key's current label.
+ * Returns a copy of the label that the key had at the time of the audit event. If that label wasn't
+ * saved, as in earlier localhsm releases, returns the key's current label.
  */
 static char *find_label(struct estate *estate, struct labels *labels, const struct audit_row *row,
     uint64_t handle, struct error *err)
@@ -115,7 +117,7 @@ static int fill(struct estate *estate, struct labels *labels, const struct audit
 	event->group = group_of(row->opcode);
 	change->what = audit_opcode_change(row->opcode);
 	event->partition = row->partition;
-	/* Wrapping runs on a single HSM and doesn't modify it, so report no HSM count. */
+	/* Wrapping a key doesn't modify any HSM, so the number of changed HSMs is 0. */
 	change->hsms = row->opcode == AUDIT_WRAP_KEY ? 0 : 1;
 	memcpy(change->cluster_id, row->cluster_id, sizeof(change->cluster_id));
 	if (audit_opcode_log_type(row->opcode) == AUDIT_KEY_DETAILS) {
@@ -181,7 +183,7 @@ static int read_notes(
 	return 0;
 }
 
-/* Combining the events of several HSMs */
+/* Combining the audit events that several HSMs logged for the same change */
 
 static int compare_changes(const struct journal_event *x, const struct journal_event *y)
 {
@@ -222,8 +224,8 @@ static int by_order(const void *a, const void *b)
 }
 
 /*
- * Numbers the identical events in each HSM's log. This keeps a change that was made twice from
- * being counted as one change on two HSMs.
+ * Gives consecutive numbers to identical events in the same HSM's audit log. Otherwise, a change
+ * that was made twice on one HSM would look like a single change on two HSMs.
  */
 static void number_repeats(struct journal_events *events)
 {

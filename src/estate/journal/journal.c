@@ -20,8 +20,8 @@ static void cache_state(struct estate *estate, bool is_on)
 }
 
 /*
- * Saves the start time, the position in the audit log, and the resource counts. report.c compares
- * them with the later state.
+ * Saves the current time, the position in the audit log, and the resource counts. 'localhsm report'
+ * later uses them to determine what has changed.
  */
 static int save_initial_state(struct estate *estate, struct error *err)
 {
@@ -92,7 +92,8 @@ void estate_journal_look(struct estate *estate)
 }
 
 /*
- * Loads the 'journal' setting if it isn't known yet. Any earlier transaction has already loaded it.
+ * Loads the setting that says whether commands are being recorded, unless an earlier transaction
+ * has already loaded it.
  */
 static int load_state_once(struct estate *estate, struct error *err)
 {

@@ -1,4 +1,7 @@
-/* This file writes and reads notes, which are the journal's records of control plane changes. */
+/*
+ * This file records control plane changes, such as CreateHsm, in the command history, and reads
+ * them back. Each record is called a note.
+ */
 #include "estate/journal/private.h"
 
 #include "base/error.h"
@@ -37,8 +40,8 @@ static const struct {
 };
 
 /*
- * The cached journal state is current, because each transaction refreshes it with
- * estate_journal_look().
+ * This function can rely on the cached 'journal' setting, because each transaction refreshes it
+ * with estate_journal_look().
  */
 int estate_note_change(struct estate *estate, const struct change_note *note, struct error *err)
 {

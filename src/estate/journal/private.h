@@ -1,10 +1,13 @@
 /*
- * This header declares the internals of the journal (the command history).
+ * This header declares the internals of the journal, which is the command history.
  *
- * estate_journal_start() saves a census, which counts the existing resources. While the journal is
- * on, commands add entries, the HSMs write audit events, and the control plane writes notes. Each
- * event and note carries the ID of its entry. estate_journal_read() uses those IDs to match changes
- * to commands, and compares the saved census with a new one.
+ * estate_journal_start() counts the existing resources, and saves the counts as a struct census.
+ * While the journal is on, each command adds an entry to it. HSMs record their changes as audit
+ * events, and the control plane records its changes as notes. Each event and note contains the ID
+ * of the command that caused it.
+ *
+ * estate_journal_read() uses those IDs to match changes to commands. It also compares the saved
+ * resource counts with the current ones.
  */
 #ifndef LOCALHSM_ESTATE_JOURNAL_PRIVATE_H
 #define LOCALHSM_ESTATE_JOURNAL_PRIVATE_H
@@ -18,9 +21,12 @@ struct note_row;
 /* The count of one kind of resource for one user or cluster. */
 
 struct census_item {
-	/* The count is in 'tally.after'. 'tally.before' is unused. */
+	/*
+	 * Identifies the resources, and stores their count in 'tally.after'. 'tally.before' is
+	 * unused.
+	 */
 	struct journal_difference tally;
-	/* A checksum of the resources, which reveals changes that leave the count equal. */
+	/* A checksum of the resources, which detects changes that don't affect their count. */
 	uint64_t sum;
 };
 struct census {
@@ -41,43 +47,57 @@ MUST_CHECK int census_compare(const struct census *before, const struct census *
 /* Returns the total number of HSMs in all clusters. */
 uint64_t census_count_hsms(const struct census *census);
 
-/* Events from the audit logs and the control plane's notes (events.c) */
+/* Reading changes from the HSMs' audit logs and from the control plane's records (events.c) */
 
-/* The 'group' value for control plane notes, which are never combined. */
+/*
+ * The value of journal_event.group for a control plane change. Unlike the audit events of several
+ * HSMs, these events are never combined.
+ */
 #define JOURNAL_GROUP_NOTE (-1)
 
 struct journal_event {
-	int64_t entry;     /* ID of the command that caused the event, or 0. */
-	size_t order;      /* Position in the order in which the events were read. */
-	int group;         /* Events are combined only if they are in the same group. */
+	int64_t entry; /* ID of the command that caused the event, or 0. */
+	size_t order;  /* Position in the order in which the events were read. */
+	/*
+	 * The type of change. Matching events from several HSMs are combined only if their type is
+	 * the same.
+	 */
+	int group;
 	int64_t partition; /* The partition of the HSM that logged the event. */
 	size_t repeat;     /* Number of identical events that the same HSM logged earlier. */
-	/* 'change.what' is NULL if the event only adds to the duration. */
+	/*
+	 * The change to report. 'change.what' is NULL if the event isn't listed in the report and
+	 * only affects the estimated duration.
+	 */
 	struct journal_change change;
-	/* Estimated duration on AWS in microseconds, excluding the request itself. */
+	/*
+	 * Estimated time that the change would take on AWS, in microseconds. This excludes the time
+	 * to send the request.
+	 */
 	int64_t duration;
-	int hsms;           /* Number of HSMs added. Negative if HSMs were deleted. */
-	int64_t hsms_since; /* For a note, the running total of 'hsms' over all notes so far. */
+	int hsms; /* Number of HSMs added. Negative if HSMs were deleted. */
+	/* For a control plane event, the net number of HSMs added since recording began. */
+	int64_t hsms_since;
 };
 struct journal_events {
 	struct journal_event *items;
 	size_t count;
 };
 /*
- * Reads all control plane notes, and the audit events whose number is greater than 'after'. Each
- * change is listed once, with the number of HSMs that applied it. Must be called inside a
- * transaction. Call journal_events_done() afterward, even on failure.
+ * Reads all recorded control plane changes, and the audit events whose sequence number is greater
+ * than 'after'. Each change is listed once, with the number of HSMs that applied it. Must be called
+ * inside a transaction. Call journal_events_done() afterward, even on failure.
  */
 MUST_CHECK int journal_events_read(
     struct estate *estate, int64_t after, struct journal_events *events, struct error *err);
 void journal_events_done(struct journal_events *events);
 void journal_change_done(struct journal_change *change);
 
-/* The running state of journal_add_duration(), which processes the commands in order. */
+/* The state that journal_add_duration() keeps from one command to the next. */
 struct journal_meter {
 	int64_t call_duration;
 	int64_t initial_hsms, hsms;
-	size_t order; /* The 'order' value of the newest note processed so far. */
+	size_t order; /* The position of the newest control plane event that has been processed. */
 };
 /*
  * Adds the estimated duration and HSM hours of the next command to the report. 'events' are that
@@ -87,7 +107,8 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
     const struct journal_event *events, size_t count, struct journal_meter *meter);
 
 /*
- * Converts a note to an event. 'event' must be zero-initialized, and takes ownership of row->name.
+ * Converts a stored control plane change to a struct journal_event. 'event' must be
+ * zero-initialized. Ownership of row->name passes to the event.
  */
 MUST_CHECK int journal_read_note(
     struct note_row *row, struct journal_event *event, struct error *err);

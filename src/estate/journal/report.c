@@ -1,6 +1,6 @@
 /*
- * This file builds a report from the journal. The report lists each command with its changes, and
- * the net result of all commands.
+ * This file builds a report from the command history. The report lists each command with the
+ * changes that it made, and then the net result of all commands.
  */
 #include "estate/journal/private.h"
 
@@ -40,7 +40,10 @@ void journal_report_done(struct journal_report *report)
 	*report = (struct journal_report)JOURNAL_REPORT_INIT;
 }
 
-/* The state that was saved when the journal started. */
+/*
+ * The time, the audit log position, and the resource counts at the moment when localhsm started
+ * recording commands.
+ */
 
 struct beginning {
 	int64_t at, audit;
@@ -65,7 +68,7 @@ static int read_beginning(struct estate *estate, struct beginning *beginning, st
 	return rc;
 }
 
-/* Commands and their changes */
+/* Matching the recorded commands with the changes that they made */
 
 static int add_lines(char **lines, const char *more, struct error *err)
 {
@@ -92,9 +95,11 @@ static bool are_all_standing(const char *lines)
 }
 
 /*
- * Filters out the rows that libraries wrote only to record STANDING guesses, which reports don't
- * list. Those rows aren't commands, so their guesses go to report->other_guesses. The rows are
- * moved to the end, and *count becomes the number of remaining rows.
+ * Filters out the history rows that aren't commands. A library writes such a row only to record
+ * assumptions about AWS that reports don't list (see guess_is_standing()).
+ *
+ * Saves those assumptions in report->other_guesses, moves the rows to the end of the array, and
+ * sets *count to the number of remaining rows.
  */
 static int set_aside_standing(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)
@@ -144,7 +149,7 @@ static int move_commands(
 	return 0;
 }
 
-/* Moves the changes from the events to a new array, which takes ownership of their strings. */
+/* Moves each event's 'change' field to a new array, which takes ownership of the strings. */
 static int move_changes(struct journal_event *events, size_t count, struct journal_change **changes,
     size_t *n_changes, struct error *err)
 {
@@ -166,8 +171,8 @@ static int by_entry(const void *entry, const void *event)
 }
 
 /*
- * Returns the number of events for a journal entry, and sets *first to the index of the first one.
- * The events must be sorted by entry.
+ * Returns the number of events that belong to the command with the ID 'entry', and sets *first to
+ * the index of the first one. The events must be sorted by that ID.
  */
 static size_t find_events(const struct journal_events *events, int64_t entry, size_t *first)
 {
@@ -195,8 +200,9 @@ static int assign_changes(struct journal_report *report, const struct journal_ro
 		journal_add_duration(report, command, own, count, meter);
 		rc = move_changes(own, count, &command->changes, &command->n_changes, err);
 		/*
-		 * Clear the events so that they aren't counted twice. In an interactive session, a
-		 * line with a usage error reuses the entry ID of the previous line.
+		 * Clear the durations and HSM counts so that they aren't added twice. Two commands
+		 * can have the same ID, because an interactive command with a usage error reuses
+		 * the previous command's ID.
 		 */
 		for (size_t j = 0; j < count; j++)
 			own[j].duration = own[j].hsms = 0;
@@ -207,8 +213,8 @@ static int assign_changes(struct journal_report *report, const struct journal_ro
 }
 
 /*
- * Reports that inconsistent HSMs were merged, which AWS might not do. The merge is attributed to
- * the command during which it ran, if there is one.
+ * Adds to the report that localhsm merged the data of inconsistent HSMs, which AWS might not do. If
+ * the merge happened during a command, it is listed under that command.
  */
 static int add_merge(struct journal_report *report, const struct journal_row *rows,
     const struct note_row *note, struct error *err)

@@ -1,6 +1,6 @@
 /*
- * This file lets a machine join, leave, inspect, and upgrade an estate that is shared in a
- * PostgreSQL database.
+ * This file lets a machine join, leave, inspect, and upgrade a simulated AWS account that several
+ * machines share through a PostgreSQL database.
  */
 #include "localhsm/share.h"
 
@@ -64,8 +64,9 @@ static enum share_change change_to(const char *home, const struct store_address 
 }
 
 /*
- * Rewrites the store's errors to refer to the invitation. The original messages assume that this
- * machine has already joined.
+ * Rewords the errors that occur while joining a shared database, so that they refer to the
+ * connection file (the invitation). The original messages assume that this machine has already
+ * joined.
  */
 static int explain_join_error(const struct share_view *view, struct error *err)
 {
@@ -84,8 +85,9 @@ static int explain_join_error(const struct share_view *view, struct error *err)
 }
 
 /*
- * Retries the join without the libpq environment variables, and returns true if that succeeds. In a
- * container, those variables might be meant for the application's own database.
+ * Tries again to join the shared database, this time ignoring libpq's environment variables such as
+ * PGHOST. Returns true on success. In a container, those variables might be intended for the
+ * application's own database.
  */
 static bool joins_without_variables(
     const struct share_request *request, struct invitation *invitation, struct share_view *view)

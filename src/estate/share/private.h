@@ -1,5 +1,6 @@
 /*
- * This header declares the internal functions for sharing an estate through a PostgreSQL database.
+ * This header declares the internal functions that let several machines share a simulated AWS
+ * account through a PostgreSQL database.
  */
 #ifndef LOCALHSM_ESTATE_SHARE_PRIVATE_H
 #define LOCALHSM_ESTATE_SHARE_PRIVATE_H
@@ -40,8 +41,9 @@ MUST_CHECK int invitation_print(
 /* member.c */
 
 /*
- * Fills in a view from a database address. After ERR_DATABASE_ADDRESS or ERR_DATABASE_LIBRARY, the
- * view is still usable, but its server is "unknown".
+ * Fills in 'view' with a description of the database at 'address'. If the error is
+ * ERR_DATABASE_ADDRESS or ERR_DATABASE_LIBRARY, 'view' is still valid, but its server name is
+ * "unknown".
  */
 MUST_CHECK int share_view_fill(
     const struct store_address *address, struct share_view *view, struct error *err);

@@ -1,7 +1,10 @@
 /*
- * This file moves a local estate to a PostgreSQL database. The invitation file is written under a
- * temporary name before the move, and renamed afterward. That way, a full disk stops the move
- * early, and an invitation never refers to an estate that doesn't exist.
+ * This file moves a simulated AWS account from local storage to a PostgreSQL database. It also
+ * writes an invitation, which is the file that other machines use to connect.
+ *
+ * The invitation is written under a temporary name before the move, and renamed afterward. As a
+ * result, a full disk is detected before the move, and an invitation exists only if the move
+ * succeeded.
  */
 #include "localhsm/share.h"
 
@@ -26,9 +29,10 @@ struct sharing {
 	struct invitation invitation;
 	bool was_shared;
 	struct estate *estate;
-	bool is_new;             /* True if this call had to create an empty estate. */
-	struct store_mark empty; /* The state of the new estate, used to detect later changes. */
-	struct bytes text;       /* The contents of the invitation file. */
+	bool is_new; /* True if no simulated account existed, so an empty one was created. */
+	/* The version of the newly created database, used to check later that it is still empty. */
+	struct store_mark empty;
+	struct bytes text; /* The contents of the invitation file. */
 	struct file_draft *draft;
 	bool overwrites;
 	char *snapshot; /* Path of the snapshot, or NULL until it is written. */
@@ -81,7 +85,7 @@ static int find_address(struct sharing *sharing, struct share_view *view, struct
 
 /* Local estate */
 
-/* Returns true if the estate hasn't changed since the previous call of this function. */
+/* Returns true if the database hasn't changed since the previous call to this function. */
 static bool is_still_empty(struct sharing *sharing)
 {
 	struct store *store = sharing->estate->store;
@@ -113,8 +117,8 @@ static int open_estate(struct sharing *sharing, struct error *err)
 }
 
 /*
- * Returns an unused path for the snapshot, so that earlier snapshots are kept. Returns NULL if
- * memory runs out.
+ * Returns an unused path for a new snapshot file, so that no existing snapshot is overwritten.
+ * Returns NULL if memory runs out.
  */
 static char *choose_snapshot_path(const struct share_request *request)
 {
@@ -165,8 +169,9 @@ static int move(struct sharing *sharing, struct error *err)
 }
 
 /*
- * Cleans up after a failed move. Removes the snapshot, and any empty estate that we created,
- * because that would block a later 'localhsm join'.
+ * Cleans up after a failed move to PostgreSQL. Removes the snapshot file. Also removes the local
+ * database if it was created for the move and is still empty, because it would block a later
+ * 'localhsm join'.
  */
 static void undo_sharing(struct sharing *sharing)
 {
@@ -174,7 +179,10 @@ static void undo_sharing(struct sharing *sharing)
 	struct error ignored = ERROR_INIT;
 	struct share_view view;
 
-	/* Keep everything if the move succeeded before the failure. */
+	/*
+	 * Don't remove anything if the data was already moved to PostgreSQL before the error
+	 * occurred.
+	 */
 	if (share_describe(request->home, &view, &ignored) != 0 || view.is_shared)
 		return;
 	if (sharing->snapshot)
@@ -222,8 +230,8 @@ static int commit_invitation(struct sharing *sharing, struct error *err)
 		    "write it, run 'localhsm share --invitation FILE'",
 		    cause.text);
 	/*
-	 * The invitation contains secrets, so remove any permissions that a group-shared directory
-	 * added.
+	 * The file contains secrets, so remove any group permissions that it inherited from a
+	 * shared directory.
 	 */
 	if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IRWXG) != 0)
 		(void)chmod(path, INVITATION_MODE);
@@ -243,8 +251,9 @@ int share_estate(const struct share_request *request, struct share_view *view, c
 	if (rc == 0 && !sharing.was_shared)
 		rc = move(&sharing, err);
 	/*
-	 * ERR_ESTATE_DOUBT means that the move might have been committed. Keep the local estate in
-	 * that case, because only it can retry and overwrite what is in the database.
+	 * After ERR_ESTATE_DOUBT, it is unknown whether PostgreSQL committed the data. Keep the
+	 * local database in that case. It is needed to retry the move and overwrite the copy on the
+	 * server.
 	 */
 	if (rc == 0)
 		rc = commit_invitation(&sharing, err);

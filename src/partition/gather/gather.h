@@ -30,14 +30,17 @@ struct gathering {
 	 * NULL.
 	 */
 	struct bytes *left_out;
-	/* If true, gather_users() writes nothing, and 'into' is the first HSM itself. */
+	/*
+	 * If true, gather_users() only simulates the merge and writes nothing. 'into' then points
+	 * to the first HSM instead of a copy.
+	 */
 	bool is_dry_run;
 };
 
 /*
- * Returns the sequence number of the last audit event about a user, or about the key 'handle' if
- * 'username' is NULL. Returns 0 if there is no such event. Searches the log of 'partition', or all
- * logs if it is 0. If 'opcode' isn't NULL, it receives the event's opcode.
+ * Returns the sequence number of the last audit event about a user or a key, or 0 if there is none.
+ * To search for the key 'handle', pass NULL as 'username'. To search the logs of all HSMs, pass 0
+ * as 'partition'. If 'opcode' isn't NULL, it receives the event's opcode.
  */
 int64_t gathering_last_event(const struct audit_words *events, const char *username,
     uint64_t handle, int64_t partition, int *opcode);

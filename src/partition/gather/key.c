@@ -32,8 +32,8 @@ int gather_deleted_keys(
 }
 
 /*
- * Copies a key, and replaces any key that has the same handle. Skips the key if its owner or a user
- * that it is shared with is missing in 'into'.
+ * Copies a key to the HSM 'into', replacing any key with the same handle. Does nothing if that HSM
+ * is missing the key's owner or any user that the key is shared with.
  */
 static int copy_key(
     const struct partition *from, const struct partition *into, uint64_t handle, struct error *err)

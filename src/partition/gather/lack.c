@@ -186,8 +186,8 @@ static int survey_keys(const struct survey *survey, struct error *err)
 /* Policies and certificates. These lists are short, so linear searches are fine. */
 
 /*
- * Records a missing item unless it is already listed. The same item can be found on several other
- * HSMs.
+ * Records that an HSM is missing an item, unless that is already recorded. Duplicates can occur
+ * because the HSM is compared with each of the other HSMs.
  */
 static int add_once(const struct survey *survey, size_t member, enum lack_kind kind,
     const char *name, struct error *err)
@@ -323,8 +323,9 @@ static bool is_worse(const struct lacks *a, const struct lacks *b)
 }
 
 /*
- * Returns the most complete HSM other than 'worst'. This is the alternative behavior for
- * GUESS_BACKUP_SOURCE. 'count' must be at least 2.
+ * Returns the index of the HSM that is missing the least data, excluding the HSM 'worst'. This is
+ * used to simulate the possibility that AWS backs up the most complete HSM. 'count' must be at
+ * least 2.
  */
 static size_t best_other(const struct lacks *lacks, size_t count, size_t worst)
 {

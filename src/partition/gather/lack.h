@@ -1,6 +1,6 @@
 /*
- * This header finds the data that each HSM of a cluster is missing, and chooses the HSM that a
- * backup copies in strict mode.
+ * This header declares functions that find the data that each HSM of a cluster is missing. They
+ * also choose which HSM to back up when the HSMs aren't merged.
  */
 #ifndef LOCALHSM_PARTITION_GATHER_LACK_H
 #define LOCALHSM_PARTITION_GATHER_LACK_H

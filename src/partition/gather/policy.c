@@ -75,8 +75,9 @@ static int add_anchor(const struct partition *into, const struct anchor_row *anc
 }
 
 /*
- * Adds the trust anchors that only 'from' has. Nothing is added if a deregistration is newer than
- * the last registration on 'from', because that HSM might have missed the deregistration.
+ * Adds the trust anchors of the HSM 'from' that the merged result is missing. Adds nothing if any
+ * HSM has deregistered an anchor since 'from' last registered one, because 'from' might have missed
+ * that deregistration.
  */
 static int add_anchors(
     const struct gathering *gathering, const struct partition *from, struct error *err)
@@ -182,7 +183,10 @@ static int count_holders(
 	return rc;
 }
 
-/* Adds the trust anchor if a majority of the HSMs have it, and removes it if a majority don't. */
+/*
+ * Adds the trust anchor to the merged result if most HSMs have it. Removes it if most HSMs don't
+ * have it.
+ */
 static int apply_majority_to(
     struct gathering *gathering, const struct anchor_row *anchor, struct error *err)
 {
@@ -238,9 +242,9 @@ static int has_same_anchors(
 }
 
 /*
- * If trust anchors are protected by a quorum, the majority of the HSMs decides. The newest change
- * can't be trusted, because a single admin could have made it on an HSM that missed the quorum
- * setting.
+ * If changing trust anchors requires quorum approval, an anchor is kept or removed according to the
+ * majority of the HSMs. Using the newest change would be unsafe, because a single admin could have
+ * made it on an HSM where the quorum was never enabled.
  */
 int gather_policies(struct gathering *gathering, struct error *err)
 {

@@ -1,10 +1,11 @@
 /*
- * This file merges the users of a cluster's HSMs. Each user is taken from the HSM that changed the
- * user last, and is removed if that change was a deletion.
+ * This file merges the users of a cluster's HSMs. Each user is copied from the HSM with the most
+ * recent change to that user. If that change was a deletion, the user is removed.
  *
- * Admins are an exception if user management requires a quorum. On an HSM that missed the quorum
- * setting, a single admin could create other admins. Therefore, the majority of the HSMs decides
- * about each admin, and the first HSM decides if there is no majority.
+ * Admins are treated differently if user management requires quorum approval, because a single
+ * admin could create more admins on an HSM where the quorum was never enabled. For each admin, the
+ * merge uses the record that most HSMs have. If there is no majority, it uses the first HSM's
+ * record.
  */
 #include "partition/gather/gather.h"
 
@@ -21,7 +22,11 @@ struct users {
 	struct audit_words events;
 	bool has_events;
 	bool needs_quorum; /* True if user management requires quorum approval. */
-	int64_t added;     /* In a dry run, the net number of users that would be added. */
+	/*
+	 * When the merge is only simulated, the number of users that it would add, minus the number
+	 * that it would remove.
+	 */
+	int64_t added;
 };
 
 /* The state of one user on one HSM. */
@@ -53,7 +58,10 @@ static bool agree(const struct user_state *a, const struct user_state *b)
 	return a->found == b->found && (!a->found || partition_same_user(&a->row, &b->row));
 }
 
-/* Returns the state that more than half of the HSMs have, or NULL if there is no majority. */
+/*
+ * Returns the version of a user that more than half of the HSMs agree on, or NULL if there is no
+ * majority.
+ */
 static const struct user_state *find_majority(const struct user_state *states, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -68,8 +76,8 @@ static const struct user_state *find_majority(const struct user_state *states, s
 }
 
 /*
- * Returns the most recently changed state among the HSMs that have the user. If no HSM has logged a
- * change, returns the first. Returns NULL if no HSM has the user.
+ * Returns the most recently changed version of a user, or NULL if no HSM has the user. If no HSM
+ * has logged a change, returns the first version found.
  */
 static const struct user_state *find_newest(const struct user_state *states, size_t count)
 {
@@ -171,8 +179,9 @@ static int read_events(struct users *users, struct error *err)
 }
 
 /*
- * Merges a user who differs between the first HSM and 'member'. To merge each user only once, does
- * nothing if an earlier HSM also differs.
+ * Merges a user whose record differs between the first HSM and the HSM at index 'member'. Does
+ * nothing if the record also differs on an HSM with a lower index, because the user has then
+ * already been merged.
  */
 static int merge_once(struct users *users, size_t member, const char *name, struct error *err)
 {
@@ -194,8 +203,9 @@ static int merge_once(struct users *users, size_t member, const char *name, stru
 }
 
 /*
- * Merges the users of 'member' that are different or absent on the first HSM. If 'missing' is set,
- * instead merges the first HSM's users that 'member' doesn't have.
+ * Compares the users of the first HSM with those of the HSM at index 'member', and merges the
+ * differences. If 'missing' is true, handles the users that only the first HSM has. Otherwise,
+ * handles the users that the first HSM doesn't have or stores differently.
  */
 static int merge_differing(struct users *users, size_t member, bool missing, struct error *err)
 {

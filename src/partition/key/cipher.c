@@ -12,7 +12,8 @@
 static const struct {
 	enum policy_item policy;
 	enum key_type type;
-	const char *name; /* Completes the error message "the key must be ...". */
+	/* The required key type, as it appears in the error message "the key must be ...". */
+	const char *name;
 } mechanisms[CIPHER_MECHANISMS] = {
     [CIPHER_AES_ECB] = {POLICY_AES, KEY_AES, "an AES key"},
     [CIPHER_AES_CBC] = {POLICY_AES, KEY_AES, "an AES key"},
@@ -69,8 +70,8 @@ static int check_key(enum cipher_mechanism mechanism, enum key_purpose purpose,
 }
 
 /*
- * All operations with secret and private keys require the permission to sign. Any crypto user can
- * use a public key.
+ * Operations with a secret or private key have the same access rules as signing, so they are
+ * checked with PERMIT_SIGN. Any crypto user can use a public key.
  */
 int partition_use_cipher(const struct partition *partition, const struct partition_session *session,
     enum cipher_mechanism mechanism, enum key_purpose purpose, uint64_t handle,

@@ -11,7 +11,10 @@
 
 #include <stdbool.h>
 
-/* Serializes the conditions, and appends them to 'out'. Fails only with ERR_MEMORY. */
+/*
+ * Serializes the conditions of a wrap or unwrap template, and appends them to 'out'. Fails only
+ * with ERR_MEMORY.
+ */
 MUST_CHECK int key_conditions_write(
     const struct key_filter *conditions, struct bytes *out, struct error *err);
 /*

@@ -1,9 +1,10 @@
 /*
- * This file enforces the key capacity of an HSM. Session keys exist only in process memory, so each
- * login's database row records how many it has.
+ * This file enforces the limit on the number of keys in an HSM. Session keys count toward the limit
+ * but exist only in process memory, so each login stores its number of session keys in the
+ * database.
  *
- * If the 'logs' setting is "changes", a login reserves capacity in blocks, and its row contains the
- * reserved count instead. This avoids a database write for each session key.
+ * If logging is reduced (the 'logs' setting is "changes"), a login instead reserves capacity for a
+ * block of keys, and stores the reserved number. This avoids a database write for each session key.
  */
 #include "base/error.h"
 #include "partition/private.h"
@@ -11,8 +12,8 @@
 #include <inttypes.h>
 
 /*
- * A login can reserve at most one block of unused capacity. A block is 1/16 of the HSM's free
- * capacity, up to 64 keys.
+ * A login reserves capacity for session keys in blocks, and can keep at most one block unused. The
+ * block size is 1/16 of the HSM's free capacity, up to 64 keys.
  */
 #define BLOCK_MAX 64
 #define BLOCKS_IN_FREE_CAPACITY 16
@@ -39,7 +40,8 @@ int partition_count_keys(const struct partition *partition, const struct partiti
 }
 
 /*
- * Raises ERR_KEY_LIMIT. 'kind' is inserted before "keys" in the hint, and is "" or "asymmetric ".
+ * Raises ERR_KEY_LIMIT with a hint that states the limit. 'kind' is "asymmetric " for the limit on
+ * asymmetric keys, or "" for the limit on all keys.
  */
 static int raise_key_limit(
     const struct partition *partition, const char *kind, uint64_t limit, struct error *err)
@@ -112,8 +114,8 @@ static uint64_t block_size(uint64_t present, uint64_t limit)
 }
 
 /*
- * Chooses the block size for a session with the given key counts. A session that has no asymmetric
- * keys reserves no capacity for them.
+ * Chooses how much spare key capacity a session can reserve. 'keys' contains the session's key
+ * counts. If the session has no asymmetric keys, no capacity is reserved for asymmetric keys.
  */
 static int choose_block(const struct partition *partition, const struct partition_session *session,
     const struct key_counts *keys, struct key_counts *block, struct error *err)
@@ -135,8 +137,8 @@ static int choose_block(const struct partition *partition, const struct partitio
 }
 
 /*
- * Reserves capacity for the keys plus half a block. The session can then create or delete many keys
- * before the next database write.
+ * Reserves HSM capacity for the session's keys, plus half of the spare capacity that 'block'
+ * allows. The session can then create or delete many keys without writing to the database.
  */
 static int reserve(const struct partition *partition, struct partition_session *session,
     const struct key_counts *keys, const struct key_counts *block, struct error *err)
@@ -172,7 +174,10 @@ int partition_session_room_set(const struct partition *partition, struct partiti
 int partition_session_room_change(const struct partition *partition,
     struct partition_session *session, const struct key_view *key, int change, struct error *err)
 {
-	/* Unsigned wraparound makes adding -1 a decrement. */
+	/*
+	 * Converting a negative 'change' to unsigned is safe, because the additions below wrap
+	 * around.
+	 */
 	const uint64_t more = (uint64_t)(int64_t)change;
 	struct key_counts keys = session->keys.counts;
 

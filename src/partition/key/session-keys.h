@@ -35,9 +35,9 @@ const struct key_object *session_keys_get(const struct session_keys *keys, uint6
 /* Removes and wipes a key. Does nothing if there is no such key. */
 void session_keys_remove(struct session_keys *keys, uint64_t handle);
 /*
- * Moves *key into the table, where it replaces the key with the same handle. That key must be in
- * the table, or be the most recently removed one. This function never allocates memory, so it can
- * be used to undo a change.
+ * Moves *key into the table, replacing the key with the same handle. The key being replaced must
+ * either be in the table or be the last key that was removed. This function never allocates memory,
+ * so it can safely be used to undo a change.
  */
 void session_keys_replace(struct session_keys *keys, struct key_object *key);
 

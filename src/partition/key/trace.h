@@ -1,7 +1,7 @@
 /*
- * A trace records one event in the life of a token key, such as its creation or export. Traces are
- * written while the journal (the command history) is on. They are kept after the key is deleted, so
- * that a report can show where the key was copied. They contain no key material.
+ * A struct key_trace records one event in the life of a token key, such as its creation or export.
+ * These records are written only while the command history is enabled. They are kept after the key
+ * is deleted, so that a report can show where the key was copied. They contain no key material.
  */
 #ifndef LOCALHSM_PARTITION_KEY_TRACE_H
 #define LOCALHSM_PARTITION_KEY_TRACE_H
@@ -13,13 +13,19 @@
 
 /* These values are stored in the database, so don't renumber them. */
 enum trace_event {
-	/* The key existed when the journal started, or was created with a twin cluster. */
+	/*
+	 * The key already existed when recording began, or was created as part of a local replica
+	 * of a real cluster.
+	 */
 	TRACE_HELD,
 	TRACE_ADDED,
 	TRACE_CHANGED,
 	TRACE_EXPORTED, /* The key was wrapped, or exported for replication. */
 	TRACE_CARRIED,  /* The key was used to wrap or unwrap another key. */
-	TRACE_PRESENT,  /* The key exists now. This value is never stored. */
+	/*
+	 * The key currently exists. Reports use this value, but it is never stored in the database.
+	 */
+	TRACE_PRESENT,
 };
 
 struct key_trace {
@@ -32,7 +38,10 @@ struct key_trace {
 	uint64_t reference;
 	enum key_type type;
 	enum key_class class;
-	/* The flags of struct key_view, plus a bit for each template that the key has. */
+	/*
+	 * The key's Boolean attributes, as in struct key_view. Two more bits indicate whether the
+	 * key has a wrap template and an unwrap template.
+	 */
 	uint64_t flags;
 	unsigned manage_quorum, use_quorum;
 	char *place; /* ID of the cluster that contains the key. */
@@ -43,23 +52,31 @@ void key_trace_done(struct key_trace *trace);
 
 MUST_CHECK int key_fingerprint(struct store *store, const struct key_object *key,
     unsigned char fingerprint[FINGERPRINT_LEN], struct error *err);
-/* Fills in a trace for a key. The caller calls key_trace_done(), even on failure. */
+/*
+ * Fills in 'trace' with a record of an event that happened to the key. The caller must call
+ * key_trace_done(), even on failure.
+ */
 MUST_CHECK int key_trace_make(struct store *store, const char *place, enum trace_event event,
     const struct key_object *key, struct key_trace *trace, struct error *err);
 void key_trace_write(const struct key_trace *trace, struct bytes *out);
-/* Deserializes a trace. The caller calls key_trace_done(), even on failure. */
+/*
+ * Deserializes a record that key_trace_write() wrote. The caller must call key_trace_done(), even
+ * on failure.
+ */
 MUST_CHECK int key_trace_read(
     struct bytes_reader *reader, struct key_trace *trace, struct error *err);
 /*
- * Reads a blob as a string, which the caller frees. Returns NULL if the reader has failed or memory
- * runs out.
+ * Reads the next length-prefixed field as a string, which the caller must free. Returns NULL after
+ * a read error, or if memory runs out.
  */
 char *trace_read_text(struct bytes_reader *reader);
 
 /*
- * These two functions record a trace. They do nothing if the journal is off, if the key is a
- * session key, or on a Luna appliance. Record TRACE_ADDED before you save the key, because the
- * event becomes TRACE_CHANGED if the key reference already exists.
+ * These two functions record an event in the life of a key, such as its creation or export. They do
+ * nothing for session keys, for keys on a Luna appliance, or when the command history is disabled.
+ *
+ * Record TRACE_ADDED before you save the key. If the key is already stored, the event is recorded
+ * as TRACE_CHANGED instead.
  */
 MUST_CHECK int partition_trace_key(const struct partition *partition, enum trace_event event,
     const struct key_object *key, struct error *err);

@@ -23,8 +23,8 @@ struct quorum_approval {
 	struct approval_signature *signatures;
 	size_t n_signatures;
 	/*
-	 * True for a Client SDK 3 token, whose signatures the HSMs have already verified. See
-	 * held-token.h.
+	 * True for a Client SDK 3 quorum token. The HSMs have already verified the signatures of
+	 * such a token. See held-token.h.
 	 */
 	bool is_held;
 };

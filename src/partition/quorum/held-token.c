@@ -89,8 +89,9 @@ int partition_held_delete(struct partition *partition, const struct partition_se
 }
 
 /*
- * Finds the user's token that the approval refers to. If the approval contains two tokens from this
- * HSM, neither is found, because one signature must not approve two requests.
+ * Finds the logged-in user's quorum token that the approval refers to. If the approval refers to
+ * more than one token on this HSM, sets *found to false, because one signature must not approve two
+ * requests.
  */
 static int find(const struct partition *partition, const struct partition_session *session,
     const struct quorum_approval *approval, struct held_token_row *row, bool *found,

@@ -24,7 +24,10 @@ MUST_CHECK int partition_held_delete(struct partition *partition,
 MUST_CHECK int partition_held_approve(struct partition *partition,
     const struct partition_session *session, const struct quorum_approval *approval,
     struct error *err);
-/* Appends the record of the user's oldest token that has enough approvals, if there is one. */
+/*
+ * Finds the user's oldest quorum token that has enough approvals for the service, and appends it to
+ * 'records'. Appends nothing if there is no such token.
+ */
 MUST_CHECK int partition_held_choose(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, uint64_t handle,
     struct bytes *records, struct error *err);

@@ -22,9 +22,9 @@ MUST_CHECK int key_rules_apply(struct key_object *key, enum key_origin origin,
     const struct attribute_list *list, struct error *err);
 
 /*
- * Changes one attribute of an existing key on behalf of its owner, or of an admin for the 'trusted'
- * attribute. On failure, the key is unchanged. To set the 'token' attribute, use
- * partition_key_promote() instead.
+ * Changes one attribute of an existing key. The user must be the key's owner, or an admin who is
+ * setting the 'trusted' attribute. On failure, the key is unchanged. To set the 'token' attribute,
+ * use partition_key_promote() instead.
  */
 MUST_CHECK int key_rules_set(const struct partition *partition, enum user_role role,
     struct key_object *key, const struct attribute_value *value, struct error *err);

@@ -20,11 +20,12 @@ enum caller {
 	CALLER_UNACTIVATED_ADMIN, /* Not logged in, and the cluster isn't activated yet. */
 	CALLER_ADMIN,             /* An admin whose username isn't "admin". */
 	CALLER_FIRST_ADMIN,       /* The admin whose username is "admin". */
-	CALLER_CRYPTO_USER,       /* A crypto user to whom none of the following values applies. */
-	CALLER_SELF,              /* A user who is acting on their own account. */
-	CALLER_OWNER,             /* The owner of the key. */
-	CALLER_SHAREE,            /* A user that the key is shared with. */
-	CALLER_READER,            /* A crypto user who accesses another user's public key. */
+	/* A crypto user who doesn't fit any of the more specific categories below. */
+	CALLER_CRYPTO_USER,
+	CALLER_SELF,   /* A user who is acting on their own account. */
+	CALLER_OWNER,  /* The owner of the key. */
+	CALLER_SHAREE, /* A user that the key is shared with. */
+	CALLER_READER, /* A crypto user who accesses another user's public key. */
 	/*
 	 * A crypto user who can't see the key, because it belongs to another user and isn't shared.
 	 */
@@ -89,11 +90,14 @@ enum permission_write { READS, WRITES, WRITES_TOKEN_KEYS };
 
 struct permission_rule {
 	/*
-	 * A command prefix. The rule applies to commands for which this is the longest matching
-	 * prefix.
+	 * The command that this rule applies to, or a prefix of that command. If the prefixes of
+	 * several rules match a command, the longest one is used.
 	 */
 	const char *command;
-	/* Distinguishes several rules for one command, as in "the payload key". Otherwise NULL. */
+	/*
+	 * If a command has several rules, describes what this one covers, such as "the payload
+	 * key". Otherwise, it is NULL.
+	 */
 	const char *what;
 	enum permission_subject about;
 	enum permission_write writes;
@@ -101,16 +105,17 @@ struct permission_rule {
 	unsigned guarded; /* The callers that also need quorum approval for 'service'. */
 	enum quorum_service service;
 	/*
-	 * The errors for callers that aren't allowed. 'role_refusal' is for a caller with the wrong
-	 * role. 'refusal' is for a caller with the right role but the wrong relationship to the
-	 * user or key. 'unseen' is for a caller who can't see the key.
+	 * The errors to return when permission is denied:
+	 * - 'role_refusal' if the caller has the wrong role.
+	 * - 'refusal' if the role is correct, but the caller has no access to this user or key.
+	 * - 'unseen' if the caller can't see the key.
 	 */
 	enum error_code role_refusal, refusal, unseen;
 };
 const struct permission_rule *permission_rule(enum permission permission);
 
 /*
- * Finds the rules whose 'command' is the longest prefix of 'path', and returns how many there are.
+ * Stores in 'list' the permissions that the command 'path' requires, and returns their number.
  * Returns 0 for a command that doesn't involve an HSM.
  */
 size_t permissions_of(const char *path, enum permission list[PERMISSIONS]);
@@ -118,8 +123,8 @@ size_t permissions_of(const char *path, enum permission list[PERMISSIONS]);
 /* Returns a display name such as "admin" or "shared user". */
 const char *caller_name(enum caller caller);
 /*
- * Returns true if this type of caller is relevant to rules about the given type of object. For
- * example, CALLER_OWNER is relevant only to keys.
+ * Returns true if this type of caller can occur in rules about the given type of object. For
+ * example, CALLER_OWNER occurs only in rules about keys.
  */
 bool caller_is_about(enum caller caller, enum permission_subject about);
 
@@ -131,8 +136,8 @@ enum error_code permission_check(enum permission permission, enum caller caller)
  */
 enum error_code permission_check_role(enum permission permission, enum caller caller);
 /*
- * Returns true if limited-write mode rejects the operation for all callers. Set 'token_key' if the
- * operation affects a token key.
+ * Returns true if no user can perform the operation while the cluster is in limited-write mode
+ * during a migration. Pass true as 'token_key' if the operation affects a token key.
  */
 bool permission_is_limited(enum permission permission, bool token_key);
 /* Returns true if the caller needs quorum approval for the operation when a quorum is enabled. */

@@ -26,7 +26,7 @@ enum policy_item {
 	POLICY_ML_DSA,
 	POLICY_DSA,
 	POLICY_DES3_SDK3, /* Generating a 3DES key with Client SDK 3. */
-	/* Wrapping and unwrapping */
+	/* Mechanisms for wrapping and unwrapping keys */
 	POLICY_WRAP_AES_GCM,
 	POLICY_WRAP_AES_NO_PAD,
 	POLICY_WRAP_AES_PKCS5_PAD,
@@ -35,7 +35,10 @@ enum policy_item {
 	POLICY_WRAP_RSA_AES,
 	POLICY_WRAP_RSA_OAEP,
 	POLICY_WRAP_RSA_PKCS,
-	/* Signing and verifying. The restriction on weak hashes applies only to signing. */
+	/*
+	 * Mechanisms for signing and verifying. POLICY_SIGN_ECDSA_WEAK_HASH applies only to
+	 * signing.
+	 */
 	POLICY_SIGN_ECDSA,
 	POLICY_SIGN_ECDSA_WEAK_HASH,
 	POLICY_SIGN_ED25519,
@@ -43,7 +46,7 @@ enum policy_item {
 	POLICY_SIGN_ML_DSA,
 	POLICY_SIGN_RSA_PKCS,
 	POLICY_SIGN_RSA_PKCS_PSS,
-	/* Changing the attributes of an existing key */
+	/* Attributes that can be changed on an existing key */
 	POLICY_SET_ID,
 	POLICY_SET_EXTRACTABLE,
 	POLICY_SET_DERIVE_RSA,
@@ -99,9 +102,13 @@ MUST_CHECK int policy_check_rsa(enum hsm_type type, uint64_t modulus_bits, struc
 /* Returns ERR_PUBLIC_EXPONENT if the HSM type doesn't support this RSA public exponent. */
 MUST_CHECK int policy_check_exponent(enum hsm_type type, uint64_t exponent, struct error *err);
 
-/* The following accessors are used to generate localhsm-policy(7) from the table. */
+/*
+ * The following functions read the policy table. They are used to generate the man page
+ * localhsm-policy(7).
+ */
 enum policy_group policy_group(enum policy_item item);
-const char *policy_name(enum policy_item item); /* For example, "An AES key" or "rsa-pkcs". */
+/* Returns the display name of a policy item, such as "An AES key" or "rsa-pkcs". */
+const char *policy_name(enum policy_item item);
 struct policy_span policy_span(enum policy_item item, enum hsm_type type, enum cluster_mode mode);
 
 #endif

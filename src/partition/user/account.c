@@ -39,7 +39,10 @@ int partition_account_change(struct partition *partition, struct partition_sessi
 {
 	const struct password_change plain = {request->verifier, .deregister_mfa = true};
 	bool is_self = partition_is_self(session, name, role);
-	/* Users can change their own password without approval, so don't consume their token. */
+	/*
+	 * Users don't need quorum approval to change their own password, so don't consume their
+	 * quorum token.
+	 */
 	const struct quorum_approval *used = is_self ? NULL : approval;
 	struct mfa_request with_key = *request;
 	struct user_row row;
