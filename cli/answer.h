@@ -1,9 +1,10 @@
 /*
- * This header declares the framework's side of cli/reply.h, which builds a command's output.
+ * Declares the internal state of a reply, which is the output that a command builds with the
+ * functions in cli/reply.h.
  *
- * Call answer_init() before the command runs, answer_finish() after it succeeds, and answer_done()
- * in every case. The reply functions don't return errors. They store the first error in the reply,
- * and answer_finish() returns it.
+ * The framework calls answer_init() before the command runs, answer_finish() if the command
+ * succeeds, and answer_done() in every case. The functions in cli/reply.h don't return errors. They
+ * store the first error in the reply, and answer_finish() returns it.
  */
 #ifndef LOCALHSM_CLI_ANSWER_H
 #define LOCALHSM_CLI_ANSWER_H
@@ -28,8 +29,9 @@
 struct shell;
 
 struct answer_level {
-	const struct reply_node *node; /* The schema of the open object, array, or map. */
-	size_t next;                   /* For an object, the index of the next expected field. */
+	/* The schema of the JSON object, array, or map that is being written. */
+	const struct reply_node *node;
+	size_t next; /* The index in the object's schema of the next field to write. */
 };
 
 /* One page of API results, as recorded by reply_page(). */
@@ -47,18 +49,20 @@ struct reply {
 	struct json_writer writer;
 	struct answer_level levels[ANSWER_DEPTH];
 	size_t depth;
-	struct answer_page *pages; /* Empty unless the output comes from a paginated API call. */
+	/* The page boundaries, if the output comes from a paginated API call. */
+	struct answer_page *pages;
 	size_t n_pages;
 	bool is_other;    /* True if reply_instead() replaced the normal output. */
 	bool is_document; /* True if reply_document() supplied the output as text. */
-	/* True if the output already reports the command's error (see reply_refused()). */
+	/* True if the command has described its error in its own output (see reply_refused()). */
 	bool is_refused;
 	bool flows; /* True if the output may be streamed (see reply_long_array()). */
 	/* Writes 'body' to standard output and clears it. If NULL, the output is never streamed. */
 	void (*pour)(struct reply *reply);
-	struct shell *shell; /* The framework's state, for use by pour(). */
-	int lost;            /* The errno value of a failed write in pour(), or 0. */
-	unsigned output;     /* The AWS CLI output format, as an enum aws_output. */
+	/* The command-line framework's state, which the 'pour' callback needs. */
+	struct shell *shell;
+	int lost;        /* The errno value if streaming to standard output failed, or 0. */
+	unsigned output; /* The AWS CLI output format, as an enum aws_output. */
 	/* The first error that occurred. Values that are added after an error are ignored. */
 	struct error error;
 };
@@ -68,7 +72,8 @@ void answer_init(struct reply *reply, const struct reply_node *root, bool envelo
 void answer_done(struct reply *reply);
 /*
  * Makes the reply build a JSON tree instead of text, so that it can be queried or converted to
- * another format. Call this before adding any value, and only for a reply without an envelope.
+ * another format. Call this before adding any value. The reply must not use the {"error_code": ...,
+ * "data": ...} wrapper.
  */
 void answer_make_tree(struct reply *reply);
 /*
@@ -78,9 +83,9 @@ void answer_make_tree(struct reply *reply);
 struct json *answer_take_tree(struct reply *reply, struct error *err);
 
 /*
- * Completes the output in 'reply->body', without a final newline. The body stays empty if the
- * command added nothing and there is no envelope. Returns ERR_INTERNAL if the output doesn't match
- * its schema, or ERR_MEMORY.
+ * Finishes the command's output in 'reply->body', without a final newline. If the command added
+ * nothing, the body is empty unless the format has an {"error_code": ...} wrapper. Returns
+ * ERR_INTERNAL if the output doesn't match its schema, and ERR_MEMORY if memory runs out.
  */
 MUST_CHECK int answer_finish(struct reply *reply, struct error *err);
 

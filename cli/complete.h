@@ -24,8 +24,8 @@ struct candidates {
 	}
 
 /*
- * The exit status with which the __complete command requests file name completion. The user's shell
- * handles that case itself, because it knows how to expand "~" and how to quote file names.
+ * The hidden __complete command exits with this status to tell the user's shell to complete a file
+ * name. The shell is better at that, because it can expand "~" and quote file names.
  */
 #define COMPLETE_FILE_EXIT 3
 

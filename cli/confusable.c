@@ -22,7 +22,9 @@ struct confusable {
 	const char *name, *advice;
 };
 
-/* Some ranges overlap, and the first matching row is used. */
+/*
+ * Invisible and look-alike characters, by code point range. If ranges overlap, the first one wins.
+ */
 static const struct confusable confusables[] = {
     {0x0d, 0x0d, "carriage return", "Save the script with LF line endings"},
     {0x1b, 0x1b, "escape", REMOVE},

@@ -36,8 +36,8 @@ static size_t quoted_length(const char *word, const char *end)
 }
 
 /*
- * Appends 'piece', starting a new line first unless the piece fits with 'reserved' columns to
- * spare. 'line_end' is written before the line break.
+ * Appends 'piece' to the current line. If that would leave fewer than 'reserved' columns free,
+ * first writes 'line_end' and starts a new line.
  */
 static void put_piece(struct folder *folder, size_t n_spaces, const char *piece, size_t len,
     size_t reserved, const char *line_end)
@@ -56,8 +56,8 @@ static void put_piece(struct folder *folder, size_t n_spaces, const char *piece,
 }
 
 /*
- * Appends a long command, breaking lines only before an option. Any other space might be inside a
- * quoted value.
+ * Appends a shell command that is too long for one line. Lines are broken only before an option,
+ * because any other space might be inside a quoted value.
  */
 static void put_command(struct folder *folder, size_t n_spaces, const char *at, const char *end)
 {

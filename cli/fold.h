@@ -1,6 +1,6 @@
 /*
- * Wraps messages to the terminal's width, so that the commands they quote can still be copied and
- * run.
+ * Wraps messages to the terminal's width. Shell commands within a message are wrapped in such a way
+ * that the user can still copy and run them.
  */
 #ifndef LOCALHSM_CLI_FOLD_H
 #define LOCALHSM_CLI_FOLD_H

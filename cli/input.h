@@ -14,7 +14,7 @@
  * The maximum length of a command in bytes. INPUT_LINES_MAX applies to programs that have a
  * 'line_style', and INPUT_MAX applies to all other programs.
  */
-#define INPUT_LINES_MAX ((size_t)256 * 1024) /* Enough for 64 KiB of data in hexadecimal. */
+#define INPUT_LINES_MAX ((size_t)256 * 1024) /* Enough for 64 KiB of hex-encoded data. */
 #define INPUT_MAX ((size_t)64 * 1024 * 1024)
 
 struct secret;

@@ -1,6 +1,6 @@
 /*
- * Handles Ctrl-C and termination signals. The simulator's engine installs no signal handlers, so it
- * learns of signals only through the callbacks that this file installs.
+ * Handles Ctrl-C and termination signals. The simulator library has no signal handlers of its own,
+ * so this file gives it callbacks that report whether a signal has arrived.
  */
 #include "cli/interrupt.h"
 
@@ -117,8 +117,8 @@ static void raise_sigint(void)
 void interrupt_pass_on(int status)
 {
 	/*
-	 * Defer raising SIGINT until exit, because the program must first log out and close its
-	 * files.
+	 * If Ctrl-C interrupted the command, raise SIGINT again. Wait until exit to do so, because
+	 * the program must first log out and close its files.
 	 */
 	if ((is_deferred || (caught_signal == SIGINT && status != 0)) && atexit(raise_sigint) != 0)
 		raise_sigint();

@@ -1,4 +1,7 @@
-/* Translates the escape sequences of common terminals to keys, and keys to xterm's sequences. */
+/*
+ * Decodes the escape sequences that common terminals send for special keys, and encodes those keys
+ * as xterm does.
+ */
 #include "cli/key-sequence.h"
 
 #include <assert.h>
@@ -9,8 +12,8 @@
 #define PARAMETER_MAX 1000U
 
 /*
- * A key is identified by the sequence's final letter, or by its first parameter if it ends in '~'.
- * Most keys have both forms. xterm sends the letter if there is one.
+ * The codes that identify each key in an escape sequence. A sequence ends with either a letter, as
+ * in "\e[H", or a number and '~', as in "\e[1~". If a key has both forms, xterm sends the letter.
  */
 static const struct {
 	char letter;

@@ -1,9 +1,9 @@
 /*
  * Decodes the escape sequences of cursor and function keys.
  *
- * Terminals disagree about these sequences: Ctrl-Left is "\e[1;5D" in xterm and tmux, and "\eOd" in
- * rxvt. This module accepts the forms of xterm, rxvt, screen, tmux and the Linux console, and
- * translates them to xterm's, so that each key needs only one binding.
+ * These sequences vary by terminal. For example, Ctrl-Left is "\e[1;5D" in xterm and tmux, but
+ * "\eOd" in rxvt. This module accepts the sequences of xterm, rxvt, screen, tmux, and the Linux
+ * console. It converts them all to the xterm form, so that each key needs only one binding.
  */
 #ifndef LOCALHSM_CLI_KEY_SEQUENCE_H
 #define LOCALHSM_CLI_KEY_SEQUENCE_H
@@ -30,7 +30,7 @@ enum special_key {
 	SPECIAL_KEYS = SPECIAL_F1 + 12
 };
 
-/* The bits of xterm's modifier parameter, after subtracting 1. */
+/* Modifier key flags. In an escape sequence, xterm sends the sum of these flags plus 1. */
 enum key_modifier {
 	MODIFIER_SHIFT = 1U << 0,
 	MODIFIER_ALT = 1U << 1,
@@ -44,11 +44,11 @@ struct key_press {
 };
 
 /*
- * Decodes a complete sequence that starts with ESC [ or ESC O, and has at least one more byte.
- * Returns false for an unknown key.
+ * Decodes a complete escape sequence into a key press. The sequence must start with ESC [ or ESC O,
+ * and be at least three bytes long. Returns false if the key is unknown.
  */
 bool key_sequence_decode(const char *sequence, size_t len, struct key_press *press);
-/* Writes xterm's sequence for the key as a string. */
+/* Writes the escape sequence that xterm sends for this key press, as a NUL-terminated string. */
 void key_sequence_encode(struct key_press press, char sequence[KEY_SEQUENCE_SIZE]);
 
 #endif

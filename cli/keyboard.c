@@ -17,11 +17,14 @@
 /* How long to wait after ESC before concluding that the user pressed the Escape key. */
 #define ESCAPE_MS 100
 /*
- * These control characters act as editing keys even when they arrive together with other input:
- * Backspace, Delete, and Ctrl with C, D, R, U, V, W, or Z.
+ * These control characters are treated as editing keys even in the middle of a burst of input:
+ * Backspace, Delete, Ctrl-C, Ctrl-D, Ctrl-R, Ctrl-U, Ctrl-V, Ctrl-W, and Ctrl-Z.
  */
 #define TYPED_AHEAD "\b\177\003\004\022\025\026\027\032"
-/* The final bytes of the color and erase sequences in copied terminal output. No key sends them. */
+/*
+ * Escape sequences that end with these letters set colors or erase text. No key sends them, so they
+ * must come from terminal output that the user pasted.
+ */
 #define OUTPUT_FINALS "mJK"
 
 static bool await_input(int fd, int milliseconds)
@@ -46,8 +49,8 @@ void keyboard_discard(int fd)
 }
 
 /*
- * Returns the lookahead byte at 'index', or NUL if it doesn't arrive in time. 'index' must not
- * exceed the number of bytes that are already buffered.
+ * Returns the input byte at offset 'index' without consuming it, or NUL on a timeout. At most one
+ * new byte is read, so 'index' must not exceed the number of buffered bytes.
  */
 static char peek(struct keyboard *keyboard, size_t index, int milliseconds)
 {
@@ -58,7 +61,7 @@ static char peek(struct keyboard *keyboard, size_t index, int milliseconds)
 		return keyboard->ahead[index];
 	if (index == sizeof(keyboard->ahead))
 		return '\0';
-	/* A signal, such as SIGWINCH, must not split an escape sequence. */
+	/* Retry if a signal interrupts the wait, so that an escape sequence isn't cut short. */
 	do {
 		errno = 0;
 		is_ready = await_input(keyboard->fd, milliseconds);
@@ -81,15 +84,18 @@ bool keyboard_resume(struct keyboard *keyboard)
 {
 	char next = peek(keyboard, 0, 0);
 
-	/* If Ctrl-D was typed while a command was running, the terminal stored it as NUL. */
+	/*
+	 * The terminal stores a Ctrl-D as NUL if it is typed while a command is running. Convert it
+	 * back.
+	 */
 	if (keyboard->n_ahead > 0 && next == '\0')
 		keyboard->ahead[0] = '\004';
 	if (next == '\n' || next == '\r')
 		consume(keyboard, 1);
 	keyboard->is_in_burst = keyboard->n_ahead > 0 || keyboard_has_input(keyboard->fd);
 	/*
-	 * Leave bracketed paste mode if no input is waiting, because a password prompt may have
-	 * consumed the end-of-paste marker.
+	 * If no input is waiting, any bracketed paste has ended. Its end marker may never arrive
+	 * here, because a password prompt may have read it.
 	 */
 	keyboard->is_bracketed = keyboard->is_bracketed && keyboard->is_in_burst;
 	keyboard->follows_edit = false;
@@ -214,7 +220,7 @@ static void take_sequence(struct keyboard *keyboard, size_t len, struct keystrok
 		*key = (struct keystroke){.kind = KEYSTROKE_LITERAL, .character = ESCAPE};
 		len = 1;
 	} else if (len == 3 && sequence[1] == 'O' && sequence[2] == 'M') {
-		/* The keypad's Enter key, in application mode. */
+		/* The keypad's Enter key sends ESC O M in application keypad mode. */
 		*key = (struct keystroke){.kind = KEYSTROKE_CHARACTER, .character = L'\r'};
 	} else if (len > 2 && len < sizeof(keyboard->ahead) &&
 		   key_sequence_decode(sequence, len, &key->press)) {
@@ -225,7 +231,9 @@ static void take_sequence(struct keyboard *keyboard, size_t len, struct keystrok
 	consume(keyboard, len);
 }
 
-/* Applies an Escape prefix to the keystroke that follows it. Enter and Ctrl-C are unaffected. */
+/*
+ * Adds the Alt modifier to a keystroke that followed Escape. Enter and Ctrl-C are left unchanged.
+ */
 static void add_alt(struct keystroke *key)
 {
 	if (key->kind == KEYSTROKE_SPECIAL)

@@ -1,10 +1,13 @@
 /*
  * Reads keystrokes from a terminal for the line editor.
  *
- * A keystroke is one character or one complete escape sequence, so part of a sequence never reaches
- * the editor as text. Pasted text must not act as editing keys, and none of its bytes may be lost.
- * Text counts as pasted if more input is waiting after it, or if the terminal brackets it. Nothing
- * is read past the end of a line, because the next line may be meant for a password prompt.
+ * A keystroke is one character or one complete escape sequence, so the editor never sees a partial
+ * sequence.
+ *
+ * Pasted text is passed on intact, and isn't interpreted as editing keys. A paste is detected by
+ * the terminal's bracketed paste markers, or by input that arrives in a burst.
+ *
+ * Reading stops at the end of each line, because the next line may be meant for a password prompt.
  */
 #ifndef LOCALHSM_CLI_KEYBOARD_H
 #define LOCALHSM_CLI_KEYBOARD_H
@@ -32,8 +35,8 @@ struct keyboard {
 	bool is_in_burst; /* True if more input was already waiting after the previous keystroke. */
 	bool follows_edit; /* True if the previous keystroke was an editing key. */
 	/*
-	 * Set by the caller while Escape is a key in its own right, as in vi mode. Otherwise Escape
-	 * is a prefix that adds Alt to the next key, however much later that key is pressed.
+	 * True if Escape is a separate key, as in vi mode. If false, Escape acts as the Alt
+	 * modifier for the next key, with no timeout. The caller sets this field.
 	 */
 	bool escape_is_key;
 };
@@ -48,17 +51,21 @@ enum keystroke_kind {
 
 struct keystroke {
 	enum keystroke_kind kind;
-	wchar_t character;      /* NUL and invalid UTF-8 bytes are encoded as lone surrogates. */
+	/*
+	 * The character that was typed. NUL and invalid UTF-8 bytes are mapped to unused code
+	 * points in the Unicode surrogate range.
+	 */
+	wchar_t character;
 	struct key_press press; /* Valid only for KEYSTROKE_SPECIAL. */
 };
 
 /* Returns true if input is waiting. */
 bool keyboard_has_input(int fd);
-/* If 'fd' is a terminal, discards its input until no more arrives. */
+/* If 'fd' is a terminal, reads and discards its input until the input stops arriving. */
 void keyboard_discard(int fd);
 /*
- * Prepares to read a new line, and returns true if the line was typed ahead. One pending line break
- * is skipped, because a pasted CR LF arrives as two line breaks.
+ * Prepares to read a new line. Returns true if input is already waiting. Skips one leading line
+ * break, because a pasted CR LF arrives as two line breaks.
  */
 bool keyboard_resume(struct keyboard *keyboard);
 /* Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. */

@@ -1,6 +1,6 @@
 /*
- * Finds misplaced secrets by looking for the name of a secret option, such as --password, inside an
- * argument.
+ * Finds passwords that the parser didn't recognize, by searching each argument for an option name
+ * such as --password.
  */
 #include "cli/misplaced.h"
 
@@ -14,11 +14,17 @@
 #include <string.h>
 
 #define OPTION_NAME_MAX 63
-/* Shorter names aren't checked for typos, because they resemble every option name. */
+/* The minimum length of a name that is checked for typos. Shorter names match too many options. */
 #define TYPO_LENGTH_MIN 4
-/* The longest suffix that counts as part of an option's name, as in --pinned. */
+/*
+ * Up to this many letters after a secret option's name are treated as part of the name, not as the
+ * secret. For example, --pinned doesn't mean --pin with the value "ned".
+ */
 #define SUFFIX_MAX 3
-/* The longest hyphenated suffix that counts as part of an option's name, as in --password-stdin. */
+/*
+ * A hyphenated suffix of up to this length is treated as part of the option's name, not as a
+ * secret. An example is "-stdin" in --password-stdin.
+ */
 #define HYPHENATED_SUFFIX_MAX 6
 
 /*
@@ -27,7 +33,7 @@
  */
 struct option_name {
 	char text[OPTION_NAME_MAX + 1];
-	/* ends[n] points into the original argument, just past the first n characters of 'text'. */
+	/* Maps each offset in 'text' to the corresponding position in the original argument. */
 	const char *ends[OPTION_NAME_MAX + 1];
 	size_t len, n_dashes;
 };
@@ -77,8 +83,8 @@ static void read_name(const char *at, struct option_name *name)
 }
 
 /*
- * Checks whether 'name' contains the option name 'secret', or starts with a misspelling of it. If
- * the match ends before offset '*len', sets '*len' to the end of the match.
+ * Searches 'name' for the option name 'secret', such as "password". A misspelling also matches if
+ * it is at the start of 'name'. '*len' tracks the end offset of the earliest match so far.
  */
 static void match(const struct option_name *name, const char *secret, size_t *len)
 {
@@ -97,8 +103,9 @@ static void match(const struct option_name *name, const char *secret, size_t *le
 }
 
 /*
- * Returns true if the text after the first 'len' characters is too short to be a password. The text
- * is then probably part of the option's name, as in --passwords or --password-file.
+ * Returns true if 'name' is a longer option name, such as --passwords or --password-file, and not
+ * an option with a password attached. The test is whether the text after the first 'len' characters
+ * is too short to be a password.
  */
 static bool is_longer_name(const struct option_name *name, size_t len)
 {
@@ -111,8 +118,8 @@ static bool is_longer_name(const struct option_name *name, size_t len)
 }
 
 /*
- * Calls match() for each of the command's secret options. Returns true if 'name' is exactly the
- * name of an option that is not secret.
+ * Searches 'name' for each of the command's secret options, and updates '*len' as match() does.
+ * Returns true if 'name' turns out to be an ordinary, nonsecret option of the command.
  */
 static bool match_options(
     const struct option_name *name, const struct command *command, size_t *len)
@@ -133,8 +140,8 @@ static bool match_options(
 }
 
 /*
- * If 'at' points to the name of any command's secret option, returns the start of the option's
- * value. Otherwise returns NULL.
+ * If the text at 'at' starts with a secret option, such as --password, returns a pointer to the
+ * option's value. Otherwise returns NULL. The options of all commands are considered.
  */
 static const char *value_of_option(
     const struct program *program, const struct command *command, const char *at)
@@ -172,12 +179,12 @@ static bool is_assigned(const char *value)
 }
 
 /*
- * Returns the start of the value of the first secret option inside 'word', or NULL if there is
- * none.
+ * Searches 'word' for a secret option, such as --password. Returns a pointer to the option's value,
+ * or NULL if there is no such option.
  *
- * Labels and paths can contain hyphens too. In an accepted value, an option therefore counts only
- * if a space precedes it, or if '=', ':', or a space follows it. In a rejected argument, the option
- * may even be missing its hyphens.
+ * If the parser accepted 'word', it may be a label or path that merely contains hyphens. The option
+ * must then follow a space, or be followed by '=', ':', or a space. If the parser rejected 'word',
+ * the search is looser, and also finds an option without its hyphens.
  */
 static const char *value_in_word(const struct program *program, const struct command *command,
     const char *word, bool is_rejected)
@@ -226,8 +233,9 @@ static const char *find_secret(const struct program *program, const struct words
 		return word;
 	value = value_in_word(program, command, word, is_rejected);
 	/*
-	 * Look for a password in a connection string. Skip URLs other than PostgreSQL's, because an
-	 * '@' in them is usually part of a path or an email address.
+	 * Look for a password in a connection string, such as user:password@host. Only PostgreSQL
+	 * URLs are checked, because in other URLs an '@' is usually part of a path or an email
+	 * address.
 	 */
 	if (!strstr(word, "://") || strcasestr(word, "postgres"))
 		in_url = redact_password_at(word);
@@ -254,8 +262,9 @@ void misplaced_hide(const struct program *program, const struct words *words,
 		if (*secret != '\0') {
 			parsed->uses[i].kind = VALUE_UNKNOWN;
 			/*
-			 * Leading punctuation may be either a separator or part of the secret, so
-			 * redact both forms.
+			 * Any leading punctuation might be a separator, such as ':'. Redact two
+			 * versions of the secret: one that skips the first punctuation character,
+			 * and one that skips them all.
 			 */
 			redaction_withhold(
 			    &redaction, secret + (ispunct((unsigned char)*secret) != 0));

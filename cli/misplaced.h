@@ -1,7 +1,7 @@
 /*
- * Keeps misplaced passwords out of error messages. The parser doesn't recognize a password as a
- * secret if its option is misspelled, or was pasted with the wrong kind of dash, space, or
- * separator.
+ * Keeps passwords out of error messages when the parser fails to recognize them. That happens if
+ * the option name is misspelled, or if the command was pasted with the wrong kind of dash, space,
+ * or separator.
  */
 #ifndef LOCALHSM_CLI_MISPLACED_H
 #define LOCALHSM_CLI_MISPLACED_H
@@ -14,8 +14,8 @@ struct program;
 struct words;
 
 /*
- * Returns the suffix of the rejected argument at 'index' that may be a secret. Returns an empty
- * string if no part of the argument looks like a secret.
+ * Looks for a secret, such as a password, in the rejected argument at 'index'. Returns a pointer to
+ * where the secret starts, or an empty string if there is none.
  */
 const char *misplaced_secret(const struct program *program, const struct words *words,
     const struct parsed *parsed, size_t index);

@@ -30,7 +30,11 @@ struct value {
 	const char **list;
 	size_t n_list;
 	struct secret secret;
-	struct secret *earlier; /* For a repeated secret option, all values except the last. */
+	/*
+	 * If a secret option is repeated, 'secret' holds the last value and this array holds the
+	 * earlier values.
+	 */
+	struct secret *earlier;
 	size_t n_earlier;
 	size_t at; /* The index of the argument that contains the option's name. */
 	/* Points to the secret in the original arguments, so that it can be wiped. */
@@ -109,7 +113,8 @@ struct parsed {
 	struct usage usage; /* Describes the error if the outcome is PARSE_USAGE. */
 	/* Storage for 'usage.word' when it is a generated message instead of an argument. */
 	struct bytes text;
-	struct word_use *uses; /* One entry for each argument, or NULL if memory ran out. */
+	/* How the parser classified each argument. NULL if memory ran out. */
+	struct word_use *uses;
 };
 
 /*

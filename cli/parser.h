@@ -25,12 +25,9 @@ struct parser {
 	size_t n_positional; /* The number of positional arguments parsed so far. */
 	bool only_words;     /* True after "--", when no argument is treated as an option. */
 	const char *stray;   /* In AWS CLI syntax, the first value that belongs to no option. */
-	size_t stray_at;     /* The index of the 'stray' argument. */
+	size_t stray_at;     /* The position of 'stray' in the argument list. */
 	size_t unknown_at;   /* In AWS CLI syntax, the index of the first unrecognized argument. */
-	/*
-	 * If the previous argument was a secret value, the option that it belongs to. Otherwise
-	 * NULL.
-	 */
+	/* The secret option whose value was the previous argument, or NULL. */
 	const struct option_spec *after_secret;
 };
 
@@ -40,8 +37,8 @@ struct parser {
 /* Sets the outcome of parsing, and returns SETTLED so that parsing stops. */
 MUST_CHECK int parser_settle(struct parser *parser, enum parse_outcome outcome);
 /*
- * Records a usage error for the argument at index 'at', and returns SETTLED. 'option' and 'word'
- * may be NULL. The error message doesn't quote 'word' if it is invalid UTF-8.
+ * Records a usage error for the argument at index 'at', and returns SETTLED to stop the parser.
+ * 'option' and 'word' may be NULL. If 'word' isn't valid UTF-8, it is left out of the message.
  */
 MUST_CHECK int parser_refuse(struct parser *parser, enum usage_fault fault,
     const struct option_spec *option, const char *word, size_t at);
@@ -70,8 +67,9 @@ void parser_note_name(struct parser *parser, const struct option_spec *option, s
 /* Returns true if the option accepts an empty string as its value. */
 bool parser_may_be_empty(const struct option_spec *option);
 /*
- * Validates and stores one value for an option. 'word' points into argument 'at'. Returns 0 on
- * success, SETTLED for an invalid value, or another error code.
+ * Validates and stores one value for an option. 'word' is the value, and 'at' is the index of the
+ * argument that contains it. Returns 0 or an error code. An invalid value is recorded as a usage
+ * error, and the function returns SETTLED to stop the parser.
  */
 MUST_CHECK int parser_set_value(struct parser *parser, const struct option_spec *option,
     struct value *value, char *word, size_t at);

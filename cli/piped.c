@@ -1,4 +1,7 @@
-/* Implements the alternative behaviors for an interactive session that reads from a pipe. */
+/*
+ * Simulates two things that AWS's cloudhsm-cli might do when its input is a pipe: buffer its
+ * output, and mix prompts and log lines into its output.
+ */
 #include "cli/piped.h"
 
 #include "base/guess.h"
@@ -24,8 +27,8 @@ static const char log_failure[] =
     "Error writing to log file. Falling back to standard error.\n";
 
 /*
- * Writes to standard output and ignores errors, because writing the next command's output will
- * report them.
+ * Writes to standard output. Errors are ignored, because the same error will be reported when the
+ * next command writes its output.
  */
 static void write_noise(const char *text)
 {
@@ -35,8 +38,8 @@ static void write_noise(const char *text)
 }
 
 /*
- * Redirects standard output to an in-memory file until the session ends. Commands still run
- * immediately, as in a program that buffers its output.
+ * Simulates output buffering by redirecting standard output to an in-memory file until the session
+ * ends. Each command still runs as soon as it is read.
  */
 static int buffer_output(struct piped *piped)
 {
@@ -91,7 +94,7 @@ int piped_end(struct piped *piped)
 }
 
 /*
- * The prompt has no trailing newline, and a pipe doesn't echo one. The command's output therefore
+ * No newline follows the prompt, because piped input isn't echoed. The command's output therefore
  * starts on the same line as the prompt.
  */
 void piped_prompt(const struct piped *piped, const char *prompt)

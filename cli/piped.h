@@ -19,7 +19,8 @@ struct piped {
 };
 
 /*
- * Starts the alternative behaviors that are enabled, if the input is a pipe. Returns 0 or an errno
+ * Call this when an interactive session starts. If the input is a pipe, it begins to simulate
+ * buffered output or extra log lines, depending on the user's settings. Returns 0 or an errno
  * value.
  */
 MUST_CHECK int piped_begin(struct piped *piped, const struct shell *shell);
@@ -27,13 +28,14 @@ MUST_CHECK int piped_begin(struct piped *piped, const struct shell *shell);
 MUST_CHECK int piped_end(struct piped *piped);
 
 /*
- * Prints a log line and the prompt, if that alternative behavior is enabled. Call this before
- * reading each command.
+ * Prints a log line and the prompt, if the input is a pipe and the user has chosen to simulate that
+ * extra output. Call this before reading each command.
  */
 void piped_prompt(const struct piped *piped, const char *prompt);
 /*
- * Records that the next command relies on unconfirmed assumptions about piped sessions. Call this
- * before running each command.
+ * When input is piped, localhsm assumes that AWS's cloudhsm-cli prints no prompts and doesn't
+ * buffer its output. Call this before each command, so that the command history shows that the
+ * command relied on these unconfirmed assumptions.
  */
 void piped_record(const struct piped *piped);
 

@@ -18,9 +18,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINE_SIZE                                                                                  \
-	128 /* Large enough for any progress line, because the messages are constants.             \
-	     */
+/* This buffer size is enough for any progress line, because all messages are short constants. */
+#define LINE_SIZE 128
 #define BAR_WIDTH 20
 #define COLUMNS_DEFAULT 80
 #define TICK 200000000L /* The interval between redraws, in nanoseconds. */
@@ -267,8 +266,8 @@ void progress_end(void)
 void progress_set(const char *what, size_t done, size_t total)
 {
 	/*
-	 * Reset the total first, so that the signal handler never shows the old counts with the new
-	 * message.
+	 * When the message changes, clear the total first. Otherwise, the signal handler could draw
+	 * the new message with the old counts.
 	 */
 	if (what && what != atomic_load(&current_message)) {
 		atomic_store(&count_total, 0);

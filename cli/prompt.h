@@ -10,7 +10,7 @@ struct secret;
 
 enum prompt_result {
 	PROMPT_ANSWERED,
-	/* There is no terminal, or the program is a background job that reading would suspend. */
+	/* There is no terminal, or the program is in the background and can't read from it. */
 	PROMPT_NO_TERMINAL,
 	PROMPT_INTERRUPTED, /* The user pressed Ctrl-C, or the input ended. */
 	PROMPT_TOO_LONG,    /* The line is so long that the terminal may have truncated it. */

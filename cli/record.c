@@ -59,8 +59,8 @@ static bool is_recorded(const struct parsed *parsed, int rc)
 }
 
 /*
- * Appends the shell-quoted command line, leaving out secrets. Returns false if any other argument
- * had to be redacted.
+ * Appends the command line to 'line' with shell quoting, and omits the values of secret options.
+ * Other arguments that look sensitive are redacted. Returns true if none needed redacting.
  */
 static bool append_line(struct redaction *redaction, const struct words *words,
     const struct word_use *uses, struct bytes *line)
@@ -101,8 +101,8 @@ static bool may_keep_answer(
 }
 
 /*
- * Returns true if the error message might quote a secret from a file. Redaction can't find such a
- * secret, because it searches only for the command's arguments.
+ * Returns true if the error message might contain a secret that was read from a file. Such a
+ * message can't be redacted, because redaction only searches for the command's arguments.
  */
 static bool may_quote_file(const struct args *args, enum error_class class)
 {
@@ -114,7 +114,10 @@ static bool may_quote_file(const struct args *args, enum error_class class)
 		    (class == CLASS_USAGE || i == args_option(args, "cli-input-json")))
 			return true;
 	}
-	/* API errors never quote a secret parameter, so they are safe to log. */
+	/*
+	 * Errors from a command that handles secrets are unsafe to log. AWS API errors are the
+	 * exception, because they never include a secret parameter.
+	 */
 	return is_private(args->command) && class != CLASS_API;
 }
 

@@ -12,19 +12,19 @@ struct shell;
 struct words;
 
 void record_begin(struct shell *shell);
-/* Appends a chunk of the command's output to the record. Only the first 64 KiB are kept. */
+/* Saves a chunk of the command's output for the command log. Only the first 64 KiB are kept. */
 void record_answer(struct shell *shell, const struct bytes *answer);
-/* Saves the message of a usage error in the record. */
+/* Saves the message of a usage error for the command log. */
 void record_refusal(struct shell *shell, const char *message);
 /*
- * Passes the redacted command line and its result to the program's 'record' hook. Also sets
- * 'shell->was_understood'.
+ * Passes the redacted command line and its result to the program's 'record' hook, which logs them.
+ * Sets 'shell->was_understood' if the line is safe to save in the history file.
  */
 void record_end(struct shell *shell, const struct words *words, const struct parsed *parsed,
     int status, const struct error *err);
 /*
- * Handles the "quit" or "exit" line that ends a session. The line is recorded only if it relied on
- * behavior that may differ on AWS.
+ * Logs the "quit" or "exit" command that ends a session, but only if that command relied on an
+ * unconfirmed assumption about AWS.
  */
 void record_last_line(struct shell *shell, const char *line);
 

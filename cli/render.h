@@ -29,17 +29,18 @@ struct answer_format {
 	bool has_envelope;
 	bool shows_partial; /* True if partial output is printed when the command fails. */
 	/*
-	 * True if this format also prints CLASS_API and CLASS_START errors, which normally have
-	 * their own formats.
+	 * True if this format is used for all errors. Otherwise, AWS API errors (CLASS_API) and
+	 * startup errors (CLASS_START) are printed in their own formats.
 	 */
 	bool takes_all_errors;
 	/*
-	 * True if options don't follow the usual naming rules, and any argument may be a password.
+	 * True for tools such as key_mgmt_util, whose loose syntax means that any argument could be
+	 * a misplaced password.
 	 */
 	bool has_free_syntax;
 	/*
-	 * The format's own exit statuses for the man page, ending with {NULL}. NULL selects the
-	 * standard statuses.
+	 * The exit statuses to list in the man page, terminated by a {NULL} entry. If this field is
+	 * NULL, the standard statuses are listed.
 	 */
 	const struct exit_status *statuses;
 
@@ -48,8 +49,8 @@ struct answer_format {
 	 */
 	int (*check)(const struct args *args, struct error *err);
 	/*
-	 * 'begin' is called before the program's 'prepare' hook, and 'end' after the command has
-	 * run. On success, 'end' receives NULL for 'err'.
+	 * The 'begin' callback runs before the program's 'prepare' hook. The 'end' callback runs
+	 * after the command, and its 'err' is NULL if the command succeeded.
 	 */
 	int (*begin)(const struct args *args, struct reply *reply, struct error *err);
 	void (*end)(const struct command *command, struct reply *reply, const struct error *err);
@@ -82,15 +83,17 @@ MUST_CHECK int render_answer(const struct answer_format *format, const struct ar
     struct reply *reply, struct bytes *out, struct error *err);
 
 /*
- * Formats an error, and returns the exit status. Depending on the format and the error's class, the
- * text is appended to 'answer' for standard output, or to 'message' for standard error. 'path'
- * names the command, from which AWS error messages derive the operation name. Don't use this
- * function for CLASS_USAGE errors.
+ * Formats an error other than a usage error, and returns the exit status. Text for standard output
+ * is appended to 'answer', and text for standard error is appended to 'message'. 'path' is the
+ * command's name, which supplies the operation name in AWS API errors.
  */
 int render_error(const struct program *program, const struct answer_format *format,
     const char *path, const struct error *error, struct bytes *answer, struct bytes *message);
 
-/* Returns true if LOCALHSM_ERROR_DETAIL requests the code, name, and hint of each error. */
+/*
+ * Returns true if the LOCALHSM_ERROR_DETAIL environment variable turns on detailed errors, which
+ * include the error's code, name, and hint.
+ */
 bool render_wants_detail(void);
 
 #endif

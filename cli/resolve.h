@@ -29,7 +29,10 @@ struct resolution {
 	 * completion uses this.
 	 */
 	const struct option_spec *awaits;
-	/* True if 'awaits' is a list that already has a value, so another option may come next. */
+	/*
+	 * True if the 'awaits' option takes a list and already has one value. The next argument can
+	 * then be either another value or another option.
+	 */
 	bool list_open;
 	size_t n_positional; /* The number of positional arguments that were found. */
 };

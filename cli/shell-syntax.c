@@ -46,7 +46,7 @@ static bool ends_with_one_of(const char *word, const char *characters)
 	return *word != '\0' && strchr(characters, word[strlen(word) - 1]);
 }
 
-/* Recognizes our own prompts, such as "aws-cloudhsm >", and those of shells, such as "$". */
+/* Returns true if the line starts with a pasted prompt, such as "aws-cloudhsm >" or "$". */
 static bool starts_with_prompt(const struct program *program, const struct words *words)
 {
 	const char *first = words->at[0], *second = words->count > 1 ? words->at[1] : "";
@@ -60,8 +60,8 @@ static bool starts_with_prompt(const struct program *program, const struct words
 	if (ends_with_one_of(first, "$%>#"))
 		return true;
 	/*
-	 * Match a longer shell prompt, as in "(venv) me@host:~$ cloudhsm-cli user list" or "PS C:\>
-	 * cloudhsm-cli.exe user list".
+	 * Match a shell prompt of several words that is followed by the program's name, as in
+	 * "(venv) me@host:~$ cloudhsm-cli user list".
 	 */
 	for (size_t i = 1; i + 1 < words->count; i++) {
 		if (ends_with_one_of(words->at[i], "$%>#") &&
@@ -72,7 +72,10 @@ static bool starts_with_prompt(const struct program *program, const struct words
 	return strchr(first, '@') && ends_with_one_of(second, "$%>#");
 }
 
-/* Returns a tip for a line that doesn't start with one of our commands, or NULL. */
+/*
+ * Returns a tip if the line starts with a pasted prompt, a variable assignment, or another
+ * program's command. Otherwise returns NULL.
+ */
 static const char *tip_for_start(const struct program *program, const struct words *words)
 {
 	const char *first = words->at[0];
@@ -101,7 +104,9 @@ static const char *tip_for_word(const char *word)
 	return strchr(word, '>') ? output_tip : NULL;
 }
 
-/* Returns true if the word was accepted as a value, in which case '#' or '|' is probably intended.
+/*
+ * Returns true if the word is an option's value. A '#' or '|' in a value is probably meant
+ * literally, and not as shell syntax.
  */
 static bool is_intended(const struct words *words, const struct parsed *parsed, size_t index)
 {
@@ -121,7 +126,9 @@ const char *shell_syntax_tip(
 
 	if (words->count > 0 && parsed->path[0] == '\0')
 		tip = tip_for_start(program, words);
-	/* Later words don't explain the error, because the parser stopped before it reached them.
+	/*
+	 * Check only the words up to the rejected one, because later words can't have caused the
+	 * error.
 	 */
 	for (size_t i = 0; !tip && i < words->count && i <= parsed->usage.at; i++)
 		tip = is_intended(words, parsed, i) ? NULL : tip_for_word(words->at[i]);
@@ -132,7 +139,10 @@ const char *shell_syntax_tip_for_text(const char *line)
 {
 	const char *comment = *line == '#' ? line : strstr(line, " #");
 
-	/* An apostrophe in a comment is read as an unclosed quote. */
+	/*
+	 * If a shell comment starts before the first quote, the unclosed quote is probably just an
+	 * apostrophe in that comment.
+	 */
 	return comment && comment < line + strcspn(line, "'\"") ? comment_tip : NULL;
 }
 

@@ -1,7 +1,7 @@
 /*
- * Explains shell syntax that users type or paste into an interactive session, which doesn't support
- * it: prompts, comments, pipes, redirections, and the expansion of paths. These functions only
- * describe a command that has already failed. They never change what is accepted.
+ * Interactive sessions don't support shell syntax, such as comments, pipes, redirections, and path
+ * expansion. These functions detect such syntax, or a pasted prompt, in a command that has already
+ * failed, and suggest a fix. They don't affect which commands are accepted.
  */
 #ifndef LOCALHSM_CLI_SHELL_SYNTAX_H
 #define LOCALHSM_CLI_SHELL_SYNTAX_H
@@ -14,7 +14,7 @@ struct words;
 /* Returns a tip for a usage error in a session, or NULL if the line contains no shell syntax. */
 const char *shell_syntax_tip(
     const struct program *program, const struct words *words, const struct parsed *parsed);
-/* Returns a tip for a line that could not be split into words, or NULL if there is no tip. */
+/* Returns a tip if a line with a quoting error appears to contain a shell comment, or NULL. */
 const char *shell_syntax_tip_for_text(const char *line);
 
 /*

@@ -1,11 +1,11 @@
 /*
- * This header declares the state and internal functions of the command-line framework. One struct
- * shell exists for each run of a program.
+ * This header declares the state and internal functions of the command-line framework. Each process
+ * has one struct shell.
  *
- * Arguments come either from argv or from the lines of an interactive session, and both take the
- * same route. parse() interprets the arguments. shell_run() then runs the command, prints its
- * output or error, and passes the result to the program's 'record' hook. Secrets must never reach
- * an error message, the history, or that hook.
+ * Commands from argv and from an interactive session are handled in the same way. parse()
+ * interprets the arguments. shell_run() then runs the command, prints its output or error, and
+ * passes the result to the program's 'record' hook for logging. Secrets must never appear in an
+ * error message, the history, or the log.
  */
 #ifndef LOCALHSM_CLI_SHELL_H
 #define LOCALHSM_CLI_SHELL_H
@@ -34,7 +34,9 @@ struct shell {
 	struct redaction redaction;
 	/* True if the user canceled the current command at a confirmation prompt. */
 	bool is_declined;
-	/* True if every nonsecret argument of the last command is safe to save in the history. */
+	/*
+	 * True if the last command, with its secret values removed, is safe to save in the history.
+	 */
 	bool was_understood;
 };
 

@@ -69,20 +69,22 @@ const struct option_spec *table_option(const struct command *command, size_t ind
 int table_option_by_name(const struct command *command, const char *name, size_t len);
 int table_option_by_short(const struct command *command, char letter);
 /*
- * Returns the index of the option that receives positional argument number 'count' (starting at 0),
- * or -1.
+ * Returns the option index of the command's nth positional argument, where n is 'count' and starts
+ * at 0. Returns -1 if there is no such argument.
  */
 int table_option_by_position(const struct command *command, size_t count);
 /*
- * Finds an OPTION_ANYWHERE option by name among the commands under 'path'. For commands that
- * imitate the AWS CLI, the first option that starts with 'name' also matches. Returns NULL if
- * nothing matches.
+ * Searches the subcommands of 'path' for a global option (OPTION_ANYWHERE) named 'name'. Commands
+ * that imitate the AWS CLI also accept a prefix of the name. Returns the first match, or NULL.
  */
 const struct option_spec *table_option_below(
     const struct program *program, const char *path, const char *name, size_t len);
 
 bool table_takes_secret(const struct command *command);
-/* Returns true if "--" must separate a secret value from the command line that follows it. */
+/*
+ * Returns true if the command takes both a secret option and a trailing list of arguments. The user
+ * must separate the two with "--".
+ */
 bool table_needs_separator(const struct command *command);
 
 bool option_takes_value(const struct option_spec *option);

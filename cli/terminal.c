@@ -5,7 +5,9 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* In fewer columns than this, indentation would leave no space for text. */
+/*
+ * The minimum width that is reported. On narrower lines, indentation would leave no room for text.
+ */
 #define COLUMNS_MIN 20
 #define COLUMNS_MAX 10000
 

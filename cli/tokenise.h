@@ -29,14 +29,14 @@ struct words {
 	size_t count;
 	char **owned; /* The array to free, or NULL if the array is borrowed. */
 	/*
-	 * Storage for the strings, unless they are borrowed. It is wiped when freed, because a line
-	 * may contain a password.
+	 * The buffer that holds the strings, if this struct owns them. It is wiped when freed,
+	 * because it may contain a password.
 	 */
 	struct secret storage;
 	/*
-	 * The same arguments with their original quoting, or NULL. Only lines_visit() sets this. If
-	 * typed[i] and at[i] are the same pointer, the argument contains an unexpanded shell
-	 * variable.
+	 * The arguments with their original shell quoting. This field is NULL unless lines_visit()
+	 * sets it. For an argument that contains a shell variable, typed[i] and at[i] are the same
+	 * pointer.
 	 */
 	char *const *typed;
 	bool has_dollar_quotes; /* True if the line used $'...' quoting. */
@@ -63,9 +63,11 @@ void words_skip(struct words *words, size_t count);
 void words_done(struct words *words);
 
 /*
- * Returns true if 'line', which has no newline, ends with a backslash that continues the command on
- * the next line. '*quote' carries the open quote character from one line to the next, with '$'
- * representing $'...'. Set it to 0 before the first line.
+ * Returns true if 'line' ends with a backslash that continues the command on the next line. 'line'
+ * must not include its newline.
+ *
+ * '*quote' tracks an unclosed quote across lines, and must be 0 for the first line. It holds the
+ * quote character, or '$' inside $'...'.
  */
 bool line_continues(const char *line, size_t len, char *quote);
 

@@ -28,8 +28,8 @@ int usage_print(const struct program *program, const struct words *words,
 void usage_append_word(const struct usage *usage, struct bytes *out);
 
 /*
- * Callbacks that word each type of usage error as the imitated tool does. They don't append a final
- * newline.
+ * Callbacks that format each type of usage error in the wording of the real tool. They don't append
+ * a final newline.
  */
 struct usage_wording {
 	void (*no_command)(
@@ -54,15 +54,17 @@ void usage_append_fault(const struct usage_wording *wording, const struct progra
     const struct parsed *parsed, struct bytes *out);
 
 /*
- * Returns a suggested correction for a usage error, or NULL if there is none. If the error is a
- * known common mistake, sets '*is_mistake' to true. Otherwise, the suggestion is the valid name
- * that is most similar to the rejected argument. The result may point into 'buffer'.
+ * Returns a suggested correction for a usage error, or NULL if there is none. The program's table
+ * of common mistakes is checked first, and a match sets '*is_mistake' to true. Otherwise, the
+ * function suggests the valid name that is closest to the rejected argument. The result may point
+ * into 'buffer'.
  */
 const char *usage_nearest(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool *is_mistake, char *buffer, size_t size);
 /*
- * Appends the correction for a common mistake, with each alternative in quotes. For example, "a, b;
- * note" becomes "'a' or 'b'; note".
+ * Appends the suggested fix for a common mistake. 'instead' lists alternatives that are separated
+ * by commas, and may end with a semicolon and a note. The alternatives are printed in quotes, and
+ * joined with "or".
  */
 void usage_append_instead(const char *instead, struct bytes *out);
 /*

@@ -1,4 +1,7 @@
-/* Reads lines from a terminal with libedit, and wipes libedit's memory after a password. */
+/*
+ * Reads lines from a terminal with libedit. After a line that may contain a password, libedit's
+ * memory is wiped.
+ */
 #include "cli/edit/editor.h"
 
 #include "base/utf8.h"
@@ -14,12 +17,15 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The dimensions of glibc's per-thread cache of freed blocks (tcache). */
+/*
+ * These constants describe glibc's per-thread cache of freed memory (tcache). It keeps 7 blocks of
+ * each size up to 1,040 bytes, in steps of 16 bytes.
+ */
 #define CACHED_BLOCKS 7
 #define CACHED_SIZE 1040
 #define CACHED_STEP 16
 
-/* libedit limits a search pattern to 1,024 characters. */
+/* Enough for the history search prompt and libedit's longest search pattern (1,024 characters). */
 #define SEARCH_PROMPT_MAX 1040
 
 #define CURSOR_UP "\033[A"
@@ -72,7 +78,10 @@ size_t edit_screen_columns(const struct edit *edit)
 {
 	int columns = 0;
 
-	/* Use the width that libedit draws for. An exported COLUMNS is stale after a resize. */
+	/*
+	 * Get the width from libedit, because the COLUMNS environment variable is out of date after
+	 * the terminal is resized.
+	 */
 	el_resize(edit->el);
 	(void)el_get(edit->el, EL_GETTC, "co", &columns, NULL);
 	return columns > 0 ? (size_t)columns : TEXT_COLUMNS;
@@ -99,8 +108,8 @@ void edit_leave_line(const struct edit *edit)
 }
 
 /*
- * Redraws the line if the terminal's width has changed. libedit only forgets what it has drawn, so
- * its next update would be mixed with the old text.
+ * Erases and redraws the input line if the terminal's width has changed. libedit doesn't erase the
+ * old text after a resize, so its next update would garble the line.
  */
 static void follow_resize(struct edit *edit)
 {
@@ -114,7 +123,11 @@ static void follow_resize(struct edit *edit)
 	if (!terminal || strcmp(terminal, "dumb") == 0) {
 		(void)fputc('\n', edit->out);
 	} else {
-		/* Only some terminals rewrap text. Using the larger width never erases output. */
+		/*
+		 * Move up to the prompt. Only some terminals rewrap text after a resize, so count
+		 * rows with the larger of the old and new widths. That way, earlier output is never
+		 * erased.
+		 */
 		for (size_t row = row_of(edit, el_wline(edit->el)->cursor, wider); row > 0; row--)
 			(void)fputs(CURSOR_UP, edit->out);
 		(void)fputs("\r" ERASE_BELOW, edit->out);
@@ -123,8 +136,8 @@ static void follow_resize(struct edit *edit)
 }
 
 /*
- * libedit has no call that reports a history search, but during one it appends a line break and the
- * search prompt to the line.
+ * Returns true if a history search is in progress. libedit has no API for this, so look for the
+ * search prompt that it appends to the line.
  */
 static bool is_searching(const LineInfoW *line)
 {
@@ -156,16 +169,21 @@ static void queue_text(struct edit *edit, const char *text)
 		queue(edit, (wchar_t)(unsigned char)*text);
 }
 
-/* Queues a key that starts with ESC. */
+/* Queues the escape sequence of a cursor, function, or Alt key for libedit to read. */
 static void queue_sequence(struct edit *edit, const struct keystroke *key, bool in_search)
 {
 	char sequence[KEY_SEQUENCE_SIZE];
 
-	/* libedit consumes one ESC to end a search, or to cancel a Ctrl-X prefix. */
+	/*
+	 * Send an extra ESC, because libedit consumes the first one to end a history search or to
+	 * cancel a pending Ctrl-X.
+	 */
 	if (in_search || edit->prefix == CTRL_X)
 		queue(edit, ESCAPE);
 	if (key->kind == KEYSTROKE_ALT) {
-		/* vi mode has no Alt keys, so treat this as Escape followed by a vi command. */
+		/*
+		 * vi mode has no Alt bindings, so Alt plus a key is sent as Escape plus that key.
+		 */
 		queue_text(edit, edit_is_vi(edit->el) ? VI_ESCAPE : "\033");
 		if (key->character != ESCAPE || !edit_is_vi(edit->el))
 			queue(edit, key->character);
@@ -219,14 +237,20 @@ static int read_keystroke(struct edit *edit)
 	}
 	if (result != 1)
 		return result;
-	/* With a custom reader, libedit handles only the first SIGWINCH of each line. */
+	/*
+	 * Check for a terminal resize here. With our read_character() callback, libedit handles
+	 * only the first SIGWINCH of each line.
+	 */
 	if (waits)
 		follow_resize(edit);
 	queue_keystroke(edit, &key, in_search);
 	return 1;
 }
 
-/* Replaces libedit's reader, which drops invalid UTF-8 and obeys pasted control characters. */
+/*
+ * Supplies the next input character to libedit. libedit's default reader is unsuitable, because it
+ * drops invalid UTF-8 and treats pasted control characters as editing keys.
+ */
 static int read_character(EditLine *el, wchar_t *character)
 {
 	struct edit *edit = edit_of(el);
@@ -282,7 +306,10 @@ static enum input_result edit_read(
 	edit->prefix = L'\0';
 	edit->columns = edit_screen_columns(edit);
 	input->exceeded = 0;
-	/* Enter raw mode before the prompt appears, or the terminal could drop a quick Ctrl-D. */
+	/*
+	 * Enter raw mode before printing the prompt. Otherwise, a Ctrl-D that is typed as soon as
+	 * the prompt appears could be lost.
+	 */
 	el_set(edit->el, EL_PREP_TERM, 1);
 	is_typed_ahead = keyboard_resume(&edit->keyboard);
 	result = edit_line(edit, line);
@@ -323,12 +350,12 @@ static void edit_save(struct input *input, const char *line)
 
 #ifdef M_PERTURB
 /*
- * Makes glibc overwrite the memory that is freed from now on. It doesn't overwrite small blocks
- * that go into its cache, so fill the cache first.
+ * Makes glibc overwrite all memory that is freed from now on. glibc skips blocks that go into its
+ * per-thread cache, so this function first fills that cache.
  */
 static void begin_wiping(void)
 {
-	/* volatile keeps the compiler from removing the malloc() and free() calls. */
+	/* The array is volatile so that the compiler can't optimize away malloc() and free(). */
 	void *volatile blocks[CACHED_BLOCKS];
 
 	for (size_t size = 1; size <= CACHED_SIZE; size += CACHED_STEP) {
@@ -354,7 +381,7 @@ static void end_wiping(void)
 }
 #endif
 
-/* libedit keeps copies of the line in many buffers, and never wipes them. */
+/* Destroys the libedit instance and wipes its memory, which contains copies of the input line. */
 static void end_editing(struct edit *edit)
 {
 	/* Turn off edit mode first, or el_end() would discard input that was typed ahead. */
@@ -402,7 +429,9 @@ static bool begin_editing(struct edit *edit)
 	return true;
 }
 
-/* Replaces the libedit instance, to wipe its copies of the last line. */
+/*
+ * Destroys and re-creates the libedit instance, so that no copy of the last line stays in memory.
+ */
 static bool edit_forget(struct input *input)
 {
 	struct edit *edit = (struct edit *)input;
@@ -425,7 +454,10 @@ static void load_history(struct edit *edit)
 /* Opens a separate stream for the editor's output, so that its buffer can be wiped. */
 static FILE *open_screen(char *buffer, size_t size)
 {
-	/* If standard output is redirected, it must contain only the commands' output. */
+	/*
+	 * If standard output is redirected, use standard error, to keep prompts out of the
+	 * commands' output.
+	 */
 	int fd = fcntl(isatty(STDOUT_FILENO) ? STDOUT_FILENO : STDERR_FILENO, F_DUPFD_CLOEXEC,
 	    STDERR_FILENO + 1);
 	FILE *screen = fd >= 0 ? fdopen(fd, "w") : NULL;

@@ -20,8 +20,8 @@
 #include <termios.h>
 
 /*
- * The sequence that represents the Escape key in vi mode. libedit would treat a plain ESC as the
- * start of a longer key sequence.
+ * In vi mode, the Escape key is passed to libedit as this sequence. libedit would treat a plain ESC
+ * byte as the start of a longer key sequence.
  */
 #define VI_ESCAPE "\033[27~"
 
@@ -50,12 +50,12 @@ struct edit {
 	/* The characters of the current keystroke, queued for libedit to read. */
 	wchar_t pending[KEY_SEQUENCE_SIZE + 1];
 	size_t pending_at; /* The index in 'pending' of the next character to pass to libedit. */
-	wchar_t prefix;    /* The previous key if it was Ctrl-V or Ctrl-X, and otherwise 0. */
+	wchar_t prefix;    /* Ctrl-V or Ctrl-X if the user just pressed that key, or 0. */
 	size_t keystrokes; /* Counts keystrokes, to detect consecutive cut (kill) commands. */
 
 	/* The most recently cut text, as wide characters, for Ctrl-Y to paste. */
 	struct secret killed;
-	size_t last_kill; /* The value of 'keystrokes' when text was last cut. */
+	size_t last_kill; /* The keystroke count at the time of the most recent cut. */
 
 	struct bytes editrc; /* The valid lines of the user's editrc file, each ending in NUL. */
 };
@@ -69,17 +69,20 @@ bool edit_is_vi(EditLine *el);
 void edit_leave_line(const struct edit *edit);
 /* Returns the number of terminal columns that UTF-8 text occupies. */
 size_t edit_text_columns(const char *text);
-/* Returns the terminal's current width, and updates libedit's record of it. */
+/* Returns the terminal's current width, and notifies libedit if the width has changed. */
 size_t edit_screen_columns(const struct edit *edit);
 
-/* Registers our commands with a new libedit instance. */
+/* Registers localhsm's custom editing commands with a new libedit instance. */
 void keymap_add_commands(EditLine *el);
-/* Installs our bindings. Call it again after a change of editing mode, which resets them. */
+/*
+ * Installs the default key bindings. Switching between vi and emacs mode erases them, so call this
+ * again after a switch.
+ */
 void keymap_bind(EditLine *el);
 
 /* Reads $EDITRC or ~/.editrc, applies it, and warns about lines that can't be used. */
 void editrc_load(struct edit *edit);
-/* Applies the lines that editrc_load() accepted to a new libedit instance. */
+/* Configures a new libedit instance with the settings that editrc_load() read. */
 void editrc_apply(struct edit *edit);
 
 edit_command_fn edit_backward_word, edit_forward_word, edit_delete_character;

@@ -22,13 +22,16 @@ static unsigned char suspend(EditLine *el UNUSED, int character UNUSED)
 	return CC_REDISPLAY;
 }
 
-/* The names are wide strings because libedit would copy narrow ones and never free them. */
+/*
+ * Custom editing commands. Their names are wide strings, because libedit leaks memory when it
+ * converts ordinary strings.
+ */
 static const struct {
 	const wchar_t *name, *help;
 	edit_command_fn *run;
 } commands[] = {
     {L"shell-complete", L"Complete the current word", edit_complete},
-    /* Many .editrc files bind Tab to this name from libedit's readline emulation. */
+    /* Many .editrc files bind Tab to rl_complete, so accept that name too. */
     {L"rl_complete", L"Complete the current word", edit_complete},
     {L"shell-interrupt", L"Discard the line", interrupt},
     {L"shell-suspend", L"Suspend the program", suspend},
@@ -104,7 +107,7 @@ static const char *command_for(struct key_press press)
 	}
 }
 
-/* In vi mode, the binding applies to both insert mode and command mode. */
+/* Binds a key to an editing command. In vi mode, binds it in both insert mode and command mode. */
 static void bind(EditLine *el, const struct binding *binding)
 {
 	el_set(el, EL_BIND, binding->keys, binding->command, NULL);

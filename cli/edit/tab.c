@@ -11,14 +11,23 @@
 #include <string.h>
 
 #define COLUMN_GAP 2
-/* Ask for confirmation before listing this many completions (as bash does) or this many rows. */
+/*
+ * If a list of completions has this many entries or rows, ask the user before showing it. The limit
+ * on entries is the same as in bash.
+ */
 #define LONG_LIST_ENTRIES 100
 #define LONG_LIST_ROWS 50
 #define YES_KEYS L"yY "
-/* The keys that decline the list include Enter, Ctrl-C, Ctrl-D, Ctrl-G, Escape, and Backspace. */
+/*
+ * The keys that answer "no" when Tab asks whether to show a long list: n, N, q, Enter, Ctrl-C,
+ * Ctrl-D, Ctrl-G, Escape, and Backspace.
+ */
 #define NO_KEYS L"nNq\r\n\003\004\a\033\177"
 
-/* Escapes control characters, because a candidate can be a label that another user chose. */
+/*
+ * Formats a completion for display, and returns its width. Control characters are escaped, because
+ * the text can be a key label that another user chose.
+ */
 static size_t format_candidate(const char *candidate, struct bytes *text)
 {
 	bytes_clear(text);
@@ -82,7 +91,9 @@ static void print_rows(FILE *out, const struct candidates *candidates, size_t ro
 static unsigned char list_candidates(struct edit *edit, const struct candidates *candidates)
 {
 	const size_t width = widest_candidate(candidates) + COLUMN_GAP;
-	/* The last column needs no gap, but must not touch the margin, where some terminals wrap.
+	/*
+	 * Count the columns that fit on the screen. The last column needs only one space after it.
+	 * Without that space, some terminals would wrap the line.
 	 */
 	const size_t columns = (edit_screen_columns(edit) + COLUMN_GAP - 1) / width;
 	const size_t rows =
@@ -101,8 +112,8 @@ static unsigned char list_candidates(struct edit *edit, const struct candidates 
 }
 
 /*
- * Deletes the text after the cursor that a completion would duplicate: the rest of the word, if the
- * completion ends with it, and the space after the word.
+ * Handles completion in the middle of a word. If the completion ends with the text after the
+ * cursor, deletes that text so that it doesn't appear twice. A duplicate space is also deleted.
  */
 static void delete_duplicate(EditLine *el, const char *completion, size_t typed_len)
 {

@@ -1,9 +1,9 @@
 /*
  * Implements cursor movement and deletion commands that work as they do in bash.
  *
- * libedit's own commands treat "attr.label=data" as one word, and its Ctrl-U deletes the whole
- * line. In bash, a word consists of letters and digits, except that Ctrl-W deletes back to white
- * space.
+ * libedit's built-in commands differ from bash's. They treat "attr.label=data" as one word, and
+ * Ctrl-U deletes the whole line. In bash, a word is a run of letters and digits. The exception is
+ * Ctrl-W, which deletes back to the previous white space.
  */
 #include "cli/edit/editor.h"
 
@@ -98,7 +98,10 @@ unsigned char edit_forward_word(EditLine *el, int character UNUSED)
 	return move_to(el, word_end(el_wline(el)));
 }
 
-/* Some versions of libedit's ed-delete-next-char delete backward at the end of the line. */
+/*
+ * Deletes the character under the cursor. This replaces libedit's ed-delete-next-char, which in
+ * some versions deletes backward when the cursor is at the end of the line.
+ */
 unsigned char edit_delete_character(EditLine *el, int character UNUSED)
 {
 	const LineInfoW *line = el_wline(el);

@@ -10,14 +10,14 @@
 struct bytes;
 
 /*
- * Appends the part of the SYNOPSIS that follows the command's name. If 'parent' is not NULL, the
- * text starts with the parent command's options and the subcommand's name.
+ * Appends a command's options to the SYNOPSIS section of a man page. For a subcommand that has a
+ * 'parent', the parent's options and the subcommand's name come first.
  */
 void man_synopsis(const struct command *command, const struct command *parent, struct bytes *out);
 /*
- * These two functions write parts of a command group's man page. The first appends a synopsis
- * without the options that the whole group shares. The second appends an OPTIONS section for those
- * shared options.
+ * These functions write parts of the man page for a group of commands. man_own_synopsis() appends
+ * one command's synopsis, without the options that all the commands share. man_shared_options()
+ * appends an OPTIONS section for the shared options.
  */
 void man_own_synopsis(const struct command *command, struct bytes *out);
 void man_shared_options(const struct command *command, struct bytes *out);

@@ -1,4 +1,4 @@
-/* Chooses the style of a program or a command. */
+/* Chooses which tool's argument syntax and help format a program or command imitates. */
 #include "cli/style/style.h"
 
 const struct cli_style *style_of_program(const struct program *program)

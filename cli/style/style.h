@@ -29,8 +29,8 @@ enum help_mode {
 
 struct cli_style {
 	/*
-	 * Parses the argument at index 'at', which is not part of the command's name. Returns 0 to
-	 * continue, SETTLED to stop parsing, or an error code.
+	 * Parses the option or value at index 'at'. Returns 0 to continue, SETTLED if parsing
+	 * should stop early, or an error code.
 	 */
 	int (*take_word)(struct parser *parser, char *word, size_t at);
 	/*
@@ -53,7 +53,10 @@ struct cli_style {
 	bool defers_one_of;
 	bool takes_trailing_help; /* True if "help" may follow a complete command name. */
 
-	/* The remaining fields are set only in styles that apply to a whole program. */
+	/*
+	 * The remaining fields apply to a whole program. style_aws leaves them unset, because it is
+	 * used only for individual commands.
+	 */
 
 	/* The format for errors that don't belong to any command. */
 	const struct answer_format *format;
@@ -68,8 +71,9 @@ struct cli_style {
 	/* Runs the program with its command-line arguments, and returns the exit status. */
 	int (*run)(struct shell *shell, struct words *words);
 	/*
-	 * Expands 'word' to the full name of a subcommand of 'path'. The result may point into
-	 * 'child'. Returns 'word' itself if it doesn't identify a subcommand.
+	 * Expands an abbreviated command name. Returns the full name of the subcommand of 'path'
+	 * that 'word' matches, or 'word' itself if there is no match. The result may point into
+	 * 'child'.
 	 */
 	const char *(*command_word)(const struct program *program, const char *path,
 	    const char *word, struct table_child *child);
@@ -86,17 +90,17 @@ struct cli_style {
 	bool (*is_value)(
 	    const struct parser *parser, const struct option_spec *option, const char *word);
 	/*
-	 * Prepares for tab completion by restricting 'program' and the preceding arguments to the
-	 * command that is being typed. Returns an extra completion candidate, or NULL. This
-	 * callback may be NULL.
+	 * An optional callback that runs before tab completion. It edits 'program' and 'before' so
+	 * that they cover only the command that is being typed. It returns an extra word to offer,
+	 * such as "singlecmd", or NULL.
 	 */
 	const char *(*narrow)(struct program *program, struct words *before, const char *typed);
 	/* Appends the help for a command or group, or for the whole program if 'path' is empty. */
 	void (*help)(const struct program *program, const char *path, enum help_mode mode,
 	    struct bytes *out);
 	/*
-	 * Returns the unlisted command that starts an interactive session, or NULL if there is
-	 * none. This callback may be NULL.
+	 * An optional callback that returns the internal command that starts an interactive
+	 * session. It returns NULL if the program has no interactive mode.
 	 */
 	const struct command *(*start)(const struct program *program);
 	/* These callbacks append the SYNOPSIS and COMMANDS sections of the program's man page. */
@@ -110,8 +114,8 @@ const struct cli_style *style_of_program(const struct program *program);
 const struct cli_style *style_of_command(
     const struct program *program, const struct command *command);
 /*
- * Returns the style of the command or group that 'path' names. A group has the style of its first
- * command.
+ * Returns the command-line style of the command that 'path' names. If 'path' names a group, returns
+ * the style of the group's first command.
  */
 const struct cli_style *style_of_path(const struct program *program, const char *path);
 

@@ -24,14 +24,14 @@ struct error;
 struct hint_reader;
 
 /*
- * The default interactive prompt. If several clusters are configured, it is replaced after login by
- * the user name and cluster ID.
+ * The default interactive prompt. If several clusters are configured, the prompt changes to
+ * "user@cluster-id > " after the user logs in.
  */
 #define APP_PROMPT "aws-cloudhsm > "
 
 /*
- * A flag in 'needs' for commands that only connect, log in, or log out. Injected faults don't count
- * these commands as HSM requests.
+ * A 'needs' flag for commands that only connect, log in, or log out. These commands aren't counted
+ * when localhsm counts HSM requests to decide when to inject a failure.
  */
 #define IS_NO_REQUEST (1U << 8)
 
@@ -47,10 +47,12 @@ struct app {
 	struct connection *session; /* The connection to the session's default cluster. */
 	char *history_path;
 
-	const struct command *command; /* The command that was most recently prepared, or NULL. */
+	const struct command *command; /* The current or most recent command, or NULL. */
 	/* The connections that the current command uses. They are owned by 'host.client'. */
-	struct connection *connection;           /* Set if the command has NEEDS_CLUSTER. */
-	struct connection *source, *destination; /* Set if the command has NEEDS_TWO_CLUSTERS. */
+	/* The connection for a command that uses one cluster (NEEDS_CLUSTER). */
+	struct connection *connection;
+	/* The connections for a command that replicates a key or user to another cluster. */
+	struct connection *source, *destination;
 };
 ASSERT_HOST_FIRST(struct app);
 

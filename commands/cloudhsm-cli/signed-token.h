@@ -6,8 +6,8 @@
 #include "cli/command.h"
 
 /*
- * Prompts for the signed token file, and stores its path in '*path', which the caller must free. An
- * empty response selects 'unsigned_path'. Returns the same errors as context_ask_line().
+ * Prompts for the path of the signed token file. The default is 'unsigned_path', the path of the
+ * unsigned token file. The caller must free '*path'. Returns the same errors as context_ask_line().
  */
 MUST_CHECK int signed_token_ask(
     struct command_context *context, const char *unsigned_path, char **path, struct error *err);

@@ -23,10 +23,10 @@ struct reader {
 	bool is_config_file;
 	bool in_profile, found;
 	struct aws_settings *settings;
-	/* If not NULL, this callback receives each line, and 'settings' is unused. */
+	/* An optional callback for each line of the files. If it is set, 'settings' is unused. */
 	aws_line_fn *visit;
 	void *context;
-	/* The profile that the current section defines, or NULL if it isn't a profile. */
+	/* The name of the profile being read, or NULL if the current section isn't a profile. */
 	const char *current;
 };
 
@@ -107,8 +107,8 @@ static int take_lines(
 }
 
 /*
- * Reads the file that the environment variable names, or 'default_path' if it is unset. A missing
- * or unreadable file is ignored.
+ * Reads the file whose path is in the environment variable 'variable'. Uses 'default_path' if the
+ * variable is unset. A missing or unreadable file is ignored.
  */
 static int read_file(
     struct reader *reader, const char *variable, const char *default_path, struct error *err)

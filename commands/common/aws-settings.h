@@ -17,8 +17,8 @@ struct error;
 
 struct aws_settings {
 	/*
-	 * The Region from AWS_REGION, AWS_DEFAULT_REGION, the profile, or AWS_REGION_DEFAULT, in
-	 * order of precedence.
+	 * The Region from AWS_REGION, AWS_DEFAULT_REGION, or the profile, in order of precedence.
+	 * It defaults to us-east-1.
 	 */
 	char *region;
 	/* The output format from AWS_DEFAULT_OUTPUT or the profile, or NULL if neither sets it. */

@@ -9,8 +9,8 @@ enum ini_line { INI_END, INI_BAD, INI_SECTION, INI_OPTION, INI_CONTINUATION };
 
 struct ini {
 	/*
-	 * The current section or option name, and the option's value. Both point into the text. On
-	 * a continuation line, 'name' is still the name of the option being continued.
+	 * The name of the current section or option, and the option's value. Both point into the
+	 * text being parsed. If a value continues on another line, 'name' stays the same.
 	 */
 	char *name, *value;
 	char *rest;

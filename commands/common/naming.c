@@ -1,6 +1,6 @@
 /*
- * Finds the ID of a cluster that was configured only by IP address. Each address identifies at most
- * one simulated HSM.
+ * Finds the ID of a cluster that was configured only by its HSMs' IP addresses. This is possible
+ * because no two simulated HSMs have the same address.
  */
 #include "commands/common/naming.h"
 
@@ -41,7 +41,7 @@ static int set_id(struct config *config, const char *cluster_id, struct error *e
 	bool is_copied = addresses != NULL;
 	int rc;
 
-	/* Copy the addresses, because config_set_cluster() frees the originals. */
+	/* Copy the HSM addresses, because config_set_cluster() frees the strings in 'config'. */
 	for (size_t i = 0; i < count && is_copied; i++) {
 		addresses[i] = strdup(config_server(config, 0, i));
 		is_copied = addresses[i] != NULL;
@@ -58,8 +58,8 @@ static int set_id(struct config *config, const char *cluster_id, struct error *e
 bool naming_is_due(const struct config *config)
 {
 	/*
-	 * Only a single cluster can be missing its ID. A file with several clusters fails to load
-	 * unless each has an ID.
+	 * An ID can be missing only if there is exactly one cluster. A configuration file with
+	 * several clusters fails to load unless they all have IDs.
 	 */
 	return config_cluster_count(config) == 1 && config_cluster_id(config, 0)[0] == '\0' &&
 	       !config_is_template(config);

@@ -15,7 +15,7 @@ struct estate;
 
 enum naming {
 	NAMING_NEEDLESS, /* Every configured cluster already has an ID. */
-	NAMING_DONE,     /* The cluster's ID was added, and its addresses are unchanged. */
+	NAMING_DONE,     /* The missing cluster ID was added to the configuration. */
 	/* No simulated HSM has any of the configured addresses, so nothing was changed. */
 	NAMING_UNKNOWN,
 };
@@ -23,9 +23,9 @@ enum naming {
 /* Returns true if the configuration contains a cluster without an ID. */
 bool naming_is_due(const struct config *config);
 /*
- * Looks up the missing cluster ID by the HSM addresses, and adds it to 'config'. Stores the outcome
- * in '*naming'. 'estate' may be NULL if no simulated account exists. Returns ERR_CONFIG_MIXED if
- * the addresses belong to different clusters.
+ * Adds the missing cluster ID to 'config', by finding the cluster that has the configured HSM
+ * addresses. Stores the outcome in '*naming'. 'estate' is the simulated AWS account, or NULL if
+ * there is none. Returns ERR_CONFIG_MIXED if the addresses belong to different clusters.
  */
 MUST_CHECK int naming_carry_out(
     struct config *config, struct estate *estate, enum naming *naming, struct error *err);

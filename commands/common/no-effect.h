@@ -8,14 +8,14 @@
 #include "cli/command.h"
 
 /*
- * Marks an option as having no effect. Put it in the option's help, between the description of the
- * AWS behavior and the reason.
+ * Marks an option as having no effect. Use it in the option's help text, like this:
+ * "API endpoint" NO_EFFECT "clusters are looked up in the simulator"
  */
 #define NO_EFFECT ". This option has no effect in localhsm, because "
 
 /*
- * Prints a warning for each specified option that has no effect. Options that must be used together
- * get only one warning.
+ * Prints a warning for each option on the command line that has no effect in localhsm. Options that
+ * must be used together share one warning.
  */
 void warn_of_no_effect(
     struct command_context *context, const struct command *command, const struct args *args);

@@ -3,7 +3,8 @@
 #define LOCALHSM_COMMANDS_COMMON_ROLES_H
 
 enum command_needs {
-	NEEDS_ESTATE = 1U << 0, /* Opens the simulated account as 'app->host.estate'. */
+	/* Opens the simulated AWS account, and stores it in 'app->host.estate'. */
+	NEEDS_ESTATE = 1U << 0,
 	/* Connects 'app->connection' to the cluster that --cluster-id selects. */
 	NEEDS_CLUSTER = 1U << 1,
 	/* Requires a logged-in user who has one of the roles in 'command->roles'. */
@@ -12,7 +13,9 @@ enum command_needs {
 	MAY_LOGIN = 1U << 4,
 	/* Requires a login on both the source cluster and the destination cluster. */
 	NEEDS_TWO_CLUSTERS = 1U << 5,
-	/* With NEEDS_ESTATE, creates the simulated account if it doesn't exist. */
+	/*
+	 * Creates the simulated AWS account if it doesn't exist. Use this flag with NEEDS_ESTATE.
+	 */
 	MAY_CREATE_ESTATE = 1U << 6,
 };
 

@@ -33,11 +33,13 @@ void app_record(struct command_context *context, const struct command_result *re
 /* Writes the edited configuration to its file. */
 MUST_CHECK int app_save(struct app *app, struct error *err);
 /*
- * Switches the configuration to the CA file that localhsm created for cluster 'cluster_id', unless
- * the user has chosen a CA file. Call this before replacing the configured cluster.
+ * Points the configuration at the CA certificate that localhsm created for cluster 'cluster_id'.
+ * Does nothing if the user has chosen a CA certificate. Call this before replacing the configured
+ * cluster.
  *
- * configure-cli switches the file only if the old cluster no longer exists. Otherwise, cloudhsm-cli
- * fails to connect, as it would on AWS, and prints a hint that names the correct file.
+ * configure-cli keeps the old certificate as long as the old cluster exists. In that case,
+ * cloudhsm-cli fails to connect to the new cluster, as it would on AWS, and prints a hint that
+ * names the correct file.
  */
 MUST_CHECK int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err);
 

@@ -1,9 +1,9 @@
 /*
- * Validates the certificate and key files that a configure command names.
+ * Validates the certificate and key files that are passed to a configure command.
  *
- * AWS's tools store these paths without reading the files, and container images rely on that: they
- * are configured at build time, and the files are mounted at run time. A file that is missing or
- * empty therefore gets only a warning. Any other file must contain what the option requires.
+ * AWS's tools store these paths without reading the files. Container images rely on that, because
+ * an image is configured at build time and the files are mounted at run time. A missing or empty
+ * file therefore causes only a warning. Any other file must contain a valid certificate or key.
  */
 #include "commands/configure/app.h"
 
@@ -47,8 +47,8 @@ static bool is_blank_file(const char *path)
 }
 
 /*
- * If the file is missing or blank, returns a phrase that says so in the warning. Returns NULL if
- * the file should be validated now.
+ * Returns "doesn't exist yet" or "is empty", for use in a warning about the file. Returns NULL if
+ * the caller should validate the file instead of printing a warning.
  */
 static const char *describe_pending_file(const char *path)
 {

@@ -1,4 +1,4 @@
-/* Collects the versions, the configuration and the logs of the JCE provider. */
+/* Collects the JCE provider's version, configuration, and logs for a support report. */
 #include "commands/jce_info/collect.h"
 
 #include "base/bytes.h"
@@ -117,8 +117,8 @@ void collect_info(const struct home *home, struct bytes *out)
 	config = add_config(out, home->client);
 	add_logs(out, config ? config_log_path(config) : path_join(home->client, DEFAULT_LOG));
 	/*
-	 * On a system-wide installation, users who can't write to the shared log have a private
-	 * log, so include that too.
+	 * In a system-wide installation, also include the user's private log. It is used when the
+	 * user can't write to the shared log.
 	 */
 	if (home_is_shared(home))
 		add_logs(out, path_join(home->own, DEFAULT_LOG));

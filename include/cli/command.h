@@ -35,7 +35,7 @@ struct shell;
 
 enum option_type {
 	OPTION_FLAG,   /* Takes no value. */
-	OPTION_STRING, /* May be empty, unless OPTION_NOT_EMPTY is set. */
+	OPTION_STRING, /* Any string. It may be empty unless OPTION_NOT_EMPTY is set. */
 	OPTION_PATH,   /* A nonempty file path. Tab completion offers file names. */
 	OPTION_HEX,    /* Hexadecimal digits with a 0x prefix. */
 	OPTION_U64,    /* A decimal number from 'min' to 'max'. */
@@ -55,14 +55,14 @@ enum option_flag {
 	 */
 	OPTION_LATER = 1U << 2,
 	OPTION_ANY_CASE = 1U << 3, /* The choices are matched case-insensitively. */
-	/* The list option can't be repeated, so all of its values must follow a single flag. */
+	/* A list option that may appear only once, followed by all of its values. */
 	OPTION_ONE_TOKEN = 1U << 4,
 	/* The option is shown in the usage line even though it is optional. */
 	OPTION_IN_USAGE = 1U << 5,
 	/* The option may also appear before or between the words of the command's name. */
 	OPTION_ANYWHERE = 1U << 6,
-	OPTION_NOT_EMPTY = 1U << 7, /* The string option rejects an empty value. */
-	/* The option is a list in the real tool's help, but accepts only one value. */
+	OPTION_NOT_EMPTY = 1U << 7, /* A string option whose value must not be empty. */
+	/* The option accepts only one value, although the real tool's help shows it as a list. */
 	OPTION_ONE_WORD = 1U << 8,
 	/* The enum option may be used without a value, which selects its first choice. */
 	OPTION_BARE = 1U << 9,
@@ -74,15 +74,15 @@ enum option_flag {
 	 */
 	OPTION_POSITIONAL = 1U << 10,
 	/*
-	 * When this option is present, no other option is required. For an enum option, this
-	 * applies only to the first choice.
+	 * If this option is specified, the command's required options may be omitted. For an enum
+	 * option, that is true only if the user selects the first choice.
 	 */
 	OPTION_SUFFICES = 1U << 11,
-	/* The positional list takes all remaining arguments, and may be empty. */
+	/* A positional list that receives all the remaining arguments. It may be empty. */
 	OPTION_REST = 1U << 12,
 	/*
-	 * The secret or list option may be repeated, with one value each time. Use args_secret_at()
-	 * to read repeated secrets.
+	 * A secret or list option that may be repeated, with one value each time. Use
+	 * args_secret_at() to read the values of a repeated secret option.
 	 */
 	OPTION_REPEATS = 1U << 13,
 };
@@ -122,8 +122,8 @@ struct option_spec {
 	/* If nonzero, an OPTION_U64 must equal 'min' plus a multiple of this step. */
 	uint64_t step;
 	/*
-	 * Describes the valid numbers in error messages, and must also appear in 'help'. If
-	 * NULL, errors show the range from 'min' to 'max'.
+	 * A description of the valid numbers, for error messages. The same text must appear in
+	 * 'help'. If this field is NULL, errors show the range from 'min' to 'max'.
 	 */
 	const char *numbers;
 	unsigned flags;
@@ -188,14 +188,14 @@ enum command_flag {
 	 */
 	COMMAND_PRIVATE = 1U << 2,
 	/*
-	 * The command's input is secret, so its output and error message are withheld from the
-	 * 'record' hook when it fails.
+	 * The command's input is secret. If the command fails, its output and error message aren't
+	 * logged, because they might quote that input.
 	 */
 	COMMAND_PRIVATE_INPUT = 1U << 3,
 	/* The remaining flags apply only to programs that have a 'line_style'. */
-	/* A second command may follow this command in the program's arguments. */
+	/* Another command may follow this one on the same command line, as with loginHSM. */
 	COMMAND_LEADS = 1U << 4,
-	/* The command prints help for the command named after it, and has no 'run' hook. */
+	/* This is the help command. It takes the name of another command, and has no 'run' hook. */
 	COMMAND_HELP = 1U << 5,
 };
 
@@ -215,7 +215,10 @@ struct command {
 	/* The schema of the command's output, or NULL for ANSWER_SILENT. */
 	const struct reply_node *reply;
 	enum answer_style style;
-	/* Returns true if the arguments select ANSWER_TEXT instead of 'style'. May be NULL. */
+	/*
+	 * An optional hook that returns true if these arguments ask for plain text (ANSWER_TEXT)
+	 * instead of the command's usual output format.
+	 */
 	bool (*is_text)(const struct args *args);
 	/* Program-defined flags for the resources that the 'prepare' hook must provide. */
 	unsigned needs;
@@ -223,9 +226,9 @@ struct command {
 	unsigned roles;
 	unsigned flags;
 	/*
-	 * The progress message, such as "Saving the estate", to show on a terminal if the command
-	 * runs for more than a second. It must be a static ASCII string. NULL disables the progress
-	 * line.
+	 * A progress message, such as "Comparing the clusters". It is shown on a terminal if the
+	 * command runs for more than a second. It must be a static ASCII string, or NULL for no
+	 * progress line.
 	 */
 	const char *progress;
 	/*
@@ -254,7 +257,8 @@ struct command_group {
 	const char *path;
 	const char *summary;
 	/*
-	 * If not NULL, the group has one man page for all its commands, with this description.
+	 * The description for a man page that covers all the commands in the group, or NULL if the
+	 * group has no such page.
 	 */
 	const char *description;
 };
@@ -318,8 +322,8 @@ struct program {
 	const char *notice;
 	const char *about; /* A one-line description for --help. */
 	/*
-	 * Getting-started commands, which the help shows above the list of commands. Each includes
-	 * its program's name, because it may belong to another program.
+	 * Example commands for new users, which the help shows above the list of commands. Each
+	 * example starts with a program name, because it may run a different program.
 	 */
 	const struct example *start;
 	size_t n_start;
@@ -368,16 +372,16 @@ struct program {
 	void (*advise)(
 	    const struct command_context *context, const struct args *args, struct error *err);
 	/*
-	 * Describes the user's situation, so that the hint for a failed command can be adapted to
-	 * it (see base/hints.h). May be NULL.
+	 * An optional hook that fills in 'reader' with context, such as the program name and
+	 * cluster ID. The hint for a failed command is tailored to that context (see base/hints.h).
 	 */
 	void (*describe_reader)(const struct command_context *context, const struct args *args,
 	    struct hint_reader *reader);
 	/* Called after 'prepare' and 'run', even if either of them failed. May be NULL. */
 	void (*finish)(struct command_context *context, const struct command *command);
 	/*
-	 * Called with the result of each command, so that the program can log it. An interactive
-	 * session causes one call for each line, and help causes none. May be NULL.
+	 * An optional hook that logs the result of each command, including each command in an
+	 * interactive session. It isn't called when the user asks for help.
 	 */
 	void (*record)(struct command_context *context, const struct command_result *result);
 	/*
@@ -385,7 +389,9 @@ struct program {
 	 * used.
 	 */
 	void (*prompt)(void *app, char *buffer, size_t size);
-	/* Returns the path of the command history file, or NULL to save no history. May be NULL. */
+	/*
+	 * An optional hook that returns the path of the history file, or NULL to save no history.
+	 */
 	const char *(*history_path)(void *app);
 	/*
 	 * Returns the AWS exception name for a CLASS_API error. If the hook is NULL or returns
@@ -393,8 +399,9 @@ struct program {
 	 */
 	const char *(*exception_name)(const char *path, enum error_code code);
 	/*
-	 * Returns a hint about setup that the user must do before any command can work, or NULL if
-	 * no setup is needed. On a terminal, the hint is printed below the help. May be NULL.
+	 * An optional hook that returns a hint if the user must complete some setup before running
+	 * any command. Otherwise it returns NULL. On a terminal, the hint is printed below the
+	 * help.
 	 */
 	const char *(*first_step)(void *app);
 	/*
@@ -430,12 +437,12 @@ const char *option_metavar(const struct option_spec *option, char *buffer, size_
 MUST_CHECK int context_ask_password(struct command_context *context, bool confirm,
     const char *option, struct secret *password, struct error *err);
 /*
- * Prompts for a file path, and stores the response in '*line', which the caller must free. An
- * interactive session reads the next line of its input. A single command reads from the terminal,
- * never from standard input.
+ * Prompts for a file path, and stores the response in '*line', which the caller must free. In an
+ * interactive session, the response is the next line of input. Outside a session, it is read from
+ * the terminal, never from standard input.
  *
- * Returns ERR_INTERRUPTED on Ctrl-C or at the end of input, and ERR_PATH_NO_TERMINAL if a single
- * command has no terminal.
+ * Returns ERR_INTERRUPTED on Ctrl-C or at the end of input. Returns ERR_PATH_NO_TERMINAL if a
+ * terminal is needed and there is none.
  */
 MUST_CHECK int context_ask_line(
     struct command_context *context, const char *prompt, char **line, struct error *err);
@@ -476,16 +483,16 @@ void context_explain(struct command_context *context, const char *text);
 void context_warn_after(struct command_context *context, const char *text);
 void context_hint_after(struct command_context *context, const char *text);
 /*
- * These functions queue a warning or hint that is followed by 'lines', such as commands for the
- * user to copy. Each of those lines must start with a newline and already be shell-quoted. They are
- * not wrapped.
+ * These functions queue a warning or hint to print after the command's output. 'lines' is printed
+ * below the message without wrapping, and typically contains commands for the user to copy. Each of
+ * its lines must start with a newline, and must already be shell-quoted.
  */
 void context_warn_lines_after(struct command_context *context, const char *text, const char *lines);
 void context_hint_lines_after(struct command_context *context, const char *text, const char *lines);
 /*
  * Updates the progress line to show that 'done' of 'total' items are complete. Pass 0 for 'total'
- * if there is nothing to count. Unless 'what' is NULL, it replaces the progress message, and must
- * be a static ASCII string. The line is shown only if the command declares a 'progress' message.
+ * if there is nothing to count. 'what' is a new message as a static ASCII string, or NULL to keep
+ * the current message. The line is shown only if the command declares a 'progress' message.
  */
 void context_progress(struct command_context *context, const char *what, size_t done, size_t total);
 

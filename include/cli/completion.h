@@ -12,8 +12,8 @@ const char *completion_path(const void *to);
 /* Returns the name of the option whose value is being completed, without its hyphens. */
 const char *completion_option_name(const void *to);
 /*
- * Returns the value at 'index' among those already typed for option 'name'. Returns NULL if 'index'
- * is out of range.
+ * Returns a value that the user has already typed for the option 'name'. 'index' selects which
+ * value, starting at 0. Returns NULL if 'index' is out of range.
  */
 const char *completion_value(const void *to, const char *name, size_t index);
 

@@ -1,11 +1,11 @@
 /*
- * This header supports programs that print plain lines of text instead of JSON, such as
- * key_mgmt_util. To use this style, a program sets 'line_style', and declares all of its commands
- * as ANSWER_LINES.
+ * This header supports programs such as key_mgmt_util, which print plain lines of text instead of
+ * JSON. Such a program sets 'line_style', and declares all of its commands as ANSWER_LINES. The
+ * following rules then apply:
  *
  * - Options have a single hyphen, so {.name = "min_srv"} is typed as -min_srv.
- * - A positional argument is optional unless it has OPTION_REQUIRED. It may share a 'one_of' group
- *   with an option, as in {<password> | -hpswd}.
+ * - A positional argument is optional unless it has OPTION_REQUIRED. Use 'one_of' to make it an
+ *   alternative to an option, as in {<password> | -hpswd}.
  * - Prompts are written to standard output. Responses are read from standard input, even outside an
  *   interactive session.
  */
@@ -25,16 +25,16 @@ enum lines_grammar {
 
 /* A heading in the list of commands. */
 struct lines_section {
-	const char *before; /* The name of the first command under the heading. */
+	const char *before; /* The name of the first command in this section of the help. */
 	const char *text;   /* The heading, including its final newline. */
 };
 
 struct line_style {
 	unsigned grammar;
 	/*
-	 * The command that parses the program's arguments and runs before the interactive session
-	 * starts. It has an empty path, and isn't in the program's command table. NULL if the
-	 * program has no interactive mode.
+	 * An internal command that receives the program's startup options, and runs before the
+	 * interactive session begins. It has an empty name, and isn't in the program's command
+	 * table. This field is NULL if the program has no interactive mode.
 	 */
 	const struct command *start;
 	/*
@@ -72,9 +72,8 @@ void reply_print(struct reply *reply, const char *format, ...) PRINTF_LIKE(2, 3)
  */
 void reply_print_lines(struct reply *reply, const char *text);
 /*
- * Records that the command's output already reports the error that the command returns. The
- * framework then shows the error message only as a hint on a terminal, instead of always writing it
- * to standard error.
+ * Call this if the command has already described its error in its own output. The framework then
+ * doesn't print the usual error message. On a terminal, it shows the message as a hint instead.
  */
 void reply_refused(struct reply *reply);
 bool reply_is_refused(const struct reply *reply);
@@ -90,8 +89,8 @@ MUST_CHECK int reply_ask(struct reply *reply, const char *question, bool hidden,
 struct question {
 	const char *text; /* The prompt, such as "Do you want to continue(y/n)?". */
 	/*
-	 * The accepted responses, such as "y n". They are separated by spaces, and are
-	 * case-insensitive. The first must be the response that continues the command.
+	 * The accepted responses, separated by spaces, such as "y n". They are case-insensitive.
+	 * The first response must be the one that means "yes, continue".
 	 */
 	const char *answers;
 	/* The message to print after an invalid response, including its final newline. */
@@ -107,18 +106,18 @@ MUST_CHECK int reply_choose(
 /* Ends the interactive session after the current command finishes. */
 void context_end_session(struct command_context *context);
 
-/* The arguments of one command in a script, with their shell quoting intact. */
+/* The arguments of one command that was found in a user's script, with their original quoting. */
 struct lines_words {
 	char *const *at;
 	size_t count;
 	/*
-	 * True if the words are the program's arguments, which may contain two commands (see
-	 * COMMAND_LEADS).
+	 * True if the words come from the program's command line, and not from an interactive
+	 * session. A command line may contain two commands (see COMMAND_LEADS).
 	 */
 	bool is_single;
 	/*
-	 * True if a shell expands the words. A value that contains a shell variable is then not
-	 * validated, and args_text() returns NULL for it.
+	 * True if the words are subject to shell expansion. In that case, a value that contains a
+	 * shell variable isn't validated, and args_text() returns NULL for it.
 	 */
 	bool expands;
 };

@@ -50,7 +50,7 @@ void reply_json(struct reply *reply, const char *name, const struct json *value)
  * against the schema. The writer is valid until the next call to a reply function.
  */
 struct json_writer *reply_members(struct reply *reply);
-/* Like reply_members(), but allows the output to be streamed as with reply_long_array(). */
+/* Like reply_members(), but the values may be streamed to standard output to save memory. */
 struct json_writer *reply_long_members(struct reply *reply);
 
 /*

@@ -8,7 +8,8 @@ struct json;
 /*
  * Appends 'data' to 'out' as text, without a final newline. Each array of objects becomes a table,
  * with the field names as column headings. Other fields are printed first, as "name: value" lines.
- * A list in a table cell is shown as its values if they are scalars, and otherwise as a count.
+ * If a cell contains a list of scalars, the cell shows the values. For any other list, it shows the
+ * number of elements.
  */
 void rows_print(const struct json *data, struct bytes *out);
 

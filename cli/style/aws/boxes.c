@@ -1,6 +1,6 @@
 /*
- * Converts JSON to table boxes as the AWS CLI does. Each object or list gets a box, and nested
- * boxes are indented.
+ * Converts JSON to the nested tables ("boxes") that the AWS CLI prints for --output table. Each
+ * JSON object or array becomes one box.
  */
 #include "cli/style/aws/boxes.h"
 
@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Recursion is bounded by the nesting limits of the JSON parser and the output schemas. */
+/* The recursion below is safe, because the JSON parser and the output schemas limit nesting. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 static bool is_container(const struct json *value)
@@ -22,7 +22,10 @@ static bool is_container(const struct json *value)
 	return json_type_of(value) == JSON_ARRAY || json_type_of(value) == JSON_OBJECT;
 }
 
-/* Returns true if Python treats the value as false. The AWS CLI draws no box for such a value. */
+/*
+ * Returns true if Python treats the value as false. With --output table, the AWS CLI prints no
+ * nested table for such a value.
+ */
 static bool is_falsy(const struct json *value)
 {
 	switch (json_type_of(value)) {
@@ -97,7 +100,7 @@ size_t box_columns(const struct box *box)
 	return box->n_rows > 0 ? box->rows[0].count : 0;
 }
 
-/* Raises ERR_AWS_TABLE if a row of 'count' cells doesn't match the number of columns in the box. */
+/* Raises ERR_AWS_TABLE if a new row of 'count' cells differs in length from the existing rows. */
 static void check_count(struct boxes *table, const struct box *box, size_t count)
 {
 	char has[24], needs[24];
@@ -110,7 +113,7 @@ static void check_count(struct boxes *table, const struct box *box, size_t count
 	error_raise(table->err, ERR_AWS_TABLE, needs, has);
 }
 
-/* Appends 'row' to the last box, which takes ownership of the row. */
+/* Appends 'row' to the table's last section, and takes ownership of the row. */
 static void add_row(struct boxes *table, struct box_row row)
 {
 	struct box *box = table->boxes ? &table->boxes[table->count - 1] : NULL;
@@ -216,8 +219,8 @@ static void build_object(struct boxes *table, const struct json *object, size_t 
 }
 
 /*
- * Adds one row for each object in the array, under a shared header. If any object contains an array
- * or another object, each object gets its own box instead.
+ * Adds an array of objects to the table, with a shared header and one row for each object. If any
+ * object has nested arrays or objects, each object gets a separate section (box) instead.
  */
 static void build_objects(
     struct boxes *table, const char *title, const struct json *array, size_t indent)

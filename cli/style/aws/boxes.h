@@ -1,6 +1,6 @@
 /*
- * Defines the contents of the nested boxes that the AWS CLI draws for --output table. The layout is
- * calculated later, in table.c.
+ * Represents the AWS CLI's --output table format as a list of nested sections, called boxes. The
+ * code in table.c calculates their widths and draws them.
  */
 #ifndef LOCALHSM_CLI_STYLE_AWS_BOXES_H
 #define LOCALHSM_CLI_STYLE_AWS_BOXES_H
@@ -17,9 +17,9 @@ struct box_row {
 	size_t count;
 };
 
-/* One box of the table, with a title, an optional header row, and data rows. */
+/* One bordered section of a table. It has a title, an optional header row, and data rows. */
 struct box {
-	const char *title; /* The string is not owned by the box. */
+	const char *title; /* This struct doesn't own the string. */
 	size_t indent;
 	struct box_row header, *rows;
 	size_t n_rows;
@@ -33,8 +33,9 @@ struct boxes {
 };
 
 /*
- * Converts 'value' to boxes, and gives the first box the specified title. Raises an error in
- * 'table->err' if the rows of a box differ in length. Sets 'table->failed' if memory runs out.
+ * Converts the JSON 'value' to table sections (boxes), and uses 'title' for the first section.
+ * Raises an error in 'table->err' if a section has rows of different lengths. Sets 'table->failed'
+ * if memory runs out.
  */
 void boxes_build(struct boxes *table, const char *title, const struct json *value);
 void boxes_done(struct boxes *table);

@@ -110,7 +110,8 @@ static int choose_output(const struct args *args, struct reply *reply, struct er
 }
 
 /*
- * Formats the output for the terminal's width. Without a terminal, the AWS CLI assumes 80 columns.
+ * Formats the output to fit the terminal. If there is no terminal, uses 80 columns, as the AWS CLI
+ * does.
  */
 static int render(
     const struct args *args, struct reply *reply, struct bytes *out, struct error *err)

@@ -18,7 +18,7 @@ struct token {
 	enum { VALUE, KNOWN, UNKNOWN, AMBIGUOUS } kind;
 	size_t index;   /* The option's table index, if 'kind' is KNOWN. */
 	char *attached; /* The text after the argument's "=", or NULL. */
-	bool global;    /* True if an AMBIGUOUS abbreviation matches global options. */
+	bool global;    /* True if an ambiguous abbreviation matches several global options. */
 };
 
 static bool is_global(const struct command *command, size_t index)
@@ -27,8 +27,9 @@ static bool is_global(const struct command *command, size_t index)
 }
 
 /*
- * Counts the options whose names start with 'word', and stores the index of the last match in
- * '*index'. 'global' selects either the global options or the operation's own options.
+ * Returns the number of options whose names start with 'word', and stores the index of the last
+ * match in '*index'. Searches the global options if 'global' is true, and otherwise the command's
+ * own options.
  */
 static size_t count_prefix_matches(
     const struct command *command, const char *word, size_t len, bool global, size_t *index)
@@ -236,8 +237,8 @@ static int take_word(struct parser *parser, char *word, size_t at)
 	if (token.kind == UNKNOWN && strcmp(word, "-h") == 0)
 		return parser_settle(parser, PARSE_HELP_SHORT);
 	/*
-	 * The AWS CLI reserves the first stray value for the word "help", so its error message
-	 * lists that value last.
+	 * Set aside the first unexpected value, so that the error message lists it last. The AWS
+	 * CLI does the same, because it first tries to parse that value as "help".
 	 */
 	if (token.kind == VALUE && !parser->stray) {
 		parser->stray = word;
@@ -259,7 +260,7 @@ static int end_words(struct parser *parser)
 	if (!text[0])
 		return 0;
 	rc = parser_refuse(parser, USAGE_UNKNOWN_OPTION, NULL, text, parser->unknown_at);
-	/* Use only the first unknown option when looking for a similar name to suggest. */
+	/* The text may list several unknown options. Suggest a correction only for the first. */
 	parser->parsed->usage.word_len = strcspn(text, "=,.");
 	return rc;
 }

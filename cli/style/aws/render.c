@@ -56,7 +56,7 @@ struct settings {
 	const struct screen *screen;
 };
 
-/* Recursion is bounded by the JSON parser's nesting limit. */
+/* The recursion below is safe, because the JSON parser limits the nesting depth. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 /*
@@ -97,9 +97,9 @@ static struct json *copy_escaped(const struct json *value)
 /* NOLINTEND(misc-no-recursion) */
 
 /*
- * Returns a copy of 'json' that is safe to print on a terminal, and frees the original. If the
- * result is a single string, such as a certificate, its newlines are kept because they can't be
- * mistaken for other rows.
+ * Returns a copy of 'json' with its control characters escaped, and frees 'json'. If the whole
+ * value is one string, such as a certificate, its newlines are kept. They can't be confused with
+ * row breaks in that case.
  */
 static struct json *escape_for_terminal(struct json *json, struct error *err)
 {
@@ -170,7 +170,10 @@ static int print_stream_item(
 	return 0;
 }
 
-/* Queries and prints 'json', and then frees it. A NULL 'json' is reported as ERR_MEMORY. */
+/*
+ * Applies --query to 'json', prints the result, and frees 'json'. Returns ERR_MEMORY if 'json' is
+ * NULL.
+ */
 static int print(
     const struct settings *settings, struct json *json, struct bytes *out, struct error *err)
 {

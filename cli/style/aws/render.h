@@ -14,7 +14,10 @@ struct bytes;
 struct json;
 struct reply;
 
-/* The indexes of the output options, counted from the end of the command's own options. */
+/*
+ * The AWS CLI's output options. In a command's option table, they follow the command's own options
+ * in this order.
+ */
 enum aws_option { AWS_QUERY, AWS_OUTPUT, AWS_NO_PAGER, AWS_NO_PAGINATE };
 enum aws_output {
 	AWS_OUTPUT_JSON,

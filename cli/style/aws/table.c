@@ -77,8 +77,9 @@ static size_t widest(const struct boxes *table)
 }
 
 /*
- * Divides 'width' among the columns in proportion to their contents. To correct for rounding, the
- * last columns are widened or the first columns are narrowed.
+ * Divides 'width' among the table's columns in proportion to the width of their text. If rounding
+ * leaves the total too small, widens the last columns. If it leaves the total too large, narrows
+ * the first columns.
  */
 static void distribute_width(const struct box *box, size_t width, long *widths)
 {
@@ -199,8 +200,8 @@ static void draw_box(const struct box *box, size_t width, struct bytes *out)
 }
 
 /*
- * Transposes a box that has a header and a single row, so that each column becomes a row with a
- * name and a value.
+ * Transposes a table section that has a header and one data row. Each column becomes a row that
+ * contains a name and a value.
  */
 static void transpose(struct boxes *table, struct box *box)
 {

@@ -1,4 +1,4 @@
-/* Formats usage errors as the AWS CLI does. These functions are callbacks of struct cli_style. */
+/* Declares the struct cli_style callbacks that format usage errors as the AWS CLI does. */
 #ifndef LOCALHSM_CLI_STYLE_AWS_USAGE_H
 #define LOCALHSM_CLI_STYLE_AWS_USAGE_H
 

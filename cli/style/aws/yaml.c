@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Recursion is bounded by the nesting limits of the JSON parser and the output schemas. */
+/* The recursion below is safe, because the JSON parser and the output schemas limit nesting. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 #define WIDTH 80
@@ -130,8 +130,8 @@ static void new_line(struct yaml *yaml, size_t indent)
 }
 
 /*
- * Returns true if the line should be folded at the character at 'at'. Only the first of several
- * consecutive spaces qualifies, so that no space is lost.
+ * Returns true if a long line should be broken at the position 'at'. In a run of spaces, a break is
+ * allowed only at the first space, so that no spaces are lost.
  */
 static bool breaks_at(const struct yaml *yaml, const char *text, const char *at, bool folds)
 {
@@ -140,8 +140,8 @@ static bool breaks_at(const struct yaml *yaml, const char *text, const char *at,
 }
 
 /*
- * Writes the contents of an unquoted or single-quoted string. In these styles, YAML represents a
- * newline as an empty line.
+ * Writes the contents of an unquoted or single-quoted YAML string. In such strings, a newline must
+ * be written as an empty line.
  */
 static void put_plain(
     struct yaml *yaml, const char *text, enum quotes quotes, size_t indent, bool folds)

@@ -22,8 +22,8 @@ static void append_escaped(struct bytes *out, const char *text)
 }
 
 /*
- * Formats an error as 'Error: "text"', which is how AWS's cloudhsm-cli reports a failure to start a
- * command.
+ * Formats an error as 'Error: "text"'. AWS's cloudhsm-cli uses this format for errors that occur
+ * before the command runs.
  */
 static int append_start_error(const struct program *program UNUSED, const char *path UNUSED,
     const struct error *error, struct bytes *message)

@@ -58,8 +58,8 @@ static int take_short(struct parser *parser, char *word, size_t at)
 static int take_word(struct parser *parser, char *word, size_t at)
 {
 	/*
-	 * If the line names a group but no command, skip the options that belong to the group's
-	 * commands.
+	 * If the user named a command group without a subcommand, skip any options that are valid
+	 * for its subcommands.
 	 */
 	if (!parser->parsed->args.command && at < parser->resolution.end)
 		return 0;

@@ -1,6 +1,6 @@
 /*
- * Writes the man page sections for key_mgmt_util and similar tools, which describe all their
- * commands on one page.
+ * Writes the man page sections for key_mgmt_util and similar tools. Each of these tools has a
+ * single man page for all its commands.
  */
 #include "cli/style/lines/private.h"
 

@@ -1,6 +1,6 @@
 /*
- * Declares the internal functions that implement cli/lines.h, the style of key_mgmt_util and
- * similar tools.
+ * Declares the internal functions that parse arguments and print help for key_mgmt_util and similar
+ * tools (see cli/lines.h).
  */
 #ifndef LOCALHSM_CLI_STYLE_LINES_PRIVATE_H
 #define LOCALHSM_CLI_STYLE_LINES_PRIVATE_H
@@ -10,8 +10,8 @@
 #include "cli/style/style.h"
 
 /*
- * Expands 'word' to the full name of a subcommand of 'path'. The result may point into 'child'.
- * Returns 'word' itself if it doesn't identify a subcommand.
+ * Expands an abbreviated command name. Returns the full name of the subcommand of 'path' that
+ * 'word' matches, or 'word' itself if there is no match. The result may point into 'child'.
  */
 const char *lines_command_word(
     const struct program *program, const char *path, const char *word, struct table_child *child);

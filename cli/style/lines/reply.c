@@ -17,8 +17,8 @@
 #define BLANKS " \t\r"
 
 /*
- * The warning can be disabled, because the compiler checks the format string at each call to
- * reply_print().
+ * It is safe to disable -Wformat-nonliteral here, because the compiler checks the format string at
+ * each call to reply_print().
  */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
@@ -42,9 +42,9 @@ static char *without_layout(const char *format)
 }
 
 /*
- * Appends 'text' with its control characters escaped, except for the newlines and tabs that came
- * from the format string. 'flat' is the same text with spaces in place of those characters, so
- * comparing the two strings finds them.
+ * Appends 'text' and escapes its control characters, except for newlines and tabs that came from
+ * the format string. 'flat' is a copy of 'text' in which only those newlines and tabs are replaced
+ * by spaces.
  */
 static void append_escaped(const char *text, const char *flat, struct bytes *out)
 {
@@ -131,8 +131,8 @@ int reply_ask(struct reply *reply, const char *question, bool hidden, struct sec
 	int rc;
 
 	/*
-	 * The line editor doesn't support newlines or tabs in a prompt, so print everything through
-	 * the last one as ordinary output.
+	 * The line editor can't display newlines or tabs in a prompt. Print the question as
+	 * ordinary output through its last newline or tab, and use the rest as the prompt.
 	 */
 	while (lead > 0 && !strchr(LAYOUT, question[lead - 1]))
 		lead--;
@@ -176,7 +176,8 @@ int reply_choose(
 		secret_done(&line);
 		if (is_over) {
 			/*
-			 * The first choice continues the command, so any other choice cancels it.
+			 * The first response in the list means "yes". Any other response cancels
+			 * the command.
 			 */
 			reply->shell->is_declined = rc == 0 && *choice > 0;
 			return rc;

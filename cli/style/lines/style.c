@@ -1,6 +1,6 @@
 /*
- * Starts key_mgmt_util and similar tools. Their arguments either start an interactive session, or
- * contain one or two commands to run.
+ * Handles the command line of key_mgmt_util and similar tools. The command line either starts an
+ * interactive session, or contains one or two commands to run.
  */
 #include "cli/style/lines/private.h"
 
@@ -27,8 +27,8 @@ static bool take_single(const struct line_style *style, struct words *words)
 }
 
 /*
- * Returns a copy of the program whose only command is the one that starts an interactive session.
- * The copy is used to parse the program's startup arguments.
+ * Returns a copy of 'program' for parsing its startup options. The copy has only one command, which
+ * starts the interactive session.
  */
 static struct program startup_program(const struct program *program)
 {
@@ -40,8 +40,8 @@ static struct program startup_program(const struct program *program)
 }
 
 /*
- * Runs two commands from one command line. Both are parsed before the first runs, so that a typo in
- * the second doesn't waste a login attempt.
+ * Runs two commands from one command line, such as loginHSM and listUsers. Both are parsed first,
+ * so that a typo in the second command is reported before a login is attempted.
  */
 static int run_two(struct shell *shell, const struct words *all, size_t n_first)
 {
@@ -106,8 +106,8 @@ static int find_option(
 }
 
 /*
- * Returns true if 'word' can be the option's value. A secret can be any string, but other values
- * can't be the name of an option.
+ * Returns true if 'word' can be the option's value. A secret option accepts any string. Other
+ * options accept any string that isn't itself an option name.
  */
 static bool is_value(
     const struct parser *parser, const struct option_spec *option, const char *word)

@@ -26,8 +26,8 @@ static void append_no_command(
 }
 
 /*
- * The unknown command isn't quoted, because it may be a password that a script meant for an earlier
- * command's prompt.
+ * The message doesn't include the unknown command, because it could be a password that a script
+ * sent in response to an expected prompt.
  */
 static void append_unknown_command(const struct parsed *parsed UNUSED, struct bytes *out)
 {

@@ -1,4 +1,7 @@
-/* Chooses the hint for a failed command, and contains the hints that need only its arguments. */
+/*
+ * Chooses the hint to show for a failed command. Hints that depend only on the command's arguments
+ * are also defined here.
+ */
 #include "commands/cloudhsm-cli/advice/advice.h"
 
 #include "base/error.h"
@@ -192,8 +195,8 @@ void advise(const struct command_context *context, const struct args *args, stru
 	if (err->code == ERR_FILE_READ)
 		advise_value_as_path(args, err);
 	/*
-	 * Keep an existing hint, because it is more specific. The exception is a filter that
-	 * matches no key or several keys, where we can add the filter's text.
+	 * If the error already has a specific hint, keep it. The exception is a key filter that
+	 * didn't match exactly one key, because that hint is improved by quoting the filter.
 	 */
 	if (err->hint[0] != '\0' && err->code != ERR_KEY_NOT_SINGLE)
 		return;

@@ -2,9 +2,10 @@
  * This module generates hints that name the key or file that caused an error, and say how to fix
  * the problem.
  *
- * The error messages imitate AWS, and many of them don't say which key or file is at fault. After a
- * command fails, this module examines its arguments and the keys that they select, and replaces the
- * general hint. It never changes anything, and reads only what the user could see with 'key list'.
+ * The error messages imitate those of AWS, which often don't say which key or file is at fault.
+ * After a command fails, this module examines the command's arguments and keys, and replaces the
+ * generic hint with a specific one. It never modifies a key, and reads only what the user could see
+ * with 'key list'.
  */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_ADVICE_ADVICE_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_ADVICE_ADVICE_H
@@ -57,7 +58,10 @@ bool named_key_find(struct connection *connection, const struct args *args, cons
 void advise_about_keys(struct connection *connection, const struct args *args, struct error *err);
 /* Adds a hint that identifies the option whose value isn't valid base64. */
 void advise_base64(const struct args *args, struct error *err);
-/* Adds a hint to ERR_FILE_READ if base64 text was passed to --data-path or --signature-path. */
+/*
+ * Adds a hint to a file read error if the user passed base64 text instead of a path to --data-path
+ * or --signature-path.
+ */
 void advise_value_as_path(const struct args *args, struct error *err);
 
 #endif

@@ -26,15 +26,18 @@
 
 /* Binary input that the user passed either as a base64 argument or in a file. */
 struct input {
-	/* The option name, "data" or "signature". The name of the file option adds "-path". */
+	/*
+	 * The name of the base64 option, such as "data". The matching file option is "data-path".
+	 */
 	const char *option;
 	const char *path; /* The file's path, or NULL if the input was passed in base64. */
 	const char *noun; /* How hints refer to the input: "wrapped key" or "signature". */
 	const struct bytes *data;
-	const char *typed; /* The value of the base64 option, or NULL. */
+	/* The base64 text that the user passed, or NULL if the input is a file. */
+	const char *typed;
 };
 
-/* Returns a phrase that can start a sentence, such as "The file key.bin". */
+/* Describes the input for use at the start of a hint, as in "The file key.bin". */
 static struct phrase subject_of(const struct input *input)
 {
 	struct phrase subject = {""};
@@ -202,7 +205,10 @@ void advise_value_as_path(const struct args *args, struct error *err)
 	for (size_t i = 0; i < ARRAY_LENGTH(options); i++) {
 		const char *path = args_text_by_name(args, options[i][0]);
 
-		/* A file path can also be valid base64, but a path rarely contains '+' or '='. */
+		/*
+		 * Many file paths are also valid base64, so require a '+' or '=', which paths
+		 * rarely contain.
+		 */
 		if (path && strlen(path) >= ENCODED_LENGTH_MIN && strpbrk(path, "+=") &&
 		    is_base64(path) && !file_exists(path))
 			error_advise(err,
@@ -226,8 +232,8 @@ static void advise_unwrapping(const struct args *args, const struct input *input
 				 ? " and the same --iv, --aad, and --tag-length-bits"
 				 : " and the same --aad and --tag-length-bits";
 	/*
-	 * Except with GCM, a wrapped key's length is a multiple of the block size. Use that to
-	 * detect a stray newline at the end.
+	 * Detect a stray newline after the wrapped key. For every mechanism except GCM, a valid
+	 * wrapped key is a multiple of 8 bytes long.
 	 */
 	if (!strstr(mechanism, "gcm") && len % AES_WRAP_BLOCK != 0 &&
 	    length_without_newline(input->data) % AES_WRAP_BLOCK == 0)

@@ -90,7 +90,7 @@ static void visit_all_keys(struct connection *connection,
 	visit_keys(connection, &every_key, UINT32_MAX, visit, context);
 }
 
-/* Hints for a filter that matches no key or several keys. */
+/* The following code generates hints for a filter that matches no keys, or more than one key. */
 
 struct label_search {
 	const char *typed;
@@ -193,7 +193,7 @@ static void advise_selection(
 	key_filter_done(&filter);
 }
 
-/* Hints for a key of the wrong type. */
+/* The following code generates hints for a command that was given the wrong type of key. */
 
 struct pair_search {
 	const struct key_view *key;
@@ -270,7 +270,7 @@ static void advise_type(struct connection *connection, const struct args *args,
 	bytes_done(&fix);
 }
 
-/* Hints for a key whose attributes don't allow the operation. */
+/* The following code generates hints for a key whose attributes don't allow the operation. */
 
 static void advise_attribute(const struct connection *connection, const struct named_key *key,
     enum key_attribute attribute, struct error *err)
@@ -319,7 +319,7 @@ static void advise_change(const struct args *args, const struct named_key *key, 
 	    name, key->name, reason ? reason : "this HSM type doesn't allow it");
 }
 
-/* Explains an error that is about the key that the command exports, changes or deletes. */
+/* Adds a hint when a command fails to export, modify, or delete a key. */
 static void advise_target(const struct connection *connection, const struct args *args,
     const struct named_key *key, struct error *err)
 {

@@ -10,7 +10,7 @@ struct reply;
 #define ANCHOR_FIELDS 3
 extern const struct reply_node anchor_fields[ANCHOR_FIELDS];
 /*
- * Adds a trust anchor to the output as the field 'name'. Pass NULL as the name of an array element.
+ * Adds a trust anchor to the JSON output as the field 'name'. Inside an array, 'name' must be NULL.
  */
 void reply_anchor(struct reply *reply, const char *name, const struct mtls_anchor *anchor);
 

@@ -13,8 +13,8 @@ struct args;
 struct error;
 
 /*
- * The offset of each mechanism-specific option from the first such option. A mechanism uses only
- * the options that it needs: ed25519 uses none, and rsa-pkcs-pss uses all four.
+ * The order of the options that are specific to a signature mechanism. Each mechanism uses only the
+ * options that it needs. For example, ed25519 uses none, and rsa-pkcs-pss uses all four.
  */
 enum sign_own_option {
 	SIGN_OWN_DATA_TYPE,
@@ -25,15 +25,15 @@ enum sign_own_option {
 
 #define DATA_TYPE_CHOICES 2
 /*
- * The values of --data-type. The second value in each array selects SIGN_DATA_DIGEST or
- * SIGN_DATA_EXTERNAL_MU, respectively.
+ * The values of --data-type. 'digest_choices' contains "raw" and "digest", and 'mu_choices'
+ * contains "raw" and "external-mu".
  */
 extern const struct option_choice digest_choices[DATA_TYPE_CHOICES], mu_choices[DATA_TYPE_CHOICES];
 extern const struct option_choice shake256_choice;
 
 /*
- * Defines the --data-type option. 'text' is its help, and 'default_value' is its default, or NULL
- * if the option is required.
+ * Defines the --data-type option with the help text 'text'. Pass NULL for 'default_value' if the
+ * option is required.
  */
 #define DATA_TYPE_OPTION(values, text, option_flags, default_value)                                \
 	{                                                                                          \

@@ -12,8 +12,8 @@ struct args;
 struct error;
 
 /*
- * Mechanisms in one family have the same options. The GCM and OAEP families each add two options,
- * and the plain family adds none.
+ * Groups the key wrapping mechanisms by the options that they take. GCM and OAEP mechanisms each
+ * take two extra options. All other mechanisms are FAMILY_PLAIN, and take none.
  */
 enum mechanism_family { FAMILY_PLAIN, FAMILY_GCM, FAMILY_OAEP };
 
@@ -22,8 +22,8 @@ enum mechanism_family mechanism_family(enum wrap_mechanism mechanism);
 unsigned mechanism_own_options(enum wrap_mechanism mechanism);
 
 /*
- * The offset of each mechanism-specific option from the first such option. GCM and OAEP use the
- * same two offsets.
+ * The order of the options that are specific to a wrapping mechanism. GCM options and OAEP options
+ * are both numbered from 0, because no mechanism has both.
  */
 enum own_option {
 	OWN_AAD,
@@ -62,7 +62,8 @@ enum own_option {
 
 /* The parsed values of a mechanism's options. Free them with mechanism_values_done(). */
 struct mechanism_values {
-	struct wrap_parameters parameters; /* Contains a pointer to the data in 'aad'. */
+	/* The wrapping parameters, which point into the 'aad' buffer below. */
+	struct wrap_parameters parameters;
 	struct bytes aad;
 };
 #define MECHANISM_VALUES_INIT                                                                      \

@@ -17,13 +17,10 @@ extern const struct reply_node listed_key_fields[KEY_FIELDS];
 
 #define KEY_NODE(field) OBJECT_NODE(field, key_fields)
 
-/*
- * Schemas for complete responses that contain a key, a key and a message, only a message, or a key
- * pair.
- */
+/* The JSON schemas for the complete output of the key commands. */
 extern const struct reply_node key_reply, key_message_reply, message_reply, key_pair_reply;
 
-/* Adds a key to the output as the field 'name'. Pass NULL as the name of an array element. */
+/* Adds a key to the JSON output as the field 'name'. Inside an array, 'name' must be NULL. */
 void reply_key(struct reply *reply, const char *name, const struct key_view *key);
 /* Adds only the key's reference and label to the output. */
 void reply_key_short(struct reply *reply, const char *name, const struct key_view *key);

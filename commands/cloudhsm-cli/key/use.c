@@ -5,7 +5,10 @@
 
 #include "base/text.h"
 
-/* The first row that matches is used, so the rows for AES wrapping keys come last. */
+/*
+ * Commands are matched by prefix, and the first match wins. The general "key wrap" and "key unwrap"
+ * rows must therefore come after the RSA rows.
+ */
 static const struct key_requirement requirements[] = {
     {"crypto sign ecdsa", "key-filter", KEY_EC, KEY_CLASS_PRIVATE, false, ATTR_SIGN,
 	"an EC private key"},

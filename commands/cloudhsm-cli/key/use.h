@@ -1,7 +1,7 @@
 /*
- * Describes the type of key that each command requires for its filter options. Completion uses this
- * information to offer suitable keys, and hints use it to explain errors. The rules themselves are
- * enforced by the simulated HSM.
+ * Describes the type of key that each command requires. This information is used only to offer
+ * suitable keys in tab completion, and to explain errors. The simulated HSM enforces the
+ * requirements.
  */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_USE_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_USE_H
@@ -21,8 +21,8 @@ struct key_requirement {
 };
 
 /*
- * Returns the requirements for the key that a command's filter option selects, or NULL if the
- * option isn't limited to one type of key.
+ * Returns the type of key that the command 'path' requires for its filter option 'option'. Returns
+ * NULL if the option isn't limited to one type of key.
  */
 const struct key_requirement *key_requirement_of(const char *path, const char *option);
 /* Returns true if the key has the required type and curve, regardless of its class. */

@@ -11,7 +11,10 @@ struct connection;
 struct quorum_approval;
 struct secret;
 
-/* Defines the first options of both commands. 'user_text' is the help for --username. */
+/*
+ * Defines the options that 'user create' and 'user change-password' share. 'user_text' is the help
+ * text for --username.
+ */
 #define USER_PASSWORD_OPTIONS(user_text)                                                           \
 	[USER_CLUSTER_ID] = CLUSTER_ID_OPTION, [USER_USERNAME] = USERNAME_OPTION(user_text),       \
 	[USER_ROLE] = ROLE_OPTION, [USER_PASSWORD] = NEW_PASSWORD_OPTION,                          \

@@ -11,7 +11,7 @@ extern const struct reply_node user_reply;
 
 void user_reply_fill(struct reply *reply, const char *username, enum user_role role);
 
-/* These declarations define and write a user's JSON object as 'user list' prints it. */
+/* The JSON schema for one user in the output of 'user list', and the function that writes it. */
 #define USER_VIEW_FIELDS 6
 extern const struct reply_node user_view_fields[USER_VIEW_FIELDS];
 void user_view_reply(struct reply *reply, const char *name, const struct user_view *user);
