@@ -35,8 +35,8 @@ static const struct row rows[] = {
 	CAUSES(ERR_KEY_AVAILABILITY, ERR_TOO_FEW_HSMS, ERR_ANSWER_LOST, ERR_HSM_REFUSED)},
 
     /*
-     * The numbers of the remaining codes are unconfirmed. Of their messages, only
-     * RET_MXN_AUTH_FAILED is confirmed.
+     * We don't know which numbers AWS uses for the following errors, so these numbers are
+     * placeholders. The messages are also unconfirmed, except for RET_MXN_AUTH_FAILED.
      */
     {{0xe0, HSM_ERROR, "RET_MXN_AUTH_FAILED"},
 	CAUSES(ERR_QUORUM_REQUIRED, ERR_QUORUM_FAILED, ERR_QUORUM_SIGNATURE, ERR_QUORUM_TOO_FEW,
@@ -56,8 +56,8 @@ static const struct row rows[] = {
 };
 
 /*
- * Returns true if an HSM would report this error. The range covers the user, key, cryptography, and
- * quorum errors in errors.def, except those about local files.
+ * Returns true if this error would come from an HSM rather than from the client. HSM errors form
+ * one range in errors.def, but that range also contains three errors about local files.
  */
 static bool is_hsm_error(int rc)
 {

@@ -26,11 +26,12 @@ extern const struct option_choice sdk3_certificates[SDK3_CERTIFICATES];
 MUST_CHECK int sdk3_save_certificate(
     struct connection *connection, int choice, const char *path, struct error *err);
 
-/*
- * In sdk3_services, each entry's 'value' is a quorum service number, and its 'help' is the service
- * name. The services for crypto officers come first.
- */
+/* The number of quorum services for crypto officers, and the total number of quorum services. */
 enum { SDK3_CO_SERVICES = 2, SDK3_SERVICES = 4 };
+/*
+ * The number ('value') and name ('help') of each quorum service. The services for crypto officers
+ * come first.
+ */
 extern const struct option_choice sdk3_services[SDK3_SERVICES];
 /* Returns the quorum service for an index into sdk3_services. */
 enum quorum_service sdk3_service(int choice);

@@ -11,8 +11,8 @@
 #include <stdio.h>
 
 /*
- * Byte counts for the total size that getAttribute reports. Each attribute adds HEAD_SIZE, and a
- * label or ID always counts as TEXT_SIZE.
+ * These constants are used to compute the total size that getAttribute prints. Each attribute has a
+ * header of HEAD_SIZE bytes. A label or ID counts as TEXT_SIZE bytes, regardless of its length.
  */
 #define HEAD_SIZE 8
 #define TEXT_SIZE 144
@@ -51,8 +51,9 @@ static struct key_number number_of(const struct bytes *bytes)
 }
 
 /*
- * Appends an attribute's value. Returns its size in bytes, or 0 if the key doesn't have it.
- * Booleans, classes, and key types are printed as 'scalar_size' bytes.
+ * Appends the value of a key's attribute to 'out'. Returns the size of the value in bytes, or 0 if
+ * the key doesn't have the attribute. 'scalar_size' is the size to use for Booleans, key classes,
+ * and key types.
  */
 static size_t put_value(
     struct bytes *out, const struct key_view *key, enum key_attribute attribute, int scalar_size)

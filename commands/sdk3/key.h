@@ -11,7 +11,8 @@
 #include "localhsm/sdk3-numbers.h"
 
 /*
- * Appends the output of listAttributes. Includes only the attributes that have all bits in 'flags'.
+ * Appends the output of listAttributes to 'out'. Pass 0 in 'flags' to list all attributes, or
+ * SDK3_LISTED_BY_KMU to list only those that key_mgmt_util shows.
  */
 void sdk3_attributes_list(unsigned flags, struct bytes *out);
 
@@ -19,14 +20,18 @@ struct sdk3_attribute_total {
 	size_t count, size;
 };
 /*
- * Appends an attribute's name and value on separate lines. If 'number' is SDK3_ATTRIBUTE_ALL,
- * appends all attributes. Stores their count and size in 'total' unless it is NULL. Returns
- * ERR_ATTRIBUTE_ABSENT if the key doesn't have the attribute.
+ * Appends the name and value of a key's attribute to 'out', on separate lines. If 'number' is
+ * SDK3_ATTRIBUTE_ALL, appends all attributes. If 'total' is not NULL, it receives the number of
+ * attributes and their total size. Returns ERR_ATTRIBUTE_ABSENT if the key doesn't have the
+ * requested attribute.
  */
 MUST_CHECK int sdk3_attribute_print(enum sdk3_dialect dialect, const struct key_view *key,
     uint64_t number, struct bytes *out, struct sdk3_attribute_total *total, struct error *err);
 
-/* Appends the key's owner, shared users, and quorum value in the format of getKeyInfo. */
+/*
+ * Appends the output of getKeyInfo to 'out'. The output shows the key's owner, the users that the
+ * key is shared with, and the number of required quorum approvals.
+ */
 MUST_CHECK int sdk3_key_info(struct connection *connection, const struct key_view *key,
     struct bytes *out, struct error *err);
 

@@ -37,11 +37,12 @@ void sdk3_init(struct sdk3_app *app, const char *name);
 void sdk3_done(struct sdk3_app *app);
 
 /*
- * Opens app->host.client unless it is already open. Returns the same errors as host_open_sdk3().
+ * Loads the configuration and opens the client (app->host.client), unless it is already open.
+ * Returns the same errors as host_open_sdk3().
  *
- * If 'file' is NULL, reads cloudhsm_client.cfg, which describes one cluster. Otherwise, 'file' is a
- * cloudhsm_mgmt_util.cfg. Each server in that file becomes a separate cluster in host.config, with
- * one address and its own CA file.
+ * If 'file' is NULL, the configuration is read from cloudhsm_client.cfg, which describes one
+ * cluster. Otherwise, 'file' is the path of a cloudhsm_mgmt_util.cfg file, which lists individual
+ * HSMs. Each of those HSMs is loaded as a separate cluster with its own CA file.
  */
 MUST_CHECK int sdk3_open(struct command_context *context, const char *file, struct error *err);
 
@@ -69,7 +70,10 @@ const struct sdk3_code *sdk3_code_of(int rc);
  * Returns true for the generic "invalid input" code, which doesn't identify the cause of the error.
  */
 bool sdk3_code_is_generic(const struct sdk3_code *code);
-/* Returns true if it is unconfirmed that AWS uses this number for the same errors as localhsm. */
+/*
+ * Returns true if localhsm's use of this return code is an assumption that hasn't been confirmed on
+ * AWS.
+ */
 bool sdk3_code_is_guessed(const struct sdk3_code *code);
 /* Looks up a return code by number. Returns NULL if the number is unknown. */
 const struct sdk3_code *sdk3_code_numbered(uint64_t number);

@@ -1,4 +1,7 @@
-/* This file prevents OpenSSL from using an EC key reference as a private key. See ec-guard.h. */
+/*
+ * An EC reference PEM file stores an HSM key's ID in place of the private scalar. This file
+ * prevents OpenSSL from using that ID as if it were the private key. See ec-guard.h.
+ */
 #define OPENSSL_SUPPRESS_DEPRECATED /* OpenSSL 3 deprecates the EC_KEY functions. */
 
 #include "libraries/openssl/ec-guard.h"
@@ -14,8 +17,9 @@ static int (*compute_key_unguarded)(
     unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key);
 
 /*
- * Returns true if the key's public point matches its private scalar. Returns false if the file had
- * no public point, because OpenSSL then computes the point from the scalar.
+ * Returns true if the key's public point matches its private scalar. If the key was loaded from a
+ * file without a public point, returns false. In that case, OpenSSL computed the point from the
+ * scalar, so a match would prove nothing.
  */
 static bool has_matching_public_key(const EC_KEY *key)
 {
@@ -27,8 +31,9 @@ static bool has_matching_public_key(const EC_KEY *key)
 	if (!public_point || (EC_KEY_get_enc_flags(key) & EC_PKEY_NO_PUBKEY))
 		return false;
 	/*
-	 * Check that d*G - Q is the point at infinity. For a small scalar d, OpenSSL computes this
-	 * sum of two products faster than d*G alone.
+	 * Check that the public point Q equals d*G, where d is the private scalar. We test whether
+	 * d*G - Q is the point at infinity, because for a small d, OpenSSL computes that faster
+	 * than d*G alone.
 	 */
 	negated = EC_POINT_dup(public_point, group);
 	difference = EC_POINT_new(group);
@@ -42,8 +47,9 @@ static bool has_matching_public_key(const EC_KEY *key)
 }
 
 /*
- * A small private scalar isn't enough to identify a reference, because test vectors use real keys
- * with small scalars. So we also check that the public point doesn't match the scalar.
+ * A key that refers to an HSM key stores a 64-bit ID as its private scalar. Some real keys, such as
+ * test vectors, also have small scalars. So we also check that the public point doesn't match the
+ * scalar.
  */
 bool ec_is_reference(const EC_KEY *key, uint64_t *number)
 {

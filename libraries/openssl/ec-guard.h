@@ -18,10 +18,14 @@
 #include <stdint.h>
 
 /*
- * Installs the guard for all EC keys that are loaded afterward. Returns false if memory runs out.
+ * Replaces OpenSSL's default EC method with one that refuses to use an HSM key's ID as a private
+ * key. This affects only keys that are loaded afterward. Returns false if memory runs out.
  */
 MUST_CHECK bool ec_guard_install(void);
-/* Returns true if the key refers to a key in the HSM, and stores the key reference in *number. */
+/*
+ * Returns true if 'key' is a reference to a key in the HSM rather than a real private key. If so,
+ * stores the HSM key's ID in *number.
+ */
 bool ec_is_reference(const EC_KEY *key, uint64_t *number);
 /*
  * Signs a hash with the HSM key that 'number' refers to. On failure, returns NULL and adds the
@@ -40,8 +44,9 @@ EC_KEY_METHOD *ec_method_with(ecdsa_sign_fn *replacement, ecdsa_sign_fn **replac
 typedef int ecdsa_sign_der_fn(int type, const unsigned char *hash, int len, unsigned char *der,
     unsigned *der_len, const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key);
 /*
- * Routes ECDSA_sign() calls to 'replacement' before the guard checks them, and stores the previous
- * function in *replaced. The guard must already be installed.
+ * Redirects ECDSA_sign() calls to 'replacement', and stores the previous signing function in
+ * *replaced. Call ec_guard_install() first. 'replacement' receives all keys, including references
+ * to HSM keys.
  */
 void ec_guard_intercept(ecdsa_sign_der_fn *replacement, ecdsa_sign_der_fn **replaced);
 

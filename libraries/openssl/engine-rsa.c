@@ -63,8 +63,9 @@ static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key
 }
 
 /*
- * In strict mode, rejects raw RSA decryption unless it is for TLS. OpenSSL requests raw RSA for
- * both TLS and OAEP, so we have to inspect the decrypted block to tell them apart.
+ * Checks the result of a raw RSA decryption. In strict mode, the engine allows raw decryption only
+ * for TLS key exchange. OpenSSL also requests raw decryption for OAEP, so we inspect the block's
+ * padding to tell the two cases apart.
  */
 static int check_raw_block(const unsigned char *block, size_t len, struct error *err)
 {

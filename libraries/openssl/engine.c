@@ -1,6 +1,6 @@
 /*
  * This file implements the OpenSSL dynamic engine "cloudhsm". Like AWS's engine, it doesn't support
- * loading keys by name.
+ * ENGINE_load_private_key().
  */
 #include "libraries/openssl/engine.h"
 
@@ -20,8 +20,9 @@ unsigned long v_check(unsigned long version);
 int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *functions);
 
 /*
- * Explains why a key bypassed the engine. If the engine fails to start, OpenSSL continues without
- * it and may discard the error, so we first check whether an HSM is reachable.
+ * Sets an error that explains why OpenSSL tried to use an HSM key without this engine. One possible
+ * cause is that the engine failed to start, which OpenSSL may silently ignore. So we first check
+ * whether an HSM is reachable.
  */
 static int explain_bypass(struct error *err)
 {
@@ -50,8 +51,9 @@ static int failure_index;
 static void prepare(void)
 {
 	/*
-	 * Creating an ENGINE initializes the global lock that RSA_set_method() needs. The lock
-	 * wouldn't exist if a different copy of OpenSSL had loaded this library.
+	 * RSA_set_method() needs OpenSSL's global engine lock. If the application has its own copy
+	 * of OpenSSL, our copy hasn't created that lock yet. Create and free an ENGINE to
+	 * initialize the lock.
 	 */
 	ENGINE_free(ENGINE_new());
 	rsa_method = engine_rsa_method();
@@ -73,8 +75,9 @@ static int destroy(ENGINE *engine)
 }
 
 /*
- * Checks that an HSM is reachable, and saves any error for initialize(). The check can't run in
- * initialize(), because OpenSSL then holds a lock that certificate verification also needs.
+ * Checks that an HSM is reachable, and saves any error for initialize() to report. The check can't
+ * run in initialize(), because OpenSSL holds a lock during that call. Verifying the HSM's
+ * certificate needs the same lock, and would deadlock.
  */
 static bool probe(ENGINE *engine)
 {
@@ -95,8 +98,8 @@ EXPORTED unsigned long v_check(unsigned long version)
 }
 
 /*
- * Prints an error to standard error. This is used if the application has its own copy of OpenSSL,
- * because an engine can't access that copy's error queue.
+ * Prints an error to standard error. This function is used if the application has its own copy of
+ * OpenSSL, because the engine then can't add errors to the application's error queue.
  */
 PRINTF_LIKE(1, 2) static void print_error(const char *format, ...)
 {
@@ -121,8 +124,8 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 		CRYPTO_set_mem_functions(functions->mem_fns.malloc_fn,
 		    functions->mem_fns.realloc_fn, functions->mem_fns.free_fn);
 	/*
-	 * Install the guard before the steps that may fail. Without a working engine, only the
-	 * guard prevents OpenSSL from signing with a key reference.
+	 * Call ec_guard_install() before the steps that might fail. Even if the engine doesn't
+	 * start, OpenSSL must not sign with an HSM key's ID as if it were the private key.
 	 */
 	if (!hsm_start(is_foreign ? print_error : NULL) || !ec_guard_install() ||
 	    (id && strcmp(id, ENGINE_ID) != 0))
@@ -133,8 +136,9 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 	    !ENGINE_set_EC(engine, ec_method))
 		return 0;
 	/*
-	 * The guard doesn't protect an application's own copy of OpenSSL. In that case, the engine
-	 * must always start, and connection errors are reported for each request instead.
+	 * If the application has its own copy of OpenSSL, start the engine even if no HSM is
+	 * reachable, and report connection errors for each request. Without the engine, the
+	 * application's OpenSSL would sign with an HSM key's ID as if it were the private key.
 	 */
 	return is_foreign || (ENGINE_set_init_function(engine, initialize) &&
 				 ENGINE_set_destroy_function(engine, destroy) && probe(engine));

@@ -26,7 +26,10 @@
 
 static struct application application;
 static bool is_started;
-/* True if the database existed at startup and we haven't yet reported that it is missing. */
+/*
+ * True if an error should be printed when localhsm's database disappears. This flag is set at
+ * startup if the database exists, and is cleared after the error is printed.
+ */
 static bool should_report_missing_estate;
 static int error_library;
 static report_fn *_Atomic report_to_application;
@@ -119,8 +122,9 @@ int hsm_probe(struct error *err)
 	if (rc == 0 && !application.is_usable) {
 		rc = explain_open(application_open(&application, err), err);
 		/*
-		 * Close the database again, so that forked workers don't inherit it. After a
-		 * failure, skip this step, because the log is still needed.
+		 * Close the database, so that forked worker processes don't inherit the connection.
+		 * Closing the database also closes the log, so skip this step if there is an error
+		 * to log.
 		 */
 		if (rc == 0)
 			application_reset(&application);
@@ -387,8 +391,9 @@ static void advise(struct error *err)
 }
 
 /*
- * Records a failure for 'localhsm run' and the command history. Call this function through run(),
- * because writing the history needs our OpenSSL context and a large stack.
+ * Reports a failure to 'localhsm run', and records it in localhsm's command history. Don't call
+ * this function directly. Pass it to run(), which provides the OpenSSL context and the large stack
+ * that it needs.
  */
 static int report_failure(void *failure, struct error *err UNUSED)
 {
@@ -421,8 +426,9 @@ int hsm_result(int rc, struct error *err)
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
 	    joint, err->hint);
 	/*
-	 * If the database directory was deleted, the log is gone too. Print the error once to
-	 * standard error, because servers such as HAProxy don't show OpenSSL's errors.
+	 * If localhsm's data directory was deleted, there is no log to write to. Print the error to
+	 * standard error instead, but only once. The OpenSSL error queue isn't enough, because
+	 * servers such as HAProxy don't display it.
 	 */
 	if (should_report_missing_estate && !application.is_usable && !application.host.log) {
 		(void)fprintf(stderr, "%s: %s%s%s\n", front_end.name, err->text, joint, err->hint);

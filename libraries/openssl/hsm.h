@@ -20,14 +20,15 @@
  * instance.
  */
 struct front_end {
-	const char *name;    /* The name that OpenSSL shows in listings and error messages. */
-	const char *program; /* Selects the configuration file. See config.h. */
+	const char *name; /* The name that OpenSSL shows in listings and error messages. */
+	/* The name that determines which configuration file is loaded. See config.h. */
+	const char *program;
 	const char *log_name;
 	enum key_curve curves[3]; /* The curves that the library supports for ECDSA. */
 	bool refuses_hsm1;
 	/*
-	 * Sets the error to report when OpenSSL tries to sign with a key reference without calling
-	 * this library.
+	 * Called when OpenSSL tries to sign with an HSM key in software, bypassing this library.
+	 * Sets 'err' to an explanation for the user.
 	 */
 	int (*explain_bypass)(struct error *err);
 };
@@ -44,12 +45,18 @@ MUST_CHECK bool hsm_start(report_fn *report);
 MUST_CHECK int hsm_probe(struct error *err);
 
 struct request {
-	/* The operation to perform. hsm_request() fills in the key handle. */
+	/*
+	 * The key and the operation to perform with it. The caller doesn't need to set the key
+	 * handle, because hsm_request() looks it up.
+	 */
 	struct key_wanted wanted;
 	struct cipher_parameters cipher;
 	const unsigned char *data;
 	size_t len;
-	/* An optional callback that can reject the result. It may call leniency_check(). */
+	/*
+	 * An optional callback that inspects the HSM's output. If it returns an error, the request
+	 * fails.
+	 */
 	int (*check)(const unsigned char *result, size_t len, struct error *err);
 };
 /*

@@ -1,9 +1,10 @@
 /*
- * This file logs in with the CLOUDHSM_PIN environment variable.
+ * This file logs in to the HSM with the credentials in the CLOUDHSM_PIN environment variable.
  *
- * A few failed logins lock a user out, and a server with many workers would quickly reach that
- * limit. So a process and its children log in one at a time, and record a rejected PIN in shared
- * memory so that none of them retries it.
+ * The HSM locks a user out after a few failed logins. A server with a wrong PIN and many worker
+ * processes would quickly reach that limit. To prevent that, a process and its children log in one
+ * at a time. If the PIN is rejected, they record that in shared memory and don't try the same PIN
+ * again.
  */
 #include "libraries/openssl/login.h"
 

@@ -1,7 +1,8 @@
 /*
  * This file decodes the key reference files that 'cloudhsm-cli key generate-file' writes. Their
- * formats are described in src/crypto/keyfile/reference.c. For any other input, a decoder succeeds
- * without a result, so that OpenSSL tries the next decoder. See provider-decoder(7).
+ * formats are described in src/crypto/keyfile/reference.c. If the input is not a key reference
+ * file, our decoders return success without producing a key, so that OpenSSL tries the next
+ * decoder. See provider-decoder(7).
  */
 #include "libraries/openssl/provider.h"
 
@@ -81,8 +82,9 @@ static bool read_number(const unsigned char **at, const unsigned char *end, uint
 }
 
 /*
- * Decodes a key reference from a DER SEQUENCE. Returns NULL for any other input. Every private key
- * format starts with a version number, which distinguishes it from a certificate.
+ * Decodes a DER-encoded reference to an HSM key. Returns NULL for any other input, such as a
+ * certificate. Unlike a certificate, every private key format is a SEQUENCE that starts with an
+ * integer version number.
  */
 static struct provided_key *read_key(enum kind kind, const unsigned char *der, long len)
 {

@@ -1,7 +1,7 @@
 /*
- * This file implements the provider's ECDH key exchange, only in order to reject HSM keys.
- * Otherwise, the default provider would use the key reference as the private scalar and compute a
- * wrong secret. See provider-keyexch(7).
+ * This file implements ECDH key exchange for the provider. Its only purpose is to reject HSM keys.
+ * Without it, OpenSSL's default provider would use the HSM key's ID as the private scalar and
+ * compute a wrong secret. See provider-keyexch(7).
  */
 #include "libraries/openssl/provider.h"
 

@@ -89,8 +89,8 @@ static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *num
 static int record_public_key(struct provided_key *key, const OSSL_PARAM *params)
 {
 	/*
-	 * For EC keys, request the encoded public key, which is uncompressed regardless of the
-	 * point format in the file.
+	 * For EC keys, use OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY. It always returns the uncompressed
+	 * point, even if the key file contains a compressed point.
 	 */
 	const char *name =
 	    key->kind == KIND_EC ? OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY : OSSL_PKEY_PARAM_PUB_KEY;
@@ -115,8 +115,8 @@ static int record_public_key(struct provided_key *key, const OSSL_PARAM *params)
 }
 
 /*
- * Imports a key. If another provider decoded a reference PEM file, this is where we detect that the
- * key is in the HSM.
+ * Imports a key into this provider. The key might come from a reference PEM file that another
+ * provider decoded, so we check whether it refers to a key in the HSM.
  */
 static int import_key(void *data, int selection, const OSSL_PARAM *params)
 {
@@ -155,8 +155,8 @@ struct provided_key *provided_key_from(
 }
 
 /*
- * Exporting the private part of an HSM key fails without raising an error. The failure makes
- * OpenSSL use this provider for the key instead of another one.
+ * Exports a key to another provider. A request for the private part of an HSM key fails silently.
+ * OpenSSL then falls back to this provider for operations with that key.
  */
 static int export_key(void *data, int selection, OSSL_CALLBACK *callback, void *context)
 {

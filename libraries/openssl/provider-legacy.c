@@ -1,9 +1,9 @@
 /*
  * This file handles legacy EC_KEY objects that are wrapped in an EVP_PKEY.
  *
- * OpenSSL passes such a key to a provider only if the key uses the built-in EC method, but
- * ec-guard.c has replaced that method. To compensate, we intercept the signing call, and sign in
- * the HSM if OpenSSL would otherwise have chosen this provider.
+ * OpenSSL passes such a key to a provider only if the key uses the built-in EC method. Because
+ * ec-guard.c replaces that method, these keys never reach our provider. So we intercept the signing
+ * call instead, and sign in the HSM if our provider is OpenSSL's preferred provider for ECDSA.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED /* OpenSSL 3 deprecates the EC_KEY functions. */
 
@@ -30,8 +30,9 @@ static bool is_preferred_provider(void)
 }
 
 /*
- * Signs in the HSM only if the call came through the EVP API, which passes the hash function in
- * 'type'. The default provider and most direct callers pass 0.
+ * Intercepts ECDSA_sign(), and signs in the HSM only for calls from the EVP API. We recognize those
+ * calls because they pass the hash function's NID in 'type'. OpenSSL's default provider and most
+ * direct callers pass 0.
  */
 static int sign(int type, const unsigned char *hash, int len, unsigned char *der, unsigned *der_len,
     const BIGNUM *inverse, const BIGNUM *r, EC_KEY *key)

@@ -1,6 +1,6 @@
 /*
- * This file converts an operation's OpenSSL parameters, which the default provider stores, into a
- * request to the HSM.
+ * This file builds the HSM request for a signing or decryption operation. It reads the operation's
+ * parameters, such as the padding mode, from OpenSSL's default provider.
  */
 #include "libraries/openssl/provider.h"
 

@@ -282,8 +282,9 @@ static const OSSL_DISPATCH shared[] = {
 };
 
 /*
- * Defines the dispatch table for one key type. The application's property query isn't passed to the
- * default provider, because the query applies to the application's own library context.
+ * Defines the signature dispatch table for one key type. We don't pass the application's property
+ * query to the default provider, because the query is meant for the application's library context
+ * and not for ours.
  */
 #define FUNCTIONS_OF(kind, ...)                                                                    \
 	static void *new_##kind(void *provider UNUSED, const char *query UNUSED)                   \

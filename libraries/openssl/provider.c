@@ -78,8 +78,8 @@ static const OSSL_ALGORITHM *find_in_software(int operation, const char *name)
 }
 
 /*
- * Appends each of our functions that the default provider also implements to a dispatch table.
- * Returns the new end of the table.
+ * Appends the functions in 'ours' to a dispatch table. Skips any function that OpenSSL's default
+ * provider ('wrapped') doesn't implement. Returns the new end of the table.
  */
 static OSSL_DISPATCH *append_functions(
     OSSL_DISPATCH *end, const OSSL_DISPATCH *ours, const OSSL_DISPATCH *wrapped)
@@ -179,8 +179,8 @@ static int get_params(void *provider UNUSED, OSSL_PARAM *params)
 }
 
 /*
- * Forwards the default provider's capabilities. libssl ignores a TLS group or signature scheme
- * unless the provider that manages its keys advertises it.
+ * Reports the default provider's capabilities as our own. libssl uses a TLS group or signature
+ * scheme only if the provider of the corresponding key type advertises it.
  */
 static int get_capabilities(
     void *provider UNUSED, const char *capability, OSSL_CALLBACK *callback, void *context)
@@ -196,8 +196,9 @@ static OSSL_FUNC_core_new_error_fn *_Atomic new_error;
 static OSSL_FUNC_core_vset_error_fn *_Atomic set_error;
 
 /*
- * Adds an error to the application's OpenSSL error queue. The reason code includes a library
- * number, so OpenSSL doesn't need our provider handle, which may have been freed.
+ * Adds an error to the application's OpenSSL error queue. We pass NULL for the provider handle,
+ * because the handle may have been freed. OpenSSL doesn't need the handle if the reason code
+ * includes a library number.
  */
 static void raise_in_application(const char *format, ...)
 {
@@ -210,9 +211,9 @@ static void raise_in_application(const char *format, ...)
 }
 
 /*
- * Returns a function for reporting errors if a different copy of OpenSSL loaded us, or NULL
- * otherwise. We detect a different copy by checking which shared object contains the dispatch table
- * 'in'.
+ * Checks whether the application uses a different copy of OpenSSL than this library does. If so,
+ * returns a function that reports errors to the application's copy. Otherwise, returns NULL. We
+ * identify the application's copy by the shared object that contains the dispatch table 'in'.
  */
 static report_fn *choose_report(const OSSL_DISPATCH *in)
 {
@@ -232,14 +233,17 @@ static report_fn *choose_report(const OSSL_DISPATCH *in)
 
 static void tear_down(void *provider)
 {
-	/* If the application has its own copy of OpenSSL, our copy may already have shut down. */
+	/*
+	 * If the application has its own copy of OpenSSL, the copy that we link with may already
+	 * have shut down. In that case, it isn't safe to free the context.
+	 */
 	if (!set_error || !crypto_context_is_gone())
 		OSSL_LIB_CTX_free(provider);
 }
 
 /*
- * The provider's entry point. The provider context is an OSSL_LIB_CTX, which the decoders need to
- * read from OpenSSL's core BIOs.
+ * The provider's entry point. We use an OSSL_LIB_CTX as the provider context, because the decoders
+ * need one in order to read from OpenSSL's core BIOs.
  */
 EXPORTED int OSSL_provider_init(const OSSL_CORE_HANDLE *handle, const OSSL_DISPATCH *in,
     const OSSL_DISPATCH **out, void **provctx)

@@ -37,8 +37,8 @@ extern const char *const kind_names[KINDS];
 #define FUNCTIONS_MAX 64
 
 /*
- * OpenSSL's default provider, loaded into our private library context. Each table is indexed by key
- * type and function ID.
+ * OpenSSL's default provider, which we load into a private library context to perform software
+ * operations. The arrays contain its functions, indexed by key type and function ID.
  */
 struct software {
 	OSSL_LIB_CTX *library;
@@ -63,15 +63,19 @@ extern struct software software;
 		OSSL_FUNC_##NAME, (void (*)(void))(function)                                       \
 	}
 /*
- * Defines a dispatch table entry that uses the default provider's function directly. This works
- * only for functions that don't receive one of our wrapper objects.
+ * Defines a dispatch table entry that points directly to the default provider's function. Don't use
+ * this macro for a function that receives one of our own key or operation structures, because the
+ * default provider can't interpret them.
  */
 #define UNWRAPPED(NAME)                                                                            \
 	{                                                                                          \
 		OSSL_FUNC_##NAME, NULL                                                             \
 	}
 
-/* Use this macro with EACH_KIND to list a file's dispatch tables, one for each key type. */
+/*
+ * Expands to the name of the dispatch table for one key type. EACH_KIND(TABLE_OF) lists the tables
+ * for all key types.
+ */
 #define TABLE_OF(kind, ...) functions_##kind,
 
 /*
@@ -99,9 +103,10 @@ struct provided_key {
 	size_t signature_max;
 };
 /*
- * Creates an object for the HSM key whose public key is in 'source'. If 'number' is NULL, the key
- * reference is read from the private part of 'source', as in a reference PEM file. Returns NULL on
- * failure, or if 'source' is an ordinary software key.
+ * Creates a provider key object that refers to a key in the HSM. 'source' supplies the public key,
+ * and *number is the HSM key's ID. If 'number' is NULL, the ID is read from the private part of
+ * 'source', where reference PEM files store it. Returns NULL on failure, or if 'source' is an
+ * ordinary software key.
  */
 struct provided_key *provided_key_from(
     enum kind kind, const EVP_PKEY *source, const uint64_t *number);
@@ -115,8 +120,9 @@ struct decoded {
 };
 
 /*
- * The state of a signature, cipher, or key generation operation. The default provider's context in
- * 'software' validates and stores the operation's parameters.
+ * The state of a signature, cipher, or key generation operation. 'software' is the corresponding
+ * context of OpenSSL's default provider, which validates and stores the operation's parameters for
+ * us.
  */
 struct operation {
 	enum kind kind;
@@ -133,8 +139,9 @@ struct operation {
 	struct bytes message;
 };
 /*
- * These two functions take ownership of 'wrapped', the default provider's context. They return NULL
- * if 'wrapped' is NULL or memory runs out.
+ * These two functions create or copy an operation. They take ownership of 'wrapped', which is an
+ * operation context of OpenSSL's default provider. They return NULL if 'wrapped' is NULL or memory
+ * runs out.
  */
 struct operation *operation_new(enum kind kind, void *wrapped, void (*free_software)(void *));
 struct operation *operation_copy(const struct operation *operation, void *wrapped);
@@ -142,8 +149,8 @@ void operation_free(void *data);
 /* Returns the default provider's context, or NULL if 'operation' is NULL. */
 void *operation_software(const struct operation *operation);
 /*
- * Restarts the operation with 'key', and returns the default provider's version of that key. If
- * 'key' is NULL, the operation keeps its previous key, and NULL is returned.
+ * Resets the operation and sets its key. Returns the underlying key object of OpenSSL's default
+ * provider. If 'key' is NULL, keeps the previous key and returns NULL.
  */
 void *operation_begin(struct operation *operation, const struct provided_key *key);
 

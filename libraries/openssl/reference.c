@@ -19,8 +19,8 @@
 #include <string.h>
 
 /*
- * A cache of recent key lookups, protected by the application's mutex. Each entry is valid until
- * the database changes.
+ * A cache of recent HSM key lookups. Each entry is valid until localhsm's database changes. The
+ * mutex in struct application protects the cache.
  */
 static struct lookup {
 	struct reference reference;
@@ -39,8 +39,8 @@ bool reference_read(const BIGNUM *private_number, uint64_t *number)
 bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number)
 {
 	/*
-	 * The placeholder for the prime is 0 in a reference PEM file, and 2 in a Java key store
-	 * file.
+	 * A real RSA prime is odd. A reference PEM file stores 0 in place of the prime, and a Java
+	 * key store file stores 2.
 	 */
 	return (!prime || !BN_is_odd(prime)) && reference_read(private_exponent, number);
 }
@@ -81,8 +81,8 @@ static int read_spki(
 }
 
 /*
- * Returns true if the key's attributes include its public key. For other key types, the public key
- * must be read from the end of the SubjectPublicKeyInfo.
+ * Returns true if the public key is available as a separate attribute (the modulus or the EC
+ * point). For other key types, it must be extracted from the end of the SubjectPublicKeyInfo.
  */
 static bool view_has_public_key(const struct key_view *key)
 {
@@ -228,8 +228,8 @@ int reference_find(struct application *application, const struct reference *refe
 	int rc = 0;
 
 	/*
-	 * Refresh a copy of the cache entry, because another thread may reuse the entry while this
-	 * thread waits for the key to become available.
+	 * The cache entry is stale, so look the key up again. Work on a copy, because the lookup
+	 * may release the mutex, and another thread could then reuse the entry.
 	 */
 	if (!revision_equal(&lookup->revision, &application->revision)) {
 		struct lookup fresh = *lookup;

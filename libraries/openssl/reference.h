@@ -32,11 +32,12 @@ struct reference {
  */
 bool reference_read(const BIGNUM *private_number, uint64_t *number);
 /*
- * Like reference_read(), but for an RSA key. The key is a reference only if its first prime is
- * missing or is an even placeholder value.
+ * Returns true if an RSA key is a reference to a key in the HSM, and stores the HSM key's ID in
+ * *number. In a reference, the private exponent contains the ID, and the first prime is missing or
+ * even.
  */
 bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number);
-/* Stores the length and digest of the public key in 'reference'. */
+/* Computes the digest of a public key. Stores the digest and the key's length in 'reference'. */
 MUST_CHECK int reference_set_public(
     struct reference *reference, const void *public_key, size_t len, struct error *err);
 MUST_CHECK int reference_set_modulus(

@@ -10,7 +10,10 @@
 #define KIND(type, is_public) (1U << (2 * (type) + (is_public)))
 #define BOTH(type) (KIND(type, false) | KIND(type, true))
 
-/* Bit masks for sets of key types and classes. Only ALL includes the DSA keys of Client SDK 3. */
+/*
+ * Each bit mask represents a set of key types and classes. DSA keys, which only Client SDK 3 can
+ * create, are included only in the mask ALL.
+ */
 enum {
 	EC_PRIV = KIND(KEY_EC, false),
 	EC_PUB = KIND(KEY_EC, true),
@@ -31,8 +34,8 @@ enum {
 	UNWRAPPING = EC_PRIV | RSA_PRIV | CIPHER,
 	ALL = KIND(KEY_TYPES, false) - 1,
 	/*
-	 * These two values are not masks. They mean that no template may set the attribute, and
-	 * they select the error code.
+	 * Use these two values instead of a mask if no template may set the attribute. They cause
+	 * CKR_ATTRIBUTE_READ_ONLY and CKR_ATTRIBUTE_TYPE_INVALID, respectively.
 	 */
 	READ_ONLY,
 	TYPE_INVALID,
@@ -93,13 +96,16 @@ static const struct rule rules[] = {
     {CKA_VERIFY_RECOVER, FORM_FALSE, RSA_PUB, {0}},
     {CKA_TRUSTED, FORM_FLAG, VERIFYING, {WRAPPING | ML_PUB, WRAPPING, 0, 0}},
     {CKA_WRAP_WITH_TRUSTED, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, 0, 0}},
-    /* These two attributes contain nested templates, so template-read.c returns their values. */
+    /*
+     * The values of these two attributes are nested templates. They are read by template-read.c
+     * instead of this file.
+     */
     {CKA_WRAP_TEMPLATE, FORM_SECRET, WRAPPING, {WRAPPING, WRAPPING, 0, 0}},
     {CKA_UNWRAP_TEMPLATE, FORM_SECRET, UNWRAPPING, {UNWRAPPING, UNWRAPPING, 0, 0}},
     {CKA_SENSITIVE, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, ALL, ALL}},
     /*
-     * AWS's documentation doesn't allow CKA_EXTRACTABLE in a public key's template, but programs
-     * that run on AWS set it there.
+     * We allow CKA_EXTRACTABLE in a public key's template. AWS's documentation doesn't allow it,
+     * but programs that are known to work on AWS set it.
      */
     {CKA_EXTRACTABLE, FORM_FLAG, ALL, {ALL, ALL & ~ML, ALL, ALL}},
     {CKA_NEVER_EXTRACTABLE, FORM_FLAG, SIGNING | ML_PUB, {NEVER}},
@@ -108,7 +114,10 @@ static const struct rule rules[] = {
     {CKA_MODULUS_BITS, FORM_MODULUS_BITS, RSA_PUB, {RSA_PUB, 0, 0, 0}},
     {CKA_PUBLIC_EXPONENT, FORM_PUBLIC_EXPONENT, RSA, {RSA_PUB, RSA, 0, 0}},
     {CKA_EC_PARAMS, FORM_CURVE, EC, {EC_PUB, EC, 0, 0}},
-    /* Programs also read CKA_EC_POINT from private keys, although AWS doesn't document that. */
+    /*
+     * We allow reading CKA_EC_POINT from a private key. AWS doesn't document this, but existing
+     * programs rely on it.
+     */
     {CKA_EC_POINT, FORM_POINT, EC, {0, EC_PUB, 0, 0}},
     {CKA_VALUE_LEN, FORM_LENGTH, AES | GENERIC, {AES | GENERIC, 0, TYPE_INVALID, SECRET}},
     {CKA_VALUE, FORM_SECRET, EC_PRIV | SECRET, {0, EC_PRIV | SECRET, 0, 0}},
@@ -259,8 +268,8 @@ bool attribute_is_readable(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
 }
 
 /*
- * Returns a hint if the attribute belongs to the other key of the pair, or an empty string
- * otherwise. Confusing the public and private keys is a common mistake.
+ * Returns a hint for the common mistake of using a private key's attribute on a public key, or vice
+ * versa. Returns an empty string if the hint doesn't apply.
  */
 static const char *other_key_hint(unsigned keys, enum key_type type, enum key_class class)
 {
@@ -314,8 +323,8 @@ struct result attribute_check_allowed(
 		    attribute_name(type).text, verbs[origin], key_kind_name(key_type, class).text,
 		    other_key_hint(rule->allowed[origin], key_type, class));
 	/*
-	 * pkcs11-tool requests encryption even for generic secrets. Outside strict mode, we accept
-	 * the attribute, although such a key can never encrypt.
+	 * A generic secret key can't encrypt or decrypt, but pkcs11-tool sets these attributes
+	 * anyway. Accept them, except in strict mode.
 	 */
 	if (key_type == KEY_GENERIC_SECRET && (type == CKA_ENCRYPT || type == CKA_DECRYPT))
 		return refuse_if_strict(LENIENCY_PKCS11_SECRET_ENCRYPTS, CKR_TEMPLATE_INCONSISTENT);

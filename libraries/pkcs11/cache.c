@@ -1,6 +1,7 @@
 /*
- * This file keeps keys open between operations. The cache is cleared whenever the database changes
- * (see application_enter()), so that the HSM checks again whether each key may be used.
+ * This file caches loaded keys, so that they can be reused by later operations. The cache is
+ * cleared whenever localhsm's database changes (see application_enter()), because the change might
+ * affect whether a key can be used.
  */
 #include "libraries/pkcs11/module.h"
 
@@ -43,8 +44,8 @@ static struct result refuse_use(const struct operation *operation, const struct 
 }
 
 /*
- * Returns true if only an HSM could detect this error. The library detects a missing login or an
- * unknown handle without contacting an HSM.
+ * Returns true if this error can be detected only by contacting an HSM. The library can detect
+ * other errors locally, such as a missing login or an unknown handle.
  */
 static bool is_detected_by_hsm(
     const struct session *session, const struct operation *operation, enum error_code cause)
@@ -76,9 +77,9 @@ struct result cache_open_key(const struct session *session, struct operation *op
 }
 
 /*
- * Returns true if PKCS #11 doesn't allow this error's return code in the middle of an operation.
- * Functions such as C_Encrypt can't return errors about the key, and only signing and decryption
- * can report a missing login.
+ * Returns true if PKCS #11 defines no return code for this error once an operation has started. For
+ * example, C_Encrypt can't report an invalid key. Only the signing and decryption functions can
+ * report that no user is logged in.
  */
 static bool has_no_return_code(enum key_purpose purpose, enum error_code cause)
 {
@@ -110,8 +111,9 @@ struct result cache_recheck_key(const struct session *session, struct operation 
 	if (operation->deferred)
 		return cache_refuse_deferred(operation);
 	/*
-	 * There is nothing to check if the operation has no open key, as when hashing, or if the
-	 * cache hasn't been cleared since the key was opened.
+	 * Skip the check if the operation doesn't use a key, as when hashing. Also skip it if the
+	 * key cache hasn't been cleared since the key was loaded, because the key can't have
+	 * changed.
 	 */
 	if ((!operation->use && !operation->cipher) ||
 	    operation->cache_generation == module.cache_generation)

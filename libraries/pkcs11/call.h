@@ -11,7 +11,7 @@
 
 enum call_kind {
 	CALL_EXCLUSIVE,    /* The call initializes or finalizes the library. */
-	CALL_LOCAL,        /* The call doesn't depend on changes to the database. */
+	CALL_LOCAL,        /* The call doesn't need the current state of the clusters. */
 	CALL_REQUEST,      /* The call needs the current state of the clusters. */
 	CALL_CONTINUATION, /* The call continues an operation that is already active. */
 };
@@ -22,8 +22,8 @@ enum call_kind {
  */
 struct result call_enter(enum call_kind kind);
 /*
- * Takes the locks for a function that also works before C_Initialize. Returns true if the library
- * is initialized.
+ * Takes the library's locks, and returns true if the library is initialized. Use this instead of
+ * call_enter() in functions that can be called before C_Initialize.
  */
 bool call_lock(enum call_kind kind);
 /*
@@ -34,8 +34,8 @@ CK_RV call_leave(const char *name, void *before, struct result result);
 /* Releases the locks and restores the OpenSSL context, without logging a result. */
 void call_unlock(void *before);
 /*
- * Counts the current call as a request to an HSM, so that injected faults such as throttling apply
- * to it. If the request fails and 'operation' is not NULL, the operation is terminated.
+ * Simulates sending the current call to an HSM, so that injected failures such as throttling affect
+ * it. On failure, also terminates 'operation' unless it is NULL.
  */
 struct result call_request(const struct session *session, struct operation *operation);
 
@@ -49,8 +49,9 @@ struct result call_request(const struct session *session, struct operation *oper
 #define WITH_SESSION(handle, expression) IN_SESSION(handle, CALL_REQUEST, expression)
 #define WITH_OPERATION(handle, expression) IN_SESSION(handle, CALL_CONTINUATION, expression)
 /*
- * These macros work like WITH_SESSION and WITH_OPERATION, but also count the call as a request to
- * an HSM. WITH_DATA doesn't count a call that only queries the output length.
+ * These macros work like WITH_SESSION and WITH_OPERATION, but also simulate an HSM request, which
+ * can fail because of throttling, for example. WITH_DATA skips the request if the call only queries
+ * the output length.
  */
 #define WITH_REQUEST(handle, expression)                                                           \
 	WITH_SESSION(handle, is_ok(result = call_request(s, NULL)) ? (expression) : result)

@@ -9,14 +9,17 @@
 #include "libraries/pkcs11/module.h"
 #include "libraries/pkcs11/template.h"
 
-/* A certificate's object ID is its reference plus this offset. All key IDs are lower. */
+/*
+ * This offset is added to a certificate's number to form its object ID. Key IDs are always lower,
+ * so the two ranges don't overlap.
+ */
 #define FIRST_CERTIFICATE (UINT64_C(1) << 32)
 
 /* Returns true if certificate storage is enabled for the session's slot. */
 bool certificate_store_is_enabled(const struct session *session);
 /*
- * Counts a call against the cluster's rate limit for certificates. Call this function once for each
- * PKCS #11 call that reads certificates. The functions that write certificates call it themselves.
+ * Counts one request toward the cluster's rate limit for certificate operations. Call this function
+ * once in each PKCS #11 function that reads certificates. Writes are counted automatically.
  */
 struct result certificate_store_count_call(
     const struct session *session, enum certificate_call call);

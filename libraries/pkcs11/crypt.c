@@ -137,8 +137,8 @@ static void write_iv(const struct operation *operation)
 }
 
 /*
- * Encrypts or decrypts a whole message with the mutex released, so that other threads can run. The
- * caller must have checked that the output buffer is large enough.
+ * Encrypts or decrypts a whole message. Releases the library's mutex during the computation, so
+ * that other threads can run. The caller must have checked that the output buffer is large enough.
  */
 static struct result crypt_unlocked(struct operation *operation, enum key_purpose purpose,
     const void *data, size_t len, unsigned char *out, CK_ULONG *out_len)

@@ -130,9 +130,9 @@ static struct result derive(struct session *session, const CK_MECHANISM *mechani
 }
 
 /*
- * In strict mode, rejects a template that sets CKA_EXTRACTABLE to false for ECDH with CKD_NULL.
- * This error has been observed on AWS only with CKD_NULL. It takes precedence over the error for a
- * missing key length.
+ * In strict mode, rejects an attempt to derive a non-extractable key with ECDH and CKD_NULL. AWS
+ * has been seen to reject this only with CKD_NULL, so other KDFs are not checked. This check must
+ * come before the check for a missing key length.
  */
 static struct result check_extractable(
     const CK_MECHANISM *mechanism, const struct template *template)

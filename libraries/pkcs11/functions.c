@@ -72,8 +72,8 @@ EXPORTED_CALL C_Initialize(void *args)
 static struct result finalize(bool is_initialized, const void *reserved)
 {
 	/*
-	 * Language bindings call C_Finalize once for each wrapper object and ignore the result, so
-	 * a redundant call isn't logged as an error.
+	 * Some language bindings call C_Finalize several times and ignore the result, so don't log
+	 * a repeated call as an error.
 	 */
 	if (!is_initialized)
 		return refuse_harmless(

@@ -16,19 +16,26 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* The top two bits are 01 in a masked handle, and 00 in a plain object ID. */
+/*
+ * In strict mode, a handle is an object ID XORed with a random mask. The top two bits of such a
+ * handle are 01, which distinguishes it from a plain object ID (00).
+ */
 #define MARK_SHIFT 62
 #define MARK (UINT64_C(1) << MARK_SHIFT)
 
 struct entry {
-	struct hash_link link; /* The hash value is the handle itself. */
+	struct hash_link link; /* Link in the hash table, whose key is the handle. */
 	size_t slot;
 	/*
-	 * True if the library issued this handle. False if the application supplied an object ID
-	 * from another source, which is accepted outside strict mode.
+	 * True if the library returned this handle to the application. False if the application
+	 * obtained the value elsewhere, for example by saving it from an earlier run. Strict mode
+	 * rejects such handles.
 	 */
 	bool is_issued;
-	/* The value of module.cache_generation when the handle was last accepted. */
+	/*
+	 * The value of module.cache_generation when this handle was last validated. A handle that
+	 * the library didn't issue is validated again when that value changes.
+	 */
 	uint64_t cache_generation;
 };
 
@@ -36,7 +43,8 @@ static struct table {
 	struct hash_table entries;
 	uint64_t mask;
 	bool is_strict;
-	struct revision revision; /* The database revision at which 'is_strict' was read. */
+	/* The database revision when 'is_strict' was last read, used to detect changes. */
+	struct revision revision;
 } table;
 
 static struct entry *find(size_t slot, CK_OBJECT_HANDLE handle)
@@ -131,7 +139,10 @@ struct result handle_resolve(const struct session *session, CK_OBJECT_HANDLE *ha
 	}
 	if (entry && (entry->is_issued || entry->cache_generation == module.cache_generation))
 		return RESULT_OK;
-	/* If the object doesn't exist, let the caller report that error, even in strict mode. */
+	/*
+	 * If the object doesn't exist, skip the strict mode check. The caller will report the
+	 * missing object, which is the more useful error.
+	 */
 	if (!object_exists(session, *handle, code == CKR_OBJECT_HANDLE_INVALID))
 		return RESULT_OK;
 	result = refuse_if_strict(LENIENCY_PKCS11_STORED_HANDLE, code);

@@ -2,8 +2,8 @@
  * This header declares the functions that convert between object handles and object IDs.
  *
  * The application sees handles, which are valid in one process from C_Initialize to C_Finalize. The
- * rest of the library uses persistent object IDs. A key's ID is its key reference, and
- * certificate-store.h defines the IDs of certificates.
+ * rest of the library uses persistent object IDs. For a key, the ID is the 'key-reference' value
+ * that cloudhsm-cli displays. For certificate IDs, see certificate-store.h.
  */
 #ifndef LOCALHSM_LIBRARIES_PKCS11_HANDLE_H
 #define LOCALHSM_LIBRARIES_PKCS11_HANDLE_H

@@ -1,7 +1,7 @@
 /*
- * This file parses the CK_PRF_DATA_PARAM array of the counter KDF. The array can describe a fixed
- * layout, a custom layout with AWS's constants, or a custom layout with the constants of PKCS #11
- * 3.0.
+ * This file parses the CK_PRF_DATA_PARAM array, which describes the input to the SP 800-108 counter
+ * KDF. The input has either a fixed layout or a custom layout. A custom layout can use either AWS's
+ * field type constants or those of PKCS #11 3.0.
  */
 #include "libraries/pkcs11/kdf-fields.h"
 
@@ -18,7 +18,10 @@ struct numbering {
 	CK_PRF_DATA_TYPE length, bytes;
 };
 static const struct numbering aws_numbering = {CK_SP800_108_DKM_LENGTH, CK_SP800_108_BYTE_ARRAY};
-/* The field types of PKCS #11 3.0. Earlier versions of localhsm's header also used these values. */
+/*
+ * The values of the KDF field type constants in PKCS #11 3.0. Applications that were built with
+ * older localhsm headers also use these values.
+ */
 static const struct numbering standard_numbering = {3, 4};
 
 static struct bytes *current_buffer(struct kdf_input *input)
@@ -114,9 +117,9 @@ static const CK_PRF_DATA_PARAM *find_field(
 }
 
 /*
- * Detects whether the application uses AWS's field types or those of PKCS #11 3.0. Only AWS uses
- * type 2, and only the standard uses type 4. If neither type is present, we check whether a field
- * of type 3 contains a valid length structure.
+ * Detects whether the application uses AWS's KDF field type constants or those of PKCS #11 3.0.
+ * Only AWS uses type 2, and only PKCS #11 3.0 uses type 4. Both use type 3, but only in PKCS #11
+ * 3.0 does that field contain a length structure.
  */
 static const struct numbering *numbering_of(const CK_PRF_DATA_PARAM *list, CK_ULONG count)
 {
@@ -161,8 +164,9 @@ static struct result read_custom_layout(
 }
 
 /*
- * Parses the older, fixed layout, in which the KDF input is always counter || label || 0x00 ||
- * context || length.
+ * Parses KDF parameters that use the fixed layout. In this layout, the KDF input is always:
+ *
+ *     counter || label || 0x00 || context || length
  */
 static struct result read_fixed_layout(
     const CK_PRF_DATA_PARAM *list, CK_ULONG count, struct kdf_input *input)

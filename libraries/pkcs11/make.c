@@ -182,7 +182,10 @@ static struct result generate_pair(struct session *session, enum key_type type,
 	rc = key_generate(connection, &spec, &private_template->engine, &private_view,
 	    &public_template->engine, &public_view, &err);
 	result = make_finish_key(session, public_template, rc, &public_view, &err, public_key);
-	/* For EC keys, a policy error means that the cluster's mode doesn't allow the curve. */
+	/*
+	 * For an EC key, ERR_POLICY means that the curve isn't allowed in the cluster's mode (FIPS
+	 * or non-FIPS).
+	 */
 	if (rc == ERR_POLICY && type == KEY_EC)
 		return with_code(result, CKR_ATTRIBUTE_VALUE_INVALID);
 	if (rc != 0)

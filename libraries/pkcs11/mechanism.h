@@ -43,20 +43,21 @@ struct mechanism {
 /* Returns the table entry for a mechanism, or NULL if C_GetMechanismList doesn't list it. */
 const struct mechanism *mechanism_listed(CK_MECHANISM_TYPE type);
 /*
- * Returns the table entry for a mechanism, or NULL if it supports none of the operations in 'uses'.
+ * Looks up a mechanism that supports at least one of the operations in 'uses'. Returns NULL if
+ * 'type' is not such a mechanism.
  */
 const struct mechanism *mechanism_find(CK_MECHANISM_TYPE type, unsigned uses);
 const struct mechanism *mechanism_at(size_t index); /* Returns NULL if 'index' is out of range. */
 
 /*
- * Logs that a mechanism is not supported, and returns CKR_MECHANISM_INVALID. 'use' is the operation
- * to name in the message, or 0 for none.
+ * Logs that a mechanism is not supported, and returns CKR_MECHANISM_INVALID. If 'use' is not 0, the
+ * message also names the attempted operation, such as signing.
  */
 struct result mechanism_refuse(CK_MECHANISM_TYPE type, unsigned use);
 
 /*
- * The following functions are in parameter.c. They convert a mechanism's parameters to our internal
- * structures, and return CKR_MECHANISM_PARAM_INVALID if the parameters are invalid.
+ * The following functions, defined in parameter.c, parse the parameters of a mechanism. They return
+ * CKR_MECHANISM_PARAM_INVALID if the parameters are invalid.
  */
 
 /*
@@ -75,9 +76,13 @@ struct cipher_request {
 	struct cipher_parameters parameters;
 	/* The application's buffer that receives the IV that the HSM generates for GCM, or NULL. */
 	unsigned char *iv;
-	/* An error to postpone until the application passes the data, or RESULT_OK. */
+	/*
+	 * An error in the parameters that is not reported until C_Encrypt is called, or RESULT_OK
+	 * if there is none.
+	 */
 	struct result refusal;
-	size_t overhead; /* Number of bytes that encryption adds to a maximum-length message. */
+	/* Maximum number of bytes that encryption adds to a message, such as padding or a tag. */
+	size_t overhead;
 };
 struct result parameter_cipher(const struct mechanism *mechanism, const CK_MECHANISM *given,
     bool encrypts, struct cipher_request *request);

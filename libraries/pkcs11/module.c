@@ -21,9 +21,9 @@ static void on_refresh(void)
 }
 
 /*
- * Drops all sessions when the connections close, as if the token had been removed. Their session
- * keys aren't destroyed, because those keys belong to the parent process or to a database that has
- * been replaced.
+ * Discards all sessions when the cluster connections close, as if the token had been removed. This
+ * happens after fork(), or when localhsm's database is replaced. Session keys are not destroyed,
+ * because they belong to the parent process or to the old database.
  */
 static void on_close(void)
 {

@@ -37,22 +37,33 @@ struct mechanism;
 /* The state of a cryptographic operation. A session can have one active operation of each type. */
 struct operation {
 	const struct mechanism *mechanism; /* NULL if the operation is not active. */
-	struct key_wanted wanted;  /* Identifies the key and the purpose for which it is opened. */
-	uint64_t cache_generation; /* The cache generation when the key was opened. */
-	struct key_use *use;       /* The open key, for signing or verification. */
-	struct cipher *cipher;     /* The cipher state, for encryption, decryption, or a MAC. */
-	struct digest *digest;     /* The running hash of the message. */
-	bool has_updates;          /* True after the first call to an Update function. */
+	struct key_wanted wanted;          /* Identifies the key and what it will be used for. */
+	/*
+	 * The value of module.cache_generation when the key was loaded. If that value changes, the
+	 * key must be checked again.
+	 */
+	uint64_t cache_generation;
+	struct key_use *use;   /* The loaded key, for signing or verification. */
+	struct cipher *cipher; /* The cipher state, for encryption, decryption, or a MAC. */
+	struct digest *digest; /* The running hash of the message. */
+	bool has_updates;      /* True after the first call to an Update function. */
 	/* The application's buffer for the IV that the HSM generates, or NULL. */
 	unsigned char *iv;
-	/* An error to return when the application passes the data, or RESULT_OK. */
+	/*
+	 * An error that the Init function detected but postponed, or RESULT_OK. It is returned by
+	 * the first call that passes data, such as C_Encrypt.
+	 */
 	struct result refusal;
 	/* The saved message for the postponed error in 'refusal', or NULL. */
 	struct error *refusal_cause;
-	struct error *deferred; /* The postponed error from opening the key, or NULL. */
 	/*
-	 * Number of bytes that encryption added to the ciphertext. These bytes don't count toward
-	 * the mechanism's length limit.
+	 * If key validation failed in the Init function but the error was postponed, the error is
+	 * saved here. Otherwise, this is NULL.
+	 */
+	struct error *deferred;
+	/*
+	 * For decryption, the size of the padding, IV, and tag in the ciphertext. These bytes don't
+	 * count toward the mechanism's input length limit.
 	 */
 	size_t overhead;
 	size_t total_len; /* Total length of the data from all Update calls so far. */
@@ -61,8 +72,8 @@ struct operation {
 struct session {
 	bool is_open, is_rw;
 	/*
-	 * Incremented each time this array element is reused, so that a closed session's handle
-	 * doesn't match the new session.
+	 * A counter that is part of the session handle. It is incremented each time this structure
+	 * is reused, so that a stale handle doesn't match the new session.
 	 */
 	uint16_t generation;
 	size_t slot;
@@ -98,14 +109,14 @@ struct module {
 	bool is_open;
 	bool logs_all; /* True if successful calls are also logged. */
 	struct session sessions[SESSIONS_MAX];
-	size_t first_free;            /* Every session with a lower index is open. */
+	size_t first_free;            /* Index at which to start searching for an unused session. */
 	struct hash_table open;       /* The open sessions, indexed by slot. */
 	struct hash_table owned_keys; /* The session keys of all sessions, indexed by object ID. */
 	/*
-	 * When the database is reopened, for example after a snapshot is loaded, all sessions and
-	 * logins are lost. 'n_lost' counts the lost sessions that were logged in, and 'lost_logins'
-	 * has a bit for each affected slot. Until the application closes those sessions, it may
-	 * wrongly assume that its new sessions are logged in.
+	 * These fields track logins that were lost because localhsm's database was reopened, for
+	 * example after a snapshot was loaded. 'n_lost' is the number of logged-in sessions that
+	 * were lost, and 'lost_logins' has one bit for each affected slot. Until the application
+	 * closes the lost sessions, it might wrongly assume that it is still logged in.
 	 */
 	uint64_t n_lost, lost_logins;
 	struct key_cache last_key;
@@ -166,12 +177,12 @@ struct result operation_check_length(const struct operation *operation, size_t l
 struct result operation_refuse_inactive(void);
 /* Returns the error for a single-part call that follows an Update call. */
 struct result operation_refuse_single_part(void);
-/* Returns 'code' as the error for an Update or Final call with a single-part mechanism. */
+/* Logs that the mechanism doesn't support multi-part operations, and returns 'code'. */
 struct result operation_refuse_multipart(const struct operation *operation, CK_RV code);
 
 /*
- * Opens the key in operation->wanted for a function such as C_SignInit. The caller frees *use with
- * key_use_free(). *cause receives the internal error code, or ERR_OK.
+ * Loads and validates the key in operation->wanted, for a function such as C_SignInit. The caller
+ * frees *use with key_use_free(). *cause receives the internal error code, or ERR_OK.
  *
  * If the client is configured with --disable-validate-key-at-init, this function succeeds even for
  * an unusable key. In that case, *use stays NULL, and cache_recheck_key() returns the error later.
@@ -179,11 +190,14 @@ struct result operation_refuse_multipart(const struct operation *operation, CK_R
 struct result cache_open_key(const struct session *session, struct operation *operation,
     struct key_use **use, enum error_code *cause);
 /*
- * Checks that an operation's key may still be used, because the key could have changed since it was
- * opened. Terminates the operation if the check fails.
+ * Checks that an operation's key is still usable, because the key might have been changed or
+ * deleted since the operation started. Terminates the operation if the check fails.
  */
 struct result cache_recheck_key(const struct session *session, struct operation *operation);
-/* Returns the error that cache_open_key() postponed, and terminates the operation. */
+/*
+ * Terminates the operation, and returns the key validation error that was postponed when the
+ * operation started.
+ */
 struct result cache_refuse_deferred(struct operation *operation);
 /*
  * Clears the cached keys and certificates. Call this function for changes that aren't detected

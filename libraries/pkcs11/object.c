@@ -21,9 +21,9 @@ static bool is_certificate(const struct session *session, CK_OBJECT_HANDLE objec
 }
 
 /*
- * Returns true if a missing login should make keys invisible instead of causing an error. If the
- * login was lost in an outage, we report the error, so that the application doesn't conclude that
- * its keys are gone.
+ * Returns true if an error about a missing login should be treated as "key not found". That is the
+ * case if the application simply hasn't logged in. If its login was lost in an outage, we report
+ * the error instead, so that the application doesn't conclude that its keys were deleted.
  */
 static bool hides_keys(const struct session *session, enum error_code cause)
 {
@@ -287,10 +287,12 @@ struct search {
 	size_t count;
 	char label[KEY_LABEL_SIZE];
 	bool has_id, has_class;
-	bool is_for_keys; /* False if the template asks for a class other than a key class. */
+	/* False if the template's CKA_CLASS excludes keys, as in a certificate search. */
+	bool is_for_keys;
 	/*
-	 * The first key that matched the conditions but not the rest of the template. It is used to
-	 * explain an empty result.
+	 * These fields describe the first key that has the requested label, ID, and class, but
+	 * differs from the template in another attribute. They are used to explain why the search
+	 * found nothing.
 	 */
 	bool has_near_miss;
 	char near_miss_label[KEY_LABEL_SIZE];
@@ -327,7 +329,10 @@ static bool add_condition(struct search *search, const CK_ATTRIBUTE *attribute)
 		search->conditions[search->count++] =
 		    (struct key_condition){.attribute = ATTR_LABEL, .text = search->label};
 	} else if (attribute->type == CKA_ID && attribute->ulValueLen > 0 && !search->has_id) {
-		/* The condition points into the application's template, so it must not be freed. */
+		/*
+		 * The condition borrows the ID from the application's template, so don't free the
+		 * ID.
+		 */
 		search->conditions[search->count++] = (struct key_condition){.attribute = ATTR_ID,
 		    .binary = {.data = attribute->pValue, .len = attribute->ulValueLen}};
 		search->has_id = true;
@@ -410,8 +415,8 @@ static struct result search_keys(
 		return RESULT_OK;
 	}
 	/*
-	 * Keys may have been created since the first search. Visit at most 'n_candidates' keys, so
-	 * that the results fit in session->found.
+	 * Search again to compare the remaining attributes. New keys may have been created since
+	 * the search above, so stop after 'n_candidates' keys to avoid overflowing session->found.
 	 */
 	if (rc == 0)
 		rc = key_search_each(
@@ -445,8 +450,8 @@ static struct result search_certificates(
 }
 
 /*
- * Logs the likely reason that a search found no keys. We can do this only if the template
- * identifies a key by label or ID, or if it contains nothing but CKA_CLASS and CKA_TOKEN.
+ * Logs the likely reason why a search found no keys. Only simple searches are explained: those by
+ * label or ID, and those that specify only CKA_CLASS and CKA_TOKEN.
  */
 static void explain_absence(const struct session *session, struct search *search,
     const CK_ATTRIBUTE *template, CK_ULONG count)
@@ -478,8 +483,8 @@ static void explain_absence(const struct session *session, struct search *search
 			return;
 	}
 	/*
-	 * If the application searched for session keys, don't suggest inaccessible token keys as
-	 * the reason for the empty result. A similar label is still worth reporting.
+	 * If the application searched for session keys, the explanation shouldn't blame token keys
+	 * that the user can't access. Explain the empty result only for a search by label or ID.
 	 */
 	if (token && token->ulValueLen > 0 && *(const CK_BBOOL *)token->pValue == CK_FALSE) {
 		if (!is_named)

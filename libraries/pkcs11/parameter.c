@@ -175,8 +175,8 @@ static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 
 /*
  * Checks the IV buffer for encrypting or wrapping with CKM_AES_GCM. The buffer must contain zeros,
- * because the HSM generates the IV. We accept a matching ulIvBits, because Go's bindings always set
- * that field.
+ * because the HSM generates the IV. ulIvBits can be either 0 or the IV's length in bits, because
+ * Go's PKCS #11 bindings always set that field.
  */
 static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 {
@@ -193,8 +193,9 @@ static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 }
 
 /*
- * Parses the parameters for GCM encryption or decryption. If the application supplies its own IV
- * for encryption, the error is postponed until it passes the data.
+ * Parses the parameters for GCM encryption or decryption. An application must not supply its own IV
+ * for encryption. If it does, C_EncryptInit still succeeds, and the error is saved in
+ * request->refusal for C_Encrypt to return.
  */
 static struct result read_gcm_cipher(
     const CK_MECHANISM *given, bool encrypts, struct cipher_request *request)

@@ -98,7 +98,7 @@ static const struct translation {
     {ERR_LIBRARY, CKR_MECHANISM_INVALID},
 };
 
-/* General advice, for errors that have no hint about the specific situation. */
+/* Default advice for the user, which is shown if an error has no more specific hint. */
 static const struct {
 	enum error_code error;
 	const char *advice;
@@ -168,8 +168,8 @@ static PRINTF_LIKE(2, 0) void format_cause(bool is_harmless, const char *format,
 	error_raise(&cause, ERR_LAB, message);
 	error_set_hint(&cause, fix ? fix : "");
 	/*
-	 * Adjust hints that mention the configure tool, because that tool might not be able to edit
-	 * the configuration file that is in use.
+	 * If the hint tells the user to run the configure tool, adapt it to the current setup. The
+	 * tool might not be able to edit the configuration file that is in use.
 	 */
 	if (hint_names_tool(&cause))
 		application_fit_hint(&module.application, &cause);
@@ -230,8 +230,8 @@ void log_error(const struct error *err)
 }
 
 /*
- * Returns true for errors that are usually a side effect of an earlier failure. For example, a test
- * that fails before it cleans up causes these errors in later tests.
+ * Returns true for errors that usually result from an earlier failure. For example, if a test fails
+ * before it logs out, later tests get CKR_USER_ALREADY_LOGGED_IN.
  */
 static bool is_secondary(CK_RV code)
 {

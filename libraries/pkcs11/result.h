@@ -17,7 +17,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The designated_init attribute makes GCC also reject (struct result){CKR_GENERAL_ERROR}. */
+/*
+ * The designated_init attribute makes GCC reject a positional initializer such as (struct
+ * result){CKR_GENERAL_ERROR}, which would create an error without logging it.
+ */
 #if __has_attribute(designated_init)
 #define NAMED_MEMBERS_ONLY __attribute__((designated_init))
 #pragma GCC diagnostic error "-Wdesignated-init"
@@ -35,11 +38,11 @@ struct NAMED_MEMBERS_ONLY result {
 
 /*
  * Logs the cause of a failure, saves it for log_return(), and evaluates to a failed result. The
- * caller must hold the mutex.
+ * caller must hold the library's mutex.
  *
- * The format string describes the problem, followed by the FIX separator and advice for the user.
- * The advice may contain placeholders such as {configure}, but no text from the application. Never
- * log a PIN, application data, or key material.
+ * The format string has three parts: a description of the problem, the FIX separator, and advice
+ * for the user. Placeholders in the advice, such as {configure}, are expanded, so the advice must
+ * not include text from the application. Never log a PIN, application data, or key material.
  */
 #define refuse(code, ...) (log_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
 #define FIX "\n"
@@ -54,9 +57,9 @@ void log_cause(const char *format, ...) PRINTF_LIKE(1, 2);
 void log_harmless_cause(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /*
- * These functions postpone an error until a later call. cause_save() returns a copy of this
- * thread's most recent error, which the caller frees, or NULL if memory runs out. cause_restore()
- * makes the copy the most recent error again.
+ * Use these functions to report an error in a later PKCS #11 call. cause_save() returns a copy of
+ * this thread's most recent error, or NULL if memory runs out. The caller frees the copy.
+ * cause_restore() makes the saved copy the thread's most recent error again.
  */
 struct error *cause_save(void);
 void cause_restore(const struct error *cause);
@@ -101,7 +104,7 @@ void log_error(const struct error *err);
  * true for the operation, such as CKA_SIGN.
  */
 struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_TYPE usage);
-/* Logs that the user can't see an object with this handle, and returns 'code'. */
+/* Logs that the handle doesn't refer to any object that the user can access, and returns 'code'. */
 struct result refuse_handle(CK_RV code, uint64_t handle);
 
 /*
@@ -111,8 +114,8 @@ struct result refuse_handle(CK_RV code, uint64_t handle);
 struct result refuse_if_strict(enum leniency_id leniency, CK_RV code);
 
 /*
- * Logs a call's return code in the format that AWS's library uses. A failure is also reported to
- * 'localhsm run' and recorded in the command history.
+ * Logs a call's return code in the format that AWS's library uses. If the call failed, also
+ * notifies the 'localhsm run' command and adds the failure to localhsm's command history.
  */
 void log_return(const char *name, struct result result);
 

@@ -16,7 +16,7 @@
 #define DELETE_BATCH_MAX 256
 
 struct owned_key {
-	struct hash_link link; /* The hash value is the key's object ID. */
+	struct hash_link link; /* Link in module.owned_keys, which is indexed by object ID. */
 	TAILQ_ENTRY(owned_key) in_session;
 	struct session *session;
 };
@@ -116,8 +116,8 @@ struct result session_own(struct session *session, uint64_t handle)
 	if (!key)
 		return refuse_memory();
 	/*
-	 * Remove any stale entry, because a session key that was lost with its HSM may have had the
-	 * same ID.
+	 * Remove any stale entry with the same ID. Such an entry can remain if an earlier session
+	 * key disappeared when its HSM failed.
 	 */
 	session_disown(session->slot, handle);
 	key->session = session;

@@ -97,8 +97,9 @@ static int add_to_cipher(
 }
 
 /*
- * Checks the length of one part of a message. The HSM computes HMACs, so on AWS the length limit
- * might apply to the whole message. Strict mode enforces the limit that way.
+ * Checks the length of one part of a multi-part message. For HMACs, AWS might apply the length
+ * limit to the whole message rather than to each part. In strict mode, we therefore also check the
+ * total length.
  */
 static struct result check_part_length(struct operation *operation, size_t len)
 {
@@ -152,8 +153,9 @@ struct result operation_update(struct operation *operation, const void *data, si
 	struct result result;
 
 	/*
-	 * MAC data is sent to the HSM, so report a postponed key error now. Other data is hashed
-	 * locally, which doesn't require the key.
+	 * If key validation failed in the Init function, report that error now for a MAC, because a
+	 * MAC update needs the key. Other mechanisms only hash the data at this point, so the error
+	 * can wait.
 	 */
 	if (operation->deferred && is_cipher(operation->mechanism))
 		return cache_refuse_deferred(operation);

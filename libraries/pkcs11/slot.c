@@ -45,8 +45,8 @@ struct result slot_info(CK_SLOT_INFO *info)
 }
 
 /*
- * For the model that 'cluster hsm-info' calls "LIQUIDSECURITY2 LS2-G-AXI-M", PKCS #11 applications
- * see the short name "LS2".
+ * The 'cluster hsm-info' command reports the HSM model as "LIQUIDSECURITY2 LS2-G-AXI-M", but
+ * C_GetTokenInfo reports the same model as "LS2".
  */
 #define HSM2_INFO "LIQUIDSECURITY2"
 #define HSM2_MODEL "LS2"
@@ -65,8 +65,9 @@ static void describe(const struct hsm_info *hsm, CK_TOKEN_INFO *info)
 }
 
 /*
- * Returns the token's label. If the client was configured with an IP address (-a), there is no
- * cluster ID, so the default label is always used.
+ * Returns the token's label, which is TOKEN_LABEL by default. The label on AWS is unconfirmed, so
+ * the user can choose the cluster ID instead. That choice has no effect if the client was
+ * configured with an IP address, because the cluster ID is then unknown.
  */
 static const char *token_label(size_t slot)
 {

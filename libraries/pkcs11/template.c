@@ -349,7 +349,10 @@ static struct result read_material(
 	case CKA_EXPONENT_1:
 	case CKA_EXPONENT_2:
 	case CKA_COEFFICIENT:
-		return RESULT_OK; /* These values are computed from the other RSA components. */
+		/*
+		 * Ignore the CRT values, because they are recomputed from the other RSA components.
+		 */
+		return RESULT_OK;
 	default:
 		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
 		    "%s is not allowed in a template" FIX "Remove the attribute from the template",
@@ -463,7 +466,7 @@ struct result template_read_kind(
 	const CK_ATTRIBUTE *given = template_find(raw, CKA_CLASS);
 	struct result result;
 
-	/* These return codes were observed on AWS. */
+	/* The return codes for data objects and certificates match those observed on AWS. */
 	if (class_of(raw, CKO_SECRET_KEY) == CKO_DATA)
 		return refuse(CKR_TEMPLATE_INCOMPLETE,
 		    "CloudHSM does not support CKO_DATA objects, only keys and certificates" FIX

@@ -60,8 +60,8 @@ struct result template_read(const struct raw_template *raw, enum origin origin, 
     enum key_class class, struct template *template);
 void template_done(struct template *template);
 /*
- * Reads CKA_KEY_TYPE and CKA_CLASS from a template, for operations whose mechanism doesn't imply
- * them. Fails if either attribute is missing or invalid.
+ * Reads CKA_KEY_TYPE and CKA_CLASS from a template. Use this function if the mechanism doesn't
+ * determine the key's type and class. Fails if either attribute is missing or invalid.
  */
 struct result template_read_kind(
     const struct raw_template *raw, enum key_type *type, enum key_class *class);
@@ -86,8 +86,8 @@ struct result template_fill_nested(
 /* Checks that the session can create keys. The session must be read-write and logged in. */
 struct result make_check_session(const struct session *session);
 /*
- * Completes a key creation whose internal result is 'rc'. If 'rc' is 0, this function sets *key to
- * the new key's handle and frees 'view'. Otherwise, it converts 'err' to a PKCS #11 error.
+ * Handles the result of creating a key in the HSM. If 'rc' is 0, sets *key to the new key's handle
+ * and frees 'view'. Otherwise, converts 'err' to a PKCS #11 error.
  */
 struct result make_finish_key(struct session *session, const struct template *template, int rc,
     struct key_view *view, const struct error *err, CK_OBJECT_HANDLE *key);

@@ -25,8 +25,9 @@ static bool permits(const struct key_view *key, CK_ATTRIBUTE_TYPE usage)
 }
 
 /*
- * Returns true if the key permits a useful operation. Signing and verification don't count for AES
- * and 3DES keys, because those are enabled by default but rarely intended.
+ * Returns true if at least one of the key's usage attributes is true. For AES and 3DES keys,
+ * CKA_SIGN and CKA_VERIFY are ignored, because they are true by default and few applications need
+ * them.
  */
 static bool has_intended_usage(const struct key_view *key)
 {

@@ -7,8 +7,8 @@
 #include <string.h>
 
 /*
- * The application's buffers for a wrapped key and its IV. If the wrapped key doesn't fit, the
- * export is canceled and isn't recorded.
+ * The application's output buffers for C_WrapKey. If the wrapped key doesn't fit, the operation is
+ * canceled, so that the key isn't recorded as exported.
  */
 struct wrap_output {
 	unsigned char *out, *iv;
@@ -30,8 +30,8 @@ static int copy_wrapped_key(void *context, const struct wrapped_key *wrapped, st
 }
 
 /*
- * Translates a wrapping error. The internal error doesn't say whether it applies to the wrapping
- * key or to the key being wrapped, so we look the keys up to find out.
+ * Converts an internal wrapping error to a PKCS #11 error. The internal error doesn't say whether
+ * the wrapping key or the key being wrapped is at fault, so we look up the keys to find out.
  */
 static struct result refuse_wrapping(const struct session *session, CK_OBJECT_HANDLE wrapping,
     CK_OBJECT_HANDLE key, const struct error *err)

@@ -17,15 +17,22 @@
 
 /* The user's input for one menu item, and the buffers that the operation uses. */
 struct form {
-	/* The role, length, key type, or mechanism number that the user entered. */
+	/*
+	 * The number that the user entered. Depending on the menu item, it is a role, a length, a
+	 * key type, or a mechanism.
+	 */
 	uint64_t number;
 	uint64_t object;
 	/* The selected slot. Its serial number is 0 if no valid slot was selected. */
 	struct luna_slot slot;
 	struct luna_call call;
 	struct luna_template template, public_template;
-	struct secret text; /* A PIN, a file path, or data to sign. */
-	/* A new PIN, an HSM label, or the path of the file with the OAEP source data. */
+	/* The string that the user entered: a PIN, a file path, or the data to sign. */
+	struct secret text;
+	/*
+	 * The second string, for menu items that prompt for two. It is a new PIN, an HSM label, or
+	 * the path of the OAEP source data file.
+	 */
 	struct secret second_text;
 	struct bytes in, source, out;
 };
@@ -36,21 +43,21 @@ struct demo {
 	struct command_context *context;
 	struct reply *reply;
 	/*
-	 * The open sessions. As in PKCS #11, sessions on the same slot share their login and
-	 * objects, so they point to the same luna_session.
+	 * The open sessions. PKCS #11 sessions on the same slot share one login and one set of
+	 * objects, so their entries point to the same luna_session.
 	 */
 	struct demo_session {
 		struct luna_session *session; /* NULL if this session isn't open. */
 		struct luna_slot slot;
 		/*
-		 * The role that the session was opened for. LUNA_CRYPTO_OFFICER also allows the
-		 * Crypto User to log in.
+		 * The user role that the session was opened for. A session that was opened for the
+		 * Crypto Officer also accepts a Crypto User login.
 		 */
 		enum luna_role role;
 	} sessions[DEMO_SESSIONS];
 	size_t selected;              /* Index of the session that the current menu item uses. */
 	struct luna_session *session; /* The selected session, or NULL if it isn't open. */
-	/* Set when an error, such as the end of the input, prevents further prompts. */
+	/* An error that prevents any further prompts, such as reaching the end of the input. */
 	struct error fatal_error;
 };
 ASSERT_HOST_FIRST(struct demo);
@@ -102,7 +109,8 @@ MUST_CHECK int demo_partition(const struct demo *demo, const struct form *form,
 
 /* template.c */
 /*
- * Lets the user add and remove attributes. Prompts for their values only if 'with_values' is set.
+ * Lets the user add attributes to a template or remove them. If 'with_values' is true, also prompts
+ * for the value of each new attribute.
  */
 void ask_template(
     struct demo *demo, const char *operation, bool with_values, struct luna_template *template);

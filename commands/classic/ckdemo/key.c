@@ -18,12 +18,16 @@ static const struct {
 };
 
 /*
- * Maps each prompt to the attribute that it sets on the private key and on the public key. For a
- * secret key, a prompt sets both attributes.
+ * The prompts for a new key's Boolean attributes. For a key pair, each answer sets one attribute on
+ * the private key and one on the public key. For a secret key, the answer sets both attributes on
+ * that key.
  */
 static const struct {
 	const char *question;
-	/* The public attribute is LUNA_ATTRIBUTES if the prompt doesn't apply to public keys. */
+	/*
+	 * If a prompt doesn't apply to public keys, 'public_attribute' is set to the placeholder
+	 * value LUNA_ATTRIBUTES.
+	 */
 	enum luna_attribute private_attribute, public_attribute;
 } flags[] = {
     {"Enter Is Token Attribute [0-1]: ", LUNA_CKA_TOKEN, LUNA_CKA_TOKEN},

@@ -68,7 +68,8 @@ struct tool_action {
 	.options = (const struct option_spec[]){__VA_ARGS__}, \
 	.n_options = sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)
 /*
- * Sets the fields that all commands have. 'words' contains the options for the command's example.
+ * Initializes the fields that every command definition needs. 'words' is appended to the example
+ * command line in the command's help.
  */
 #define TOOL_COMMAND(name, text, words) \
 	.path = (name), .summary = (text), .style = ANSWER_LINES, .run = tool_run, \
@@ -126,11 +127,15 @@ MUST_CHECK int tool_find_client(struct tool *tool, const char *arn, const char *
 /* member.c */
 MUST_CHECK int tool_check_initialized(
     struct tool *tool, const char *arn, const struct luna_appliance *appliance);
-/* Formats the name of a group's partition on an appliance, such as hapg-1a2b3c4d_150001. */
+/*
+ * Builds the name of the partition that belongs to a high-availability group on the given
+ * appliance, for example "hapg-1a2b3c4d_150001".
+ */
 void tool_member_name(const char *hapg_arn, uint64_t appliance, char name[LUNA_NAME_MAX + 1]);
 /*
- * Adds 'partition' to the group, replacing any member on the same appliance. If 'partition' is 0,
- * only removes that member.
+ * Adds a partition to a high-availability group. If the group already has a partition on the same
+ * appliance, the old partition is removed from the group. Pass 0 for 'partition' to remove the old
+ * partition without adding a new one.
  */
 MUST_CHECK int tool_set_member(
     struct tool *tool, const char *hapg_arn, uint64_t appliance, uint64_t partition);

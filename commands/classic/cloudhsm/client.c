@@ -112,7 +112,10 @@ static const char *directory_of(const struct tool *tool, size_t file)
 	return given ? given : ".";
 }
 
-/* Writes both files under temporary names first, so that a failed write replaces neither file. */
+/*
+ * Writes the client's configuration file and the server certificate. Both are written under
+ * temporary names first, so that a failed write leaves the existing files unchanged.
+ */
 static int write_files(struct tool *tool, const struct json *config)
 {
 	struct file_draft *drafts[ARRAY_LENGTH(files)] = {NULL};

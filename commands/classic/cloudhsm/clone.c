@@ -1,9 +1,11 @@
 /*
  * Implements the clone-hsm and clone-hapg commands.
  *
- * The real tools put the source and the destination in a temporary high-availability group, so
- * objects are copied in both directions. All logins happen before the transaction begins, because a
- * rollback would undo the count of failed logins.
+ * AWS's tools put the source and destination partitions in a temporary high-availability group, so
+ * objects are copied in both directions.
+ *
+ * We log in to the HSMs before starting the database transaction. Otherwise, rolling back the
+ * transaction would erase the record of a failed login.
  */
 #include "commands/classic/cloudhsm/app.h"
 
@@ -21,7 +23,10 @@ static int log_in(struct tool *tool, uint64_t partition, const struct secret *pa
 	    tool->store, partition, LUNA_CRYPTO_OFFICER, password, tool->err);
 }
 
-/* Copies all objects to the first partition, and then from there to the other partitions. */
+/*
+ * Makes all partitions contain the same objects. First copies every partition's objects to the
+ * first partition, and then copies the combined set to the other partitions.
+ */
 static int synchronize(struct tool *tool, const uint64_t *partitions, size_t count)
 {
 	size_t cloned = 0;
@@ -81,10 +86,13 @@ static int clone_hapg(struct tool *tool)
 	    target);
 }
 
-/* Describes the copy of one source partition on the destination HSM. */
+/* The state for copying one partition from the source HSM to the destination HSM. */
 struct copy {
 	const struct luna_partition *original;
-	/* ARN of the partition group that the original's name refers to, or NULL. */
+	/*
+	 * ARN of the high-availability group that the source partition is named after, or NULL if
+	 * there is no such group.
+	 */
 	const char *hapg;
 	char name[LUNA_NAME_MAX + 1];
 	struct secret password, domain;
@@ -204,8 +212,9 @@ static int assign_copies(
 }
 
 /*
- * Assigns the copied partitions to a client. The real tools need the client's certificate from the
- * Classic API to register it, so a client that the API doesn't know is skipped with a warning.
+ * Registers a client on the destination HSM, and assigns the cloned partitions to it. AWS's tools
+ * get the client's certificate from the CloudHSM Classic API. If the API doesn't list the client,
+ * we therefore print a warning and skip the client.
  */
 static int copy_client(
     struct tool *tool, const struct cloning *cloning, const struct luna_client *client)

@@ -114,8 +114,8 @@ static int find_membership(struct tool *tool, struct membership *membership)
 }
 
 /*
- * Adds the HSM to the group or removes it. The login happens before the transaction begins, because
- * a rollback would undo the count of failed logins.
+ * Adds an HSM to a high-availability group, or removes it from the group. We log in before starting
+ * the database transaction, because a rollback would erase the record of a failed login.
  */
 static int change_membership(struct tool *tool, struct membership *membership, bool is_add)
 {

@@ -22,8 +22,8 @@ struct json *tool_json_object(const char *name, const char *text)
 }
 
 /*
- * Converts an API error to a tool error, because the Classic tools exit with status 1 instead of
- * the AWS CLI's status for API errors.
+ * Converts an API exception to an ordinary command error, so that the program exits with status 1
+ * as the CloudHSM Classic tools do. Otherwise, it would use the AWS CLI's exit status.
  */
 static int report_exception(struct tool *tool)
 {

@@ -45,8 +45,8 @@ extern const struct option_choice cmu_booleans[2], cmu_classes[5], cmu_key_types
 #define BOOLEAN(word) CHOICE(word, "boolean", "the attribute " word, cmu_booleans, 2)
 #define HANDLE NUMBER("handle", "handle of the object", 0, UINT32_MAX, OPTION_REQUIRED)
 /*
- * An option that is named after an attribute sets that attribute in the 'given' template of struct
- * cmu_call.
+ * These macros define the command-line options that set object attributes. For example, the -label
+ * option sets CKA_LABEL.
  */
 #define NAMES TEXT("label", "label", "the label"), TEXT("id", "hex", "the ID")
 #define KEY_ATTRIBUTES \
@@ -76,13 +76,13 @@ uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t ot
  */
 MUST_CHECK int cmu_log_in(struct cmu_call *call);
 /*
- * Logs in, and reads the attributes of the object that the -handle option specifies into
- * call->object.
+ * Logs in and looks up the object that the -handle option specifies. Stores the object's attributes
+ * in call->object.
  */
 MUST_CHECK int cmu_get_object(struct cmu_call *call);
 
 /* attribute.c */
-/* Stores the options that are named after attributes in call->given. */
+/* Parses the options that set attributes, such as -label. Stores their values in call->given. */
 MUST_CHECK int cmu_read_attributes(struct cmu_call *call, const struct command *command);
 /* A pseudo-attribute that selects the object's handle for display. */
 #define CMU_HANDLE LUNA_ATTRIBUTES

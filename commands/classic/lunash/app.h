@@ -26,8 +26,8 @@ struct lunash_app {
 	struct host host;
 	struct store *store;
 	/*
-	 * The administrator's login. Its serial number ties the session to the first appliance
-	 * used.
+	 * The HSM Administrator's login state. It also stores the appliance's serial number, so
+	 * that all commands in a shell session use the same appliance.
 	 */
 	struct luna_so so;
 

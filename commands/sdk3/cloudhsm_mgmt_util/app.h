@@ -29,17 +29,21 @@ struct cmu_app {
 	struct sdk3_app base;
 	struct cmu_server *servers;
 	size_t n_servers;
-	/* The selected server in server mode, or NULL otherwise. */
+	/*
+	 * The HSM that the user selected with the 'server' command. If this is NULL, commands run
+	 * on all HSMs.
+	 */
 	const struct cmu_server *selected;
 	const struct command *command; /* The command that is currently running. */
 };
 void cmu_done(struct cmu_app *app);
 
 /*
- * CMU_SERVER_MODE is a flag for the 'needs' field of struct command. CMU_ANY_LOGIN is a flag for
- * its 'roles' field, in addition to the flags in roles.h.
+ * Flag for the 'needs' field of struct command. The command works only after the user has selected
+ * one HSM with the 'server' command.
  */
 #define CMU_SERVER_MODE (1U << 8)
+/* Flag for the 'roles' field of struct command. Any logged-in user can run the command. */
 #define CMU_ANY_LOGIN (1U << 8)
 
 /* These functions are callbacks for struct program. */
@@ -48,11 +52,11 @@ int cmu_prepare(struct command_context *context, const struct command *command,
 void cmu_prompt(void *app, char *buffer, size_t size);
 
 /*
- * Returns true if commands currently run on this server. The server must be connected, and in
- * server mode it must also be selected.
+ * Returns true if commands should be sent to this server (HSM). Commands go to all connected
+ * servers, unless the user has selected a single server.
  */
 bool cmu_is_target(const struct cmu_app *app, const struct cmu_server *server);
-/* Returns the number of servers on which commands currently run. */
+/* Returns the number of servers (HSMs) that the next command will be sent to. */
 size_t cmu_target_count(const struct cmu_app *app);
 /* Finds a server by number. Returns ERR_SERVER_UNKNOWN if it doesn't exist or isn't connected. */
 MUST_CHECK int cmu_find_server(const struct cmu_app *app, uint64_t number,
@@ -69,7 +73,7 @@ struct cmu_call {
 	struct cmu_app *app;
 	const struct args *args;
 	struct reply *reply;
-	void *data; /* Command-specific data for the step function. */
+	void *data; /* Command-specific data for the callback that runs on each server. */
 	/* Output for cmu_for_each_server_to(). Untrusted text must already be escaped. */
 	struct bytes out;
 	/* The remaining fields are updated for each server. */
@@ -88,37 +92,46 @@ enum cmu_recovery { CMU_CONTINUE, CMU_RETRY_IGNORE_ABORT, CMU_RETRY_ROLLBACK_IGN
  */
 struct cmu_step {
 	int (*run)(struct cmu_call *call, struct error *err);
-	bool prints_success; /* If true, prints "<command> success on server ..." after the step. */
-	bool skips_faults;   /* If true, the step doesn't count as a request for fault injection. */
-	enum cmu_recovery recovery;
-	bool is_recovery_known; /* True if AWS documents the 'recovery' choices for this command. */
+	/* If true, "<command> success on server ..." is printed when 'run' succeeds. */
+	bool prints_success;
 	/*
-	 * Replaces the default error line, "<command> failed on server ...", with "<action> on
-	 * server ... failed". May be NULL.
+	 * If true, the command doesn't count as an HSM request, so injected failures such as
+	 * throttling don't affect it.
+	 */
+	bool skips_faults;
+	enum cmu_recovery recovery;
+	/*
+	 * True if AWS documents which choices, such as Retry or Abort, the user gets when this
+	 * command fails.
+	 */
+	bool is_recovery_known;
+	/*
+	 * If this is not NULL, a failure is reported as "<action> on server ... failed" instead of
+	 * "<command> failed on server ...".
 	 */
 	const char *action;
 };
 #define CMU_STEP(...) (&(const struct cmu_step){__VA_ARGS__})
 
 /*
- * Runs the command's step on each server, after checking that the user who is logged in there has a
- * permitted role. A failure on one server doesn't undo the changes on earlier servers. Returns the
- * first error.
+ * Runs the current command on each server (HSM) in turn. On each server, first checks that the
+ * logged-in user's role allows the command. If the command fails on one server, the changes on
+ * earlier servers are not undone. Returns the first error.
  */
 MUST_CHECK int cmu_for_each_server(struct cmu_call *call, struct error *err);
 /*
- * Works like cmu_for_each_server(), for a step that appends output to call->out. Writes the output
- * to 'path', or prints it if 'path' is NULL.
+ * Runs a command on each server, like cmu_for_each_server(). Then writes the output that was
+ * collected in call->out to the file 'path', or prints it if 'path' is NULL.
  */
 MUST_CHECK int cmu_for_each_server_to(struct cmu_call *call, const char *path, struct error *err);
 /*
- * Prints the CAUTION banner and asks whether to continue. In server mode, sets *agreed without
- * asking.
+ * Prints the CAUTION banner and asks whether to continue. If the user has selected a single server,
+ * sets *agreed to true without asking.
  */
 MUST_CHECK int cmu_confirm(const struct cmu_call *call, bool *agreed, struct error *err);
 /* Calls cmu_confirm(), and then cmu_for_each_server() if the user agrees. */
 MUST_CHECK int cmu_confirm_and_run(struct cmu_call *call, struct error *err);
-/* The 'run' callback for a command that only needs to run its step on each server. */
+/* A 'run' callback for simple commands. It only calls cmu_for_each_server(). */
 int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 /* Prints "<command> success on server ..." for the current server. */

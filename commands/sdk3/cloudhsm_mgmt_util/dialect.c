@@ -29,8 +29,8 @@ static const char *late_ask_to_sign(struct reply *reply, const char *path, bool 
 }
 
 /*
- * Prints an HSM error. This tool doesn't print numeric codes, so localhsm can replace the generic
- * "invalid input" message with the specific cause.
+ * Prints an HSM error in the format of older releases. If the HSM's message would be the generic
+ * "invalid input", prints localhsm's more specific message instead.
  */
 static void early_print_error(
     struct reply *reply, const struct sdk3_code *code, const struct error *refusal)

@@ -22,14 +22,16 @@ struct cmu_dialect {
 	 * continues without that HSM.
 	 */
 	const char *missing_server_message;
-	/* True if the tool reports end-to-end encryption as enabled at startup. */
+	/* True if the startup messages say that end-to-end encryption is enabled. */
 	bool enables_e2e;
-	/* These prompts and the three flags below apply to createUser and changePswd. */
+	/* The password prompts of the createUser and changePswd commands. */
 	struct cmu_prompts create, change;
-	bool prints_password_success; /* True if a success message is printed for each server. */
+	/* True if createUser and changePswd print a success message for each server. */
+	bool prints_password_success;
 	/*
-	 * True if each server rejects an invalid user type, name, or password after the
-	 * confirmation prompt. Otherwise, the tool rejects invalid input before the prompt.
+	 * Selects when createUser and changePswd validate the user type, name, and password. If
+	 * true, each server validates them after the confirmation prompt. If false, the tool
+	 * validates them before the prompt.
 	 */
 	bool servers_check_input;
 	/* True if "Creating User ..." is printed before the -2fa prompt. */

@@ -122,9 +122,9 @@ static int ask_recovery(const struct cmu_call *call, enum decision *decision, st
 }
 
 /*
- * Runs the command on one server, and retries if the user asks to. Records the HSM's error in
- * 'first' unless an earlier server already failed. Returns an error only if the whole command must
- * stop.
+ * Runs the command on one server, and retries if the user asks to. If this is the first server on
+ * which the command fails, the error is saved in 'first'. Returns an error only if the command must
+ * not continue on the remaining servers.
  */
 static int run_on_server(
     struct cmu_call *call, enum decision *decision, struct error *first, struct error *err)

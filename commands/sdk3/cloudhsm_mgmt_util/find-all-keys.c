@@ -26,7 +26,10 @@ struct search {
 	size_t n_users;
 	size_t count;
 	struct bytes handles; /* The matching handles, formatted for output. */
-	/* Input to the hash: all users, and each key's owner and shared users. */
+	/*
+	 * The data that findAllKeys hashes. It lists all users, and records who owns each key and
+	 * who the key is shared with.
+	 */
 	struct bytes hashed;
 };
 
@@ -51,7 +54,8 @@ static void note_key(void *context, const struct key_view *key)
 
 	bytes_append_format(&search->hashed, "\nkey %" PRIu64 " %s", key->reference, key->owner);
 	/*
-	 * Hash the shared users in ID order, so that the order of sharing doesn't affect the hash.
+	 * Add the users that the key is shared with. Add them in ID order, so that the hash doesn't
+	 * depend on the order in which the key was shared.
 	 */
 	for (size_t i = 0; key->n_sharees > 0 && i < search->n_users; i++) {
 		if (is_shared_with(key, &search->users[i]))

@@ -28,7 +28,10 @@ struct credentials {
 	enum user_role role;
 	struct secret password;
 	struct hsm_account *account; /* The user record with the new password. NULL for loginHSM. */
-	/* A deferred validation error, which each server reports if 'account' is NULL. */
+	/*
+	 * If the user's input is invalid, 'account' is NULL and the validation error is saved here.
+	 * The error is then reported once for each server.
+	 */
 	struct error deferred_error;
 	struct authdata *authdata;
 };
@@ -154,8 +157,9 @@ const struct command cmu_login = {
 };
 
 /*
- * Newer releases of the tool let each HSM reject invalid input. To simulate that, saves a
- * validation error for later and returns 0.
+ * Saves a validation error so that it can be reported for each HSM later, and returns 0. This
+ * simulates newer releases of cloudhsm_mgmt_util, which leave validation to the HSMs. For older
+ * releases, returns 'rc' unchanged.
  */
 static int defer_error(const struct cmu_call *call, int rc, struct error *err)
 {

@@ -33,7 +33,8 @@ static int get_token(struct cmu_call *call, struct error *err)
 }
 
 /*
- * Opens the output file first, so that an invalid path doesn't leave an unused token on the HSMs.
+ * Implements getToken. The output file is opened first, so that no quorum token is created on the
+ * HSMs if the path is invalid.
  */
 static int run_get(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)

@@ -166,8 +166,9 @@ static int find_peers(struct host *host, struct peers *peers, struct error *err)
 }
 
 /*
- * Returns the path of the cluster's CA certificate, which the caller frees. 'localhsm up' writes a
- * separate CA file for each additional cluster, so that file is preferred to the default.
+ * Returns the path of the cluster's CA certificate. The caller frees the path. If 'localhsm up'
+ * wrote a separate CA file for this cluster, that file is used. Otherwise, the default CA file is
+ * used.
  */
 static char *ca_file_of(const struct host *host, const char *cluster_id)
 {
@@ -197,7 +198,10 @@ static int set_servers(struct command_context *context, const char *address, boo
 {
 	struct peers peers = {.address = address};
 	struct error unknown = ERROR_INIT;
-	/* The real -a option doesn't contact an HSM, so an unknown address only causes a hint. */
+	/*
+	 * On AWS, 'configure -a' doesn't contact an HSM, so it accepts any address. If no HSM has
+	 * the address, we therefore print a hint instead of failing.
+	 */
 	int rc = find_peers(context->app, &peers, only_cmu ? err : &unknown);
 
 	if (rc == ERR_MEMORY)

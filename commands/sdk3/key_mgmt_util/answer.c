@@ -48,7 +48,10 @@ static int node_result(const struct kmu_app *app, uint32_t logins, uint32_t node
 		return ERR_KEY_NOT_SINGLE;
 	if (rc == 0 && (connection_refusals(app->connection) & node))
 		return ERR_HSM_REFUSED;
-	/* After a policy violation, the real tool reports every HSM as unavailable. */
+	/*
+	 * When a request violates an HSM policy, AWS's key_mgmt_util reports every HSM as
+	 * unavailable.
+	 */
 	return sdk3_code_of(rc) == sdk3_code_of(ERR_POLICY) ? ERR_KEY_AVAILABILITY : rc;
 }
 
@@ -83,8 +86,9 @@ void kmu_trailer(struct command_context *context, const struct command *command,
 	if (rc != 0)
 		print_code(app, reply, rc);
 	/*
-	 * Mark the error as reported, unless its code is the generic "invalid input". In that case,
-	 * the shell prints the specific cause to standard error.
+	 * Mark the error as already printed, so that it isn't printed again. Skip this for the
+	 * generic "invalid input" code, so that the specific cause is still printed to standard
+	 * error.
 	 */
 	if (rc != 0 && !sdk3_code_is_generic(code))
 		reply_refused(reply);

@@ -1,9 +1,11 @@
 /*
  * Declares the state and helpers of key_mgmt_util (KMU), the Client SDK 3 tool for managing keys.
  *
- * The real tool prints the name and return code of each HSM API function that it calls, such as
- * Cfm3FindKey. For each command, kmu_prepare() connects to the cluster and sets app->call to the
- * first function. The command prints each successful call, and kmu_trailer() prints a failed call.
+ * AWS's tool prints the name and return code of each HSM API function that it calls, such as
+ * Cfm3FindKey. We imitate that output by tracking the current function in app->call. Before each
+ * command, kmu_prepare() connects to the cluster and initializes app->call. The command prints the
+ * return code of each function that succeeds. If a function fails, kmu_trailer() prints its return
+ * code.
  */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_APP_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_APP_H
@@ -16,11 +18,14 @@
 #define KMU_FILE_MAX ((size_t)1024 * 1024)
 
 /*
- * The first enum has flags for the 'needs' field of struct command, and the second has flags for
- * its 'roles' field. Any role implies KMU_CLUSTER. A command with KMU_SKIP_FAULTS doesn't count as
- * a request for fault injection.
+ * Flags for the 'needs' field of struct command. KMU_CLUSTER means that the command connects to the
+ * cluster. KMU_SKIP_FAULTS exempts the command from injected failures such as throttling.
  */
 enum { KMU_CLUSTER = 1U << 0, KMU_SKIP_FAULTS = 1U << 1 };
+/*
+ * Flags for the 'roles' field of struct command. A command that requires a role always connects to
+ * the cluster.
+ */
 enum { KMU_CO = 1U << 0, KMU_CU = 1U << 1 };
 
 enum kmu_layout {
@@ -42,7 +47,7 @@ struct kmu_app {
 	struct connection *connection;
 	/* The remaining fields apply only to the current command. */
 	const struct command *command;
-	struct kmu_call call;  /* The API function in progress, which an error message mentions. */
+	struct kmu_call call; /* The HSM API function to name in the output, such as Cfm3FindKey. */
 	uint32_t missing_from; /* Bit n is set if HSM n doesn't have the key. */
 };
 
@@ -55,16 +60,16 @@ void kmu_finish(struct command_context *context, const struct command *command);
 /* answer.c */
 
 /*
- * Finishes a command's output. Prints the return code if the command failed, and then the status of
- * each HSM if the layout includes it.
+ * Prints the last lines of a command's output. If the command failed, prints the return code. If
+ * the command has the KMU_NODES flag, also prints the status of each HSM.
  */
 void kmu_trailer(struct command_context *context, const struct command *command,
     struct reply *reply, const struct error *err);
 /* Prints the success message for the current API function (app->call). */
 void kmu_print_success(const struct kmu_app *app, struct reply *reply);
 /*
- * Prints the success message for the current API function and a blank line. Then makes 'name' the
- * current function.
+ * Prints the success message for the current HSM API function, and then a blank line. 'name' is the
+ * next API function that the command's output will mention.
  */
 void kmu_next_call(struct kmu_app *app, struct reply *reply, const char *name);
 /* Prints the status of each HSM after an operation that returned 'rc'. */

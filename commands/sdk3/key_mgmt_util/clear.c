@@ -1,6 +1,6 @@
 /*
  * Implements the commands that import, export, and wrap plaintext keys and data. Keys are wrapped
- * with an AES key on their way between the client host and the HSM.
+ * with an AES key while they are transferred between the client and the HSM.
  */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
@@ -19,8 +19,8 @@ static const struct wrap_parameters transport = {.mechanism = WRAP_AES_PKCS5_PAD
 static const struct option_choice mechanisms[] = {{"4", "AES_KEY_WRAP_PAD_PKCS5"}};
 
 /*
- * Wraps or unwraps data. Uses the key in the file that -wk specifies, or otherwise the HSM key
- * whose handle -w specifies.
+ * Wraps or unwraps data. If the -wk option is specified, the wrapping key is read from that file.
+ * Otherwise, the -w option specifies the handle of a wrapping key in the HSM.
  */
 static int wrap_data(const struct kmu_app *app, const struct args *args, bool unwraps,
     const struct secret *in, struct secret *out, struct error *err)
@@ -307,8 +307,8 @@ static int aes_wrap(struct command_context *context, const struct args *args, st
 	if (rc == 0)
 		rc = wrap_data(app, args, unwraps, &in, &out, err);
 	/*
-	 * Write the file even if the HSM rejected the request, because the real tool leaves an
-	 * empty file in that case.
+	 * Write the output file even if the HSM rejected the request, because AWS's key_mgmt_util
+	 * leaves an empty file in that case.
 	 */
 	if (sdk3_code_of(rc) && file_write(path, secret_text(&out), out.len, 0600, NULL, err) != 0)
 		rc = (int)err->code;

@@ -1,9 +1,10 @@
 /*
- * Defines the output of older and newer releases of key_mgmt_util. The commands use the older
- * wording, and this file translates it.
+ * Defines the output of older and newer releases of key_mgmt_util. The commands are written with
+ * the messages of the older releases, and this file translates those messages for newer releases.
  *
- * The newer wording comes from AWS's user guide and from customers' transcripts and scripts.
- * Wording that was seen only at other cloud providers with the same HSMs is marked GUESSED.
+ * The newer messages come from AWS's user guide and from customers' transcripts and scripts. Some
+ * messages were seen only at other cloud providers that use the same HSM hardware. Those messages
+ * are marked GUESSED.
  */
 #include "commands/sdk3/key_mgmt_util/dialect.h"
 
@@ -14,8 +15,9 @@
 enum evidence { SEEN, GUESSED };
 
 /*
- * Maps older wording to newer wording. For API function names, the newer text includes the
- * "returned:" suffix, because newer releases omit it for some functions.
+ * Maps the messages of older key_mgmt_util releases ('early') to those of newer releases ('late').
+ * If the message is an API function name, 'late' also specifies whether "returned:" follows the
+ * name.
  */
 static const struct rewording {
 	const char *command, *early, *late;
@@ -41,8 +43,8 @@ static const struct rewording {
 };
 
 /*
- * Return codes that differ in newer releases, according to customers' scripts. The HSM status lines
- * still show the original code.
+ * Return codes that changed in newer key_mgmt_util releases, according to customers' scripts. Even
+ * in those releases, the status line for each HSM shows the old code.
  */
 static const struct {
 	const char *command;
@@ -58,7 +60,8 @@ static bool is_late_in(const struct kmu_app *app, const char *command)
 }
 
 /*
- * Returns the newer wording for 'early', or NULL if the simulated release uses the older wording.
+ * Translates a message from an older key_mgmt_util release to the wording of the simulated release.
+ * Returns NULL if the wording is the same.
  */
 static const char *reword(const struct kmu_app *app, const char *early)
 {
@@ -167,7 +170,7 @@ static const struct kmu_dialect dialects[] = {
 	    .ignored_layout = KMU_NO_INDENT | KMU_NODES_NO_INDENT,
 	    .missing_key_call = "Cfm3DeleteKey",
 	    .verified_message =
-		"\tSignature verifition successful", /* The real tool has this typo. */
+		"\tSignature verifition successful", /* This typo is copied from AWS's tool. */
 	    .print_found = late_found,
 	    .print_attributes = late_attributes,
 	    .print_signed = late_signed,

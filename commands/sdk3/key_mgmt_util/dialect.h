@@ -10,9 +10,12 @@
 struct kmu_dialect {
 	const char *nodes_heading; /* Heading above the HSM status lines. */
 	const char *node_state;    /* Text between an HSM's node ID and its return code. */
-	unsigned ignored_layout;   /* Flags of enum kmu_layout that this release ignores. */
+	/*
+	 * Output formatting flags (enum kmu_layout) that have no effect in the simulated release.
+	 */
+	unsigned ignored_layout;
 	const char
-	    *missing_key_call; /* API function that deleteKey reports if the key doesn't exist. */
+	    *missing_key_call; /* API function named in deleteKey's error for a missing key. */
 	const char *verified_message; /* First line of output after a signature is verified. */
 	/* Prints the result of findKey. 'handles' is a list that is already formatted. */
 	void (*print_found)(struct reply *reply, size_t count, const char *handles);

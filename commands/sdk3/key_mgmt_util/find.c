@@ -79,7 +79,10 @@ static int search_keys(struct connection *connection, const struct args *args,
 		rc = kmu_modulus(args, &search->modulus, err);
 	if (rc == 0)
 		rc = kmu_users_read(connection, args, &search->users, err);
-	/* The -t option accepts RC4, but RC4 keys can't exist, so that search finds nothing. */
+	/*
+	 * The -t option accepts the RC4 key type, but localhsm has no RC4 keys. Return an empty
+	 * result for that type.
+	 */
 	if (rc != 0 || !key_type_from_pkcs11(kmu_number(args, "t"), &type))
 		return rc;
 	bytes_append_text(&search->id, id ? id : "");

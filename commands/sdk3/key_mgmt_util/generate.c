@@ -7,7 +7,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* A curve's ID is its index plus 1. CURVE_NONE marks the curves that HSMs reject in FIPS mode. */
+/*
+ * The elliptic curves, in order of their key_mgmt_util curve IDs, which start at 1. Curves that
+ * HSMs reject in FIPS mode are mapped to CURVE_NONE.
+ */
 static const struct {
 	const char *name;
 	enum key_curve curve;
@@ -212,7 +215,8 @@ static int gen_ecc(struct command_context *context, const struct args *args, str
 	uint64_t id = kmu_number(args, "i");
 
 	/*
-	 * AWS's behavior is unconfirmed for the binary curves (IDs 3 to 12) and for IDs 13 and 15.
+	 * We assume that AWS rejects the binary curves (IDs 3 to 12) and accepts curves 13 and 15.
+	 * Record that the result depends on this unconfirmed assumption.
 	 */
 	if ((id >= 3 && id <= 13) || id == 15)
 		guess_record(GUESS_KMU_CURVES);

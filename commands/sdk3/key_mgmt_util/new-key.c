@@ -111,8 +111,9 @@ int kmu_new_key_unwrap(const struct kmu_app *app, const struct args *args,
 }
 
 /*
- * Simulates the -attest check. There is no firmware to sign the response, so this reads the key
- * back and compares its flags and key check value instead.
+ * Simulates the -attest option, which on AWS verifies the firmware's signature on the response.
+ * localhsm has no firmware. Instead, we read the new key back from the HSM and check that its flags
+ * and key check value are unchanged.
  */
 static int attest(const struct kmu_app *app, struct reply *reply, const struct key_view *created,
     struct error *err)
@@ -136,7 +137,9 @@ int kmu_print_new_key(const struct kmu_app *app, const struct args *args, struct
 	const char *words = kmu_dialect_text(app, text);
 
 	kmu_print_success(app, reply);
-	/* Newer releases always indent the messages that they word differently. */
+	/*
+	 * If a newer key_mgmt_util release has reworded the message, it always indents the message.
+	 */
 	reply_print(
 	    reply, (app->call.layout & KMU_NO_INDENT) && words == text ? "\n%s" : "\n\t%s", words);
 	reply_print(reply, ": %" PRIu64 "\n", key->created.reference);

@@ -33,14 +33,14 @@ MUST_CHECK int kmu_await_servers(
     const struct kmu_app *app, const struct args *args, struct error *err);
 
 /*
- * Builds key->template from key->requested and the command's options. Then waits until enough HSMs
- * are available.
+ * Builds key->template from key->requested and the command's options. Then waits until the minimum
+ * number of HSMs for creating a key is available.
  */
 MUST_CHECK int kmu_new_key_as_requested(
     const struct kmu_app *app, const struct args *args, struct new_key *key, struct error *err);
 /*
- * Sets key->requested to the tool's default attributes for the type and class, and then calls
- * kmu_new_key_as_requested().
+ * Works like kmu_new_key_as_requested(), but starts from key_mgmt_util's default attributes for the
+ * given key type and class.
  */
 MUST_CHECK int kmu_new_key(const struct kmu_app *app, const struct args *args, enum key_type type,
     enum key_class class, struct new_key *key, struct error *err);

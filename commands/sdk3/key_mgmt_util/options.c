@@ -94,8 +94,8 @@ int kmu_check_output(const char *path, struct error *err)
 	int rc;
 
 	/*
-	 * Don't test a named pipe, because its reader would see end-of-file when the test closes
-	 * it.
+	 * Assume that a named pipe is writable. If we opened and closed the pipe to check, its
+	 * reader would see end-of-file.
 	 */
 	if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode))
 		return 0;

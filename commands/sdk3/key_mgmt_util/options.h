@@ -64,8 +64,8 @@ MUST_CHECK int kmu_only_with(
 MUST_CHECK int kmu_read(
     const struct args *args, const char *name, struct bytes *out, struct error *err);
 /*
- * Decodes and appends a hexadecimal option, if it is specified. Returns ERR_USAGE unless the value
- * is exactly 'len' bytes long.
+ * Decodes the hexadecimal value of an option, and appends the bytes to 'out'. Does nothing if the
+ * option isn't specified. Returns ERR_USAGE if the value doesn't decode to exactly 'len' bytes.
  */
 MUST_CHECK int kmu_hex(
     const struct args *args, const char *name, size_t len, struct bytes *out, struct error *err);

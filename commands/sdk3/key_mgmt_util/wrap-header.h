@@ -1,6 +1,6 @@
 /*
- * Reads and writes the header that wrapKey puts before a wrapped key. The header has the same
- * length as the real tool's header, but its format is specific to localhsm.
+ * Reads and writes the header that the wrapKey command puts before a wrapped key. The header has
+ * the same length as on AWS, but its format is specific to localhsm.
  */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_WRAP_HEADER_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_WRAP_HEADER_H

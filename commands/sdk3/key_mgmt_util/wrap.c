@@ -187,7 +187,7 @@ static int wrap_key(struct command_context *context, const struct args *args, st
 		transfer.drafts[i] = NULL;
 	}
 	if (rc == 0) {
-		/* The closing quotation mark is missing on purpose, as in the real tool. */
+		/* AWS's key_mgmt_util omits the closing quotation mark, so we do too. */
 		reply_print(reply,
 		    "\tKey Wrapped.\n\n\tWrapped Key written to file \"%s length %zu\n\n",
 		    args_text_by_name(args, "out"), transfer.file.len);

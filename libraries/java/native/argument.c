@@ -108,7 +108,8 @@ int call_check(struct call *call)
 	if (bytes_reader_at_end(&call->request))
 		return 0;
 	/*
-	 * An application can cause a malformed request only by passing a string that contains NUL.
+	 * Our own Java code builds the request, so it can be malformed only if the application
+	 * passed a string that contains a NUL character.
 	 */
 	return error_raise(&call->err, ERR_USAGE,
 	    "Invalid argument: names, labels, and paths must not contain the character U+0000");

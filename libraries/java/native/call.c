@@ -45,8 +45,8 @@ static const struct operation {
     {"labels", NEEDS_REQUEST, run_labels},
     {"delete", NEEDS_REQUEST, run_delete},
     /*
-     * Deletes a temporary key that the provider created. This doesn't count as an HSM request, so
-     * that throttling can't leave the key behind.
+     * "discard" deletes a temporary key that the provider created. It is exempt from simulated
+     * throttling, which could otherwise prevent the cleanup.
      */
     {"discard", NEEDS_CONNECTION, run_delete},
     {"persist", NEEDS_REQUEST, run_persist},
@@ -83,8 +83,8 @@ static const struct operation {
 static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 
 /*
- * Returns true if the error only makes Key.getEncoded() return null. Such errors aren't reported,
- * because the JDK routinely calls that method on any key.
+ * Returns true if the error just means that the key can't be exported, so Key.getEncoded() returns
+ * null. We don't report this as a failure, because the JDK routinely calls getEncoded() on any key.
  */
 static bool is_harmless_read(const struct operation *operation, int rc)
 {
@@ -114,8 +114,8 @@ static int run_in_session(const struct operation *operation, struct call *call)
 	if (rc != 0) {
 		application_lock(application);
 		/*
-		 * The JCE provider's messages for failed logins are confirmed, so never reword
-		 * them.
+		 * localhsm can vary the error messages whose wording on AWS is unknown. The
+		 * messages for failed logins are known to match AWS, so leave them unchanged.
 		 */
 		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
 			reword_refusal(&call->err);

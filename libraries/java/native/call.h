@@ -2,9 +2,11 @@
  * This header defines the protocol between the JCE provider's Java code and its native library. The
  * Java side is localhsm.internal.Native.
  *
- * A request contains an operation name, a session number, and the operation's arguments. A response
- * starts with an error name. If that name is empty, the results follow. Otherwise, the error's
- * message and hint follow, and then a flag that says whether they mention the configure tool.
+ * A request contains an operation name, a session number, and the operation's arguments.
+ *
+ * A successful response contains an empty string, followed by the results. An error response
+ * contains the error's name, its message, a hint for the user, and a flag. The flag is set if the
+ * text mentions the configure tool.
  *
  * Numbers and blobs are encoded as in bytes.h. A string in a request is a NUL-terminated blob. A
  * list is a count followed by that many strings.

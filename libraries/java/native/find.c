@@ -67,7 +67,10 @@ int run_find(struct call *call)
 		    call->application, call->application->connection, &filter);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		rc = call_write_key(call, handles[i]);
-		/* Skip a key that is hidden, or that another process deleted after the search. */
+		/*
+		 * Skip the key if the provider doesn't support its type (DSA), or if another
+		 * process deleted the key after the search.
+		 */
 		if (rc == ERR_KEY_NOT_SINGLE)
 			rc = 0;
 	}

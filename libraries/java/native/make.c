@@ -213,8 +213,9 @@ int run_agree_in_clear(struct call *call)
 }
 
 /*
- * Derives a key with the AES-CMAC counter KDF. The arguments are the counter's width in bits, and
- * the input before and after the counter. derive() reads the remaining arguments.
+ * Derives a key with the AES-CMAC KDF in counter mode. The first three arguments are the counter's
+ * width in bits, the KDF input that precedes the counter, and the KDF input that follows it.
+ * derive() reads the remaining arguments.
  */
 int run_derive(struct call *call)
 {
@@ -236,8 +237,8 @@ int run_derive(struct call *call)
 }
 
 /*
- * Reads the wrapping mechanism, hash function, IV, and additional authenticated data. The IV is
- * copied to the caller's buffer 'iv', which the result points to.
+ * Reads the wrapping mechanism, hash function, IV, and additional authenticated data from the
+ * request. The IV is copied to 'iv', and the returned structure points to that buffer.
  */
 static struct wrap_parameters read_wrap_parameters(
     struct call *call, unsigned char iv[CIPHER_IV_MAX])

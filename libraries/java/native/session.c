@@ -18,9 +18,9 @@ static struct session {
 } * sessions;
 
 /*
- * Returns the installation prefix. We can't derive it from the library's path, because the library
- * is unpacked from a JAR file. The check for bin/localhsm rules out an installation of AWS's own
- * package.
+ * Returns the directory in which localhsm is installed, or NULL. The path is fixed at build time,
+ * because this library runs from a copy that is unpacked from a JAR file. We check for
+ * bin/localhsm, because the directory might contain AWS's own client instead.
  */
 static char *find_prefix(void)
 {
@@ -47,8 +47,8 @@ int run_is_configured(struct call *call)
 /* The settings that an application passes in a CloudHsmProviderConfig. */
 struct settings {
 	/*
-	 * The HSM addresses. If this list is empty, the other settings override those in the
-	 * configuration file.
+	 * The HSM addresses. If this list is empty, the configuration file is loaded, and the
+	 * fields below override its settings. Otherwise, the file is ignored.
 	 */
 	struct list servers;
 	const char *ca_file;
@@ -99,8 +99,9 @@ static int configure(struct host *host, const struct settings *settings, struct 
 }
 
 /*
- * Earlier localhsm releases disabled the key availability check if KEY_AVAILABILITY_CHECK was
- * false. For compatibility, we still do that outside strict mode.
+ * Applies the KEY_AVAILABILITY_CHECK option. Earlier localhsm releases disabled the key
+ * availability check if this option was false. We keep that behavior for compatibility, except in
+ * strict mode.
  */
 static int read_availability_option(
     struct application *application, const struct list *options, struct error *err)
@@ -152,8 +153,8 @@ static void write_options(struct call *call, const struct config *config)
 
 /*
  * Opens a session, and returns the configuration options that the Java code needs. The first
- * argument is the data directory, or "" to use the one that the environment specifies. The fields
- * of struct settings follow.
+ * argument is localhsm's data directory, or "" to locate the directory through the environment. The
+ * remaining arguments are the fields of struct settings.
  */
 int run_open(struct call *call)
 {
@@ -250,8 +251,9 @@ int run_logout(struct call *call)
 }
 
 /*
- * Fails in strict mode. The Java code calls this operation when it detects behavior that localhsm
- * accepts but AWS might reject. The argument names the behavior.
+ * The Java code calls this operation when the application does something that localhsm allows but
+ * AWS might reject. The argument names the behavior. The operation fails in strict mode, and
+ * succeeds otherwise.
  */
 int run_check_leniency(struct call *call)
 {
@@ -282,9 +284,9 @@ int run_log(struct call *call)
 }
 
 /*
- * Reports an exception that the Java code threw. The arguments are the method name, the error
- * message, and advice for the user. Many checks aren't tied to a provider object, so the error is
- * logged through the newest session.
+ * Logs an exception that the Java code threw. The arguments are the method name, the error message,
+ * and advice for the user. Many exceptions don't belong to a particular session, so we use the log
+ * of the most recently opened session.
  */
 int run_report(struct call *call)
 {

@@ -22,8 +22,8 @@
 #define ADMIN_PASSWORD "Adm1n-pass!"
 
 /*
- * The path of a marker directory. While the marker exists, the next login from any JVM creates its
- * crypto user.
+ * The path of a directory that marks a newly created cluster. While this directory exists, the next
+ * login from any JVM first creates the crypto user that it logs in as.
  */
 struct marker {
 	char path[PATH_MAX];
@@ -40,8 +40,8 @@ static struct marker marker_of(const char *directory)
 }
 
 /*
- * Checks the arguments, and initializes 'host' for the directory. The caller must close 'host' even
- * if this function fails.
+ * Validates the call's arguments, and sets up 'host' to use the simulated account in 'directory'.
+ * The caller must close 'host' even if this function fails.
  */
 static int begin(struct call *call, const char *directory, struct host *host)
 {
@@ -74,8 +74,8 @@ static int enter_first(void *context, const struct cluster_view *cluster, struct
 }
 
 /*
- * If the client is not configured yet, configures it for the first initialized cluster that has an
- * HSM.
+ * Configures the client to use the first initialized cluster that has an HSM. An existing client
+ * configuration is left unchanged.
  */
 static int enter_first_cluster(const struct lab *lab, struct error *err)
 {
@@ -115,8 +115,8 @@ static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, 
 }
 
 /*
- * Creates a cluster, unless a usable one already exists. The arguments are the directory, the
- * cluster's mode, and the number of HSMs.
+ * Creates a cluster for a test, unless a usable cluster already exists. The arguments are the
+ * simulated account's directory, the cluster's mode, and the number of HSMs.
  */
 int run_make_estate(struct call *call)
 {
@@ -173,7 +173,10 @@ int run_load_estate(struct call *call)
 	return rc;
 }
 
-/* Returns true to Java if the next login should create its crypto user. */
+/*
+ * Tells the Java code whether the test cluster still needs its first crypto user. If so, the Java
+ * code creates the user at the next login.
+ */
 int run_lacks_user(struct call *call)
 {
 	const struct marker marker = marker_of(call_read_text(call));
@@ -212,15 +215,18 @@ static int add_user(struct call *call, const char *directory)
 	return rc;
 }
 
-/* Creates a crypto user. The arguments are the directory, the username, and the password. */
+/*
+ * Creates a crypto user. The arguments are the simulated account's directory, the username, and the
+ * password.
+ */
 int run_add_user(struct call *call)
 {
 	return add_user(call, call_read_text(call));
 }
 
 /*
- * Creates the first crypto user, unless another JVM has already done so. The lock on the client
- * configuration serializes concurrent attempts.
+ * Creates the test cluster's first crypto user, unless another JVM has already done so. We lock the
+ * client configuration, so that only one JVM tries at a time.
  */
 int run_add_first_user(struct call *call)
 {
@@ -236,8 +242,9 @@ int run_add_first_user(struct call *call)
 	if (rc == 0 && access(marker.path, F_OK) == 0) {
 		rc = add_user(call, directory);
 		/*
-		 * Someone may have created the user or changed the admin password with
-		 * cloudhsm-cli. Ignore these errors, and let the login succeed or fail on its own.
+		 * Creating the user fails if someone has already created it with cloudhsm-cli, or
+		 * has changed the admin password. Ignore both errors. If the user is unusable, the
+		 * login that follows will report that.
 		 */
 		if (rc == ERR_USER_EXISTS || rc == ERR_CREDENTIALS) {
 			(void)rmdir(marker.path);
@@ -261,8 +268,8 @@ static int set_fault(void *context, const struct cluster_view *cluster, struct e
 	int rc = 0;
 
 	/*
-	 * Set the fault on all HSMs in a single step, because other threads may already be
-	 * consuming the fault's request count.
+	 * If the failure affects all HSMs, inject it with one call. With one call per HSM, requests
+	 * from other threads could use up the failure on one HSM before it is injected on the next.
 	 */
 	if (fault->hsms >= cluster->n_hsms)
 		return estate_fault_add(fault->estate, &request, err);
@@ -274,8 +281,9 @@ static int set_fault(void *context, const struct cluster_view *cluster, struct e
 }
 
 /*
- * Injects a fault. The arguments are the directory, the fault type, the request count or delay, and
- * the number of HSMs to affect.
+ * Injects a simulated HSM failure. The arguments are the simulated account's directory, the type of
+ * failure, an amount, and the number of HSMs to affect. Depending on the type, the amount is a
+ * number of requests or a delay.
  */
 int run_set_fault(struct call *call)
 {
@@ -316,7 +324,10 @@ int run_clear_faults(struct call *call)
 	return rc;
 }
 
-/* Turns strict mode on or off. The arguments are the directory and either "on" or "off". */
+/*
+ * Turns strict mode on or off. In strict mode, localhsm rejects requests that AWS might reject. The
+ * arguments are the simulated account's directory and either "on" or "off".
+ */
 int run_set_strict(struct call *call)
 {
 	const char *directory = call_read_text(call);
