@@ -1,6 +1,6 @@
 /*
- * Predicts whether 'key replicate' would succeed. The prediction applies the HSMs' own rules to the
- * state that the HSMs will have after the preceding commands have run.
+ * Predicts whether 'key replicate' would succeed. The prediction assumes that all previously
+ * suggested commands have run, and applies the same checks as the HSMs.
  */
 #include "base/error.h"
 #include "lab/compare/private.h"
@@ -23,8 +23,8 @@ const char *compare_reason(const struct error *refusal)
 }
 
 /*
- * Sets 'refusal' if the key's owner, or a user that the key is shared with, will still be missing
- * from cluster 'to' after the suggested user commands have run.
+ * Checks that the key's owner and shared users will exist on cluster 'to' after the suggested user
+ * commands have run. Sets 'refusal' if one of those users will be missing.
  */
 static void check_users_exist(const struct compare *compare, enum side to,
     const struct key_object *key, struct error *refusal)
@@ -50,8 +50,8 @@ static struct partition_outlook predict_key_counts(
 {
 	const struct compared_cluster *side = &compare->sides[to];
 	/*
-	 * When a key is replaced, reserve capacity for all the keys that the destination is
-	 * missing. Otherwise, those keys could use up the space that the replacement needs.
+	 * Replacing a key means deleting it and then replicating it again. In between, other
+	 * missing keys could be replicated and fill the HSM, so count those keys too.
 	 */
 	const struct key_counts *more = is_free ? &compare->missing_keys : &side->new_keys;
 	struct partition_outlook outlook = {
@@ -91,8 +91,8 @@ int compare_check_replication(struct compare *compare, enum side to, const struc
 		}
 	}
 	/*
-	 * Check the users last, because a missing user may have been created by the next
-	 * comparison.
+	 * Check for missing users last. That error then means that the key can be replicated as
+	 * soon as the user is created.
 	 */
 	if (!refusal->code)
 		check_users_exist(compare, to, key, refusal);

@@ -1,6 +1,6 @@
 /*
- * Compares one token key across two clusters, and chooses the next command to suggest. Decrypting a
- * stored key is slow, so keys that have the same version on every HSM are skipped.
+ * Compares one token key across two clusters, and suggests a command to fix any difference.
+ * Decrypting a stored key is slow, so keys that have the same version on every HSM are skipped.
  */
 #include "base/error.h"
 #include "base/secret.h"
@@ -56,11 +56,11 @@ static void refuse_copy(uint64_t reference, struct error *refusal)
 }
 
 /*
- * Sets 'refusal' if one HSM's copy of a destination key can't or shouldn't be deleted. 'source' is
- * the key that would replace it, or NULL.
+ * Checks whether it is safe to delete one HSM's copy of a key from the destination cluster, and
+ * sets 'refusal' if not. 'source' is the key that would replace it, or NULL.
  *
- * If the source has the same key material under another reference, the key is never deleted.
- * Someone copied it deliberately, and applications may use it.
+ * Deletion is also rejected if the source cluster has the same key material under another key
+ * reference. In that case, someone copied the key deliberately, and applications may use it.
  */
 static int check_hsm_deletion(struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal, struct error *err)
@@ -120,8 +120,8 @@ static int check_deletion(const struct merged_pair *pair, const struct key_objec
 }
 
 /*
- * Records that 'owner' has a key that will remain on the destination. Deleting that user would
- * delete the key, so no such command is suggested.
+ * Records that 'owner' has a key that will remain on the destination cluster. The comparison must
+ * not suggest deleting that user, because that would also delete the key.
  */
 static void record_remaining_owner(struct compare *compare, const char *owner)
 {
@@ -156,7 +156,10 @@ static void report(const struct merged_pair *pair, const struct difference *diff
 	compare_add(pair->compare, &complete);
 }
 
-/* Reports a key that exists on one cluster and might also exist on the other. */
+/*
+ * Reports a key that was found on only one cluster, when the data about the other cluster is too
+ * incomplete to prove that the key is missing there.
+ */
 static void report_unknown(const struct merged_pair *pair, const char *name,
     const struct key_object *key, const struct error *reason)
 {
@@ -346,7 +349,7 @@ static int check_replacement(const struct merged_pair *pair, const struct key_ob
 	return rc;
 }
 
-/* Reports the differences of a key that exists on both clusters. */
+/* Compares a key that exists on both clusters, and reports any differences. */
 static int compare_both(const struct merged_pair *pair, const char *name,
     const struct key_object *source, const struct key_object *destination, struct error *err)
 {

@@ -25,7 +25,7 @@ static const uint64_t traits[] = {
     CLASS,
 };
 
-/* If the inventory doesn't identify a key's material, fall back to matching keys by label. */
+/* If there is too little data to compare the key material, fall back to matching keys by label. */
 static const struct key_round label_rounds[] = {
     {KIND_FACTS | BY_NAME | OWNER | SETTING_FACTS, POSSIBLE_MATERIAL},
     {KIND_FACTS | BY_NAME | OWNER, POSSIBLE_MATERIAL},
@@ -102,8 +102,8 @@ int compare_index_keys(struct compare *compare, enum side side, struct error *er
 	indexed->index.round.material = compare->by_lists ? POSSIBLE_MATERIAL : EQUAL_FINGERPRINT;
 	for (size_t i = 0; i < indexed->cluster.n_keys; i++) {
 		/*
-		 * Don't index destination keys that were copied during a rehearsal. Their originals
-		 * are known, so they can't be a possible match for any other missing key.
+		 * Skip destination keys that were copied during a practice migration. The original
+		 * of each such key is known, so the key can't be a copy of any other source key.
 		 */
 		if (side == SIDE_SOURCE || keys[i].provenance != PROVENANCE_COPY)
 			key_index_add(&compare->pool, &indexed->index, &keys[i]);

@@ -13,7 +13,8 @@
 /* A CA certificate that is a trust anchor on at least one of the two clusters. */
 struct anchor {
 	const char *certificate; /* In PEM format, as normalized by the HSMs. */
-	unsigned reference; /* The reference on the source, if the source has the certificate. */
+	/* The certificate's reference number on the source cluster, if it is registered there. */
+	unsigned reference;
 	size_t hsms[SIDES]; /* Number of HSMs in each cluster that have the certificate. */
 };
 
@@ -117,8 +118,9 @@ static void compare_enforcement(struct compare *compare)
 	};
 
 	/*
-	 * A local replica (twin) never enforces mutual TLS, so comparing its enforcement level with
-	 * its original or its clones would be meaningless.
+	 * A local replica of a real cluster never enforces mutual TLS. Skip this comparison if one
+	 * cluster is a replica and the other is the replica's original or a simulated clone of the
+	 * replica.
 	 */
 	if (compare->has_other_keys || compare_has_rehearsed_clone(compare) ||
 	    !compare_knows(compare, SHOWN_MTLS))

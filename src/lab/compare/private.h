@@ -1,13 +1,14 @@
 /*
- * Internal interface of the cluster comparison.
+ * Declares the internals of the code that compares two clusters.
  *
- * compare_clusters() creates one struct compare, and compares the source's users before it compares
- * the keys. Each step predicts the effect of the commands that it suggests, and later steps rely on
- * those predictions. For example, a key can be replicated to an owner who hasn't been created yet.
- * The comparison never changes either cluster.
+ * compare_clusters() compares the source cluster's users first, and then the keys. It suggests
+ * commands that fix the differences, but never changes either cluster. Each step assumes that the
+ * commands from earlier steps have run. For example, it can suggest replicating a key whose owner
+ * will be created by an earlier command.
  *
- * A twin is a local replica of a real cluster, built from an inventory. Values that the inventory
- * didn't show are assumed, and no suggested command may depend on an assumed value.
+ * Either cluster can be a twin, which is a local replica built from a saved listing of a real
+ * cluster. A twin uses assumed values for anything that the listing omits. No suggested command may
+ * depend on an assumed value.
  */
 #ifndef LOCALHSM_COMPARE_PRIVATE_H
 #define LOCALHSM_COMPARE_PRIVATE_H
@@ -36,8 +37,8 @@ struct key_holder {
 };
 
 /*
- * A key on the source and its match on the destination. One entry of 'merged' is NULL if only one
- * cluster has the key.
+ * A key on the source cluster and the matching key on the destination cluster. One entry of
+ * 'merged' is NULL if only one cluster has the key.
  */
 struct merged_pair {
 	struct compare *compare;
@@ -66,8 +67,8 @@ struct compare {
 	/* True if the source is in another simulated account, which rules out replication. */
 	bool is_apart;
 	/*
-	 * True if the destination is a replica of the source with dummy keys, so all key material
-	 * differs.
+	 * True if the destination cluster is a local replica of the source cluster. A replica has
+	 * dummy keys, so none of its key material matches the source.
 	 */
 	bool has_other_keys;
 	bool by_material; /* True if keys are matched by key material, not by reference. */
@@ -83,19 +84,21 @@ struct compare {
 	struct key_pairs pairs;
 
 	/*
-	 * compare_users() sets the next four fields. They describe the users after the suggested
-	 * commands have run.
+	 * compare_users() sets the next four fields. They describe the users as they will be after
+	 * the suggested fix commands have run.
 	 */
 	struct key_holder *holders; /* Sorted by name. */
 	size_t n_holders;
-	unsigned approvers; /* Number of destination admins who will be able to approve. */
-	bool has_more; /* True if some users will need another command after the next comparison. */
+	/* Number of admins on the destination cluster who will be able to give quorum approvals. */
+	unsigned approvers;
+	/* True if some users will still differ after the suggested commands have run. */
+	bool has_more;
 
 	/*
 	 * Numbers of keys and users that are missing from the destination and will need capacity
-	 * there.
+	 * there. The keys are counted only if some key might have to be deleted and replicated
+	 * again.
 	 */
-	/* Keys are counted only if a key might have to be replaced. */
 	struct key_counts missing_keys;
 	size_t missing_users;
 	/*
@@ -115,8 +118,8 @@ struct compare {
 void compare_add(struct compare *compare, const struct difference *difference);
 
 /*
- * The following functions, in twins.c, report data that is missing from a real cluster's inventory.
- * They report nothing unless 'by_lists' is set.
+ * The following functions are in twins.c. They report values that can't be compared because they
+ * weren't collected from the real cluster. They report nothing unless 'by_lists' is set.
  */
 
 /*
@@ -124,41 +127,51 @@ void compare_add(struct compare *compare, const struct difference *difference);
  * that was collected from the real cluster.
  */
 MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
-/* Adds a DIFFERENCE_UNKNOWN for each cluster-wide setting or list that the inventory is missing. */
+/*
+ * Adds a DIFFERENCE_UNKNOWN entry for each cluster-wide setting or list that wasn't collected from
+ * the real cluster.
+ */
 void compare_tell_gaps(struct compare *compare);
-/* Returns true if the real cluster may have users or keys that are missing from its inventory. */
+/* Returns true if the saved listing of the real cluster might be missing some users or keys. */
 bool compare_has_gaps(const struct compare *compare, enum side side);
 /*
- * Returns true if the setting can be compared. Either it is known for both clusters, or one cluster
- * is a simulated clone that inherited the assumed value.
+ * Returns true if the two clusters' values for a setting can be compared. Normally, both values
+ * must be known. An assumed value is sufficient if the other cluster is a simulated clone that
+ * inherited it.
  */
 bool compare_knows(const struct compare *compare, enum shown_fact setting);
 /*
- * Returns true if one cluster is a local replica (twin) and the other is a simulated clone of that
- * replica. Both clusters then have the same assumed values.
+ * Returns true if one cluster is a local replica of a real cluster, and the other is a simulated
+ * clone of that replica. Any value that was assumed for the replica is then the same in the clone.
  */
 bool compare_has_rehearsed_clone(const struct compare *compare);
 /*
- * Returns the reason why missing inventory data makes the command unsafe, or NULL if the command is
- * safe.
+ * Checks whether a command is safe to suggest, given that the data collected from a real cluster
+ * may be incomplete. Returns NULL if the command is safe, or an explanation if it isn't.
  */
 const char *compare_doubt_fix(const struct compare *compare, enum fix fix);
 /*
- * Returns the reason why the inventory's data about the user is unreliable, or NULL if the data is
- * reliable. The absence of a user can also be unreliable.
+ * Checks whether the data collected from the real cluster about a user is reliable, including
+ * whether the user exists. Returns NULL if the data is reliable, or an explanation if it isn't.
  */
 const char *compare_doubt_user(const struct compare *compare, enum side side, const char *name);
 
 /*
- * Describes which properties of two matched keys are unknown, because the inventory doesn't show
- * them.
+ * Describes the properties of two matched keys that can't be compared, because they weren't
+ * collected from the real clusters.
  */
 struct key_doubt {
 	enum key_match match;
-	const char *reason; /* Why no command may change the key, or NULL if changes are safe. */
-	uint64_t presumed[SIDES]; /* A bit mask of each key's assumed attributes. */
+	/* Explains why it is unsafe to modify the key. NULL if modifying the key is safe. */
+	const char *reason;
+	/*
+	 * For each key, a bit mask of the attributes whose real values are unknown and had to be
+	 * assumed.
+	 */
+	uint64_t presumed[SIDES];
 	bool lacks_quorum_values[SIDES];
-	bool is_partial; /* True if an attribute or quorum value of either key is assumed. */
+	/* True if the real value of an attribute or quorum is unknown for either key. */
+	bool is_partial;
 	/*
 	 * The keys as they exist on the real clusters, with their real key check values and public
 	 * keys.
@@ -180,13 +193,13 @@ struct key_doubt compare_find_unknown_properties(
 void compare_report_unknown_key(
     const struct merged_pair *pair, const struct key_doubt *doubt, const char *label);
 /*
- * For a key that was found on only one cluster, returns true and sets 'reason' if the other real
- * cluster might also have the key.
+ * Returns true if a key that was found on only one cluster might also exist on the other cluster,
+ * whose data is incomplete. In that case, 'reason' receives an explanation.
  */
 bool compare_may_exist_on_both(const struct merged_pair *pair, struct error *reason);
 /*
- * Sets 'refusal' if deleting the destination's key is unsafe, because the key might be a copy of a
- * source key or some of its attributes are unknown.
+ * Sets 'refusal' if it is unsafe to delete a key from the destination cluster. Deletion is unsafe
+ * if the key might be a copy of a source key, or if some of its attributes are unknown.
  */
 void compare_check_twin_deletion(
     const struct compare *compare, const struct key_record *key, struct error *refusal);
@@ -205,10 +218,7 @@ struct user_pair {
 	struct compare *compare;
 	const struct merged_user *merged[SIDES];
 	const char *name;
-	/*
-	 * For each cluster, true if 'user replicate' could copy the user from there to a cluster
-	 * that doesn't have the user.
-	 */
+	/* For each cluster, true if 'user replicate' could copy this user from that cluster. */
 	bool is_copyable[SIDES];
 };
 /* Returns true if the user exists and is identical on every HSM in the cluster. */
@@ -229,7 +239,8 @@ struct user_step {
 	enum user_role role;
 	/* A bit mask of the differences that the command fixes, indexed by enum difference_kind. */
 	unsigned fixes;
-	bool has_more; /* True if the next comparison will suggest another command for this user. */
+	/* True if the user will still differ between the clusters after this command has run. */
+	bool has_more;
 	/*
 	 * Why no command is suggested, or NULL to use the default explanation for the difference.
 	 */
@@ -279,8 +290,8 @@ const struct key_record *compare_record_of(const struct merged_pair *pair, enum 
 /* Adds all differences between the two keys in a pair to the result. */
 MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
 /*
- * Counts the key in 'missing_keys' if the destination is missing the key and could accept it, given
- * enough capacity and the required users.
+ * Increments 'missing_keys' if the key is missing from the destination cluster and could be
+ * replicated there. A key that is blocked only by a full HSM or a missing user is counted too.
  */
 MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct error *err);
 
@@ -300,9 +311,13 @@ const char *compare_reason(const struct error *refusal);
  */
 struct key_exchange {
 	struct error refusal; /* Why the key can't be replaced, or ERR_OK if it can. */
-	/* True if the key must be replaced, even if its attributes could be changed. */
+	/*
+	 * True if the destination's key differs between HSMs, so it must be deleted and replicated
+	 * again.
+	 */
 	bool is_due;
-	bool is_held; /* True if no command other than the replacement may be suggested. */
+	/* True if the key must not be modified, so the only possible fix is to replace it. */
+	bool is_held;
 	struct key_doubt doubt;
 };
 /*

@@ -18,9 +18,9 @@ int compare_request_configure(struct estate *estate, struct compare_request *req
 	if (rc != 0)
 		return rc;
 	/*
-	 * If this client isn't configured for a cluster, the commands will run on another client
-	 * whose settings are unknown. Assume that the other client accepts keys that are on only
-	 * one HSM.
+	 * If this host isn't configured for a cluster, the user must run the suggested commands on
+	 * another host, whose settings are unknown. Assume that the key availability check is
+	 * disabled there.
 	 */
 	request->source_takes_one_hsm = source.takes_one_hsm || !source.is_known;
 	request->destination_takes_one_hsm = destination.takes_one_hsm || !destination.is_known;

@@ -1,6 +1,6 @@
 /*
- * Determines which properties of a key can't be compared, because the inventory of the real cluster
- * doesn't show them.
+ * Determines which properties of a key can't be compared, because they weren't collected from the
+ * real cluster.
  */
 #include "base/bytes.h"
 #include "base/error.h"
@@ -8,8 +8,8 @@
 #include "localhsm/key-difference.h"
 
 /*
- * Returns the reason why the inventory's data about the key is unreliable, or NULL if the data is
- * reliable.
+ * Checks whether the data collected from the real cluster about a key is reliable. Returns NULL if
+ * the data is reliable, or an explanation if it isn't.
  */
 static const char *explain_unreliable_key(const struct key_record *key)
 {
@@ -24,8 +24,9 @@ static const char *explain_unreliable_key(const struct key_record *key)
 }
 
 /*
- * Returns a mask of the key's assumed attributes. An attribute that was changed during a rehearsal
- * is no longer assumed. Key material is excluded, because key_same_material() compares it.
+ * Returns a bit mask of the attributes whose values on the real key are unknown. The mask omits
+ * attributes that were later changed in the simulator. It also omits the key material, which
+ * key_same_material() compares.
  */
 static uint64_t presumed_of(const struct key_record *key)
 {
@@ -36,8 +37,9 @@ static uint64_t presumed_of(const struct key_record *key)
 }
 
 /*
- * A key that was copied during a rehearsal inherits the assumed attributes of its original. Report
- * such attributes as unknown only if they now differ.
+ * A key that was copied in the simulator inherits its original's attributes, even those whose real
+ * values are unknown. Report such an attribute as unknown only if it now differs between the two
+ * keys.
  */
 static void forget_inherited(struct key_doubt *doubt, const struct key_object *const keys[SIDES])
 {

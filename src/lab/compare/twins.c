@@ -1,6 +1,6 @@
 /*
- * Determines which users and settings can't be compared, because the inventory of the real cluster
- * doesn't show them.
+ * Determines which users and settings can't be compared, because they weren't collected from the
+ * real cluster.
  */
 #include "base/error.h"
 #include "lab/compare/private.h"
@@ -15,9 +15,9 @@ int compare_open_twins(struct compare *compare, struct error *err)
 	int rc;
 
 	/*
-	 * If both clusters have the same ID, a local replica (twin) is being compared with its
-	 * simulated original or with its own snapshot. In that case, compare the simulated state
-	 * directly.
+	 * Two clusters have the same ID only if a local replica is compared with its own snapshot,
+	 * or with the simulated cluster that it was built from. No real cluster is involved then,
+	 * so compare the simulated state directly.
 	 */
 	compare->by_lists = (source->is_twin || destination->is_twin) &&
 			    strcmp(source->cluster_id, destination->cluster_id) != 0;
@@ -35,8 +35,8 @@ int compare_open_twins(struct compare *compare, struct error *err)
 }
 
 /*
- * Returns the data that was collected from the real cluster, or NULL if this side doesn't represent
- * a real cluster.
+ * If the cluster on this side of the comparison represents a real cluster, returns the data that
+ * was collected from the real cluster. Otherwise, returns NULL.
  */
 static const struct twin_record *record_of(const struct compare *compare, enum side side)
 {
@@ -81,8 +81,8 @@ static bool presumes_clones(const struct compare *compare)
 }
 
 /*
- * These commands are safe even if the inventory is incomplete, because the HSMs reject them if the
- * user, key, or share already exists.
+ * Returns true for commands that only add a user, key, or share. These are safe even if the data
+ * about the cluster is incomplete, because the HSMs reject them if the item already exists.
  */
 static bool only_adds(enum fix fix)
 {
@@ -151,8 +151,9 @@ static void report_unknown_property(
 }
 
 /*
- * Reports a setting that the inventory doesn't show. Replicas from older versions of localhsm are
- * skipped, because compare_tell_gaps() reports each of them only once.
+ * Reports a setting that wasn't collected from the real cluster. Local replicas that older versions
+ * of localhsm created are skipped, because compare_tell_gaps() reports one general warning for each
+ * of them.
  */
 static void report_unknown_setting(
     struct compare *compare, enum shown_fact setting, enum difference_kind kind, const char *reason)

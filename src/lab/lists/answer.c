@@ -195,8 +195,8 @@ static bool parse_lists(struct lists_source *source, const struct json *object)
 }
 
 /*
- * Handles the collect script's own files, whose fields must not be mistaken for command output. The
- * list of KMS keys is skipped, because only 'localhsm verify' reads it.
+ * Handles the metadata files that scripts/collect writes, so that their fields aren't mistaken for
+ * command output. The list of KMS keys is skipped, because only 'localhsm verify' reads it.
  */
 static bool parse_collect_file(struct lists_source *source, const struct json *object)
 {

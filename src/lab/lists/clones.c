@@ -1,4 +1,4 @@
-/* Determines which clusters in a saved inventory are clones of each other. */
+/* Determines from saved command output which clusters are clones of each other. */
 #include "lab/lists/private.h"
 
 #include "base/array.h"
@@ -78,9 +78,10 @@ static bool has_certificate_of(
 }
 
 /*
- * Assumes that two clusters with a matching key are clones, unless both of their certificates are
- * known. This isn't proof, because a key that was imported into both clusters may have the same
- * reference by chance.
+ * Treats two clusters as clones because they have a key with the same reference and key check
+ * value. This is only an assumption, because a key that was imported into both clusters could get
+ * the same reference by chance. Does nothing if both cluster certificates are known, because they
+ * give a definite answer.
  */
 static void assume_clones(struct lists *lists, const struct item *one, const struct item *other)
 {

@@ -19,15 +19,15 @@ void lists_parse_origin(struct lists_source *source, const struct json *origin)
 	cluster->evidence->is_collected = true;
 	cluster->evidence->is_by_address = lists_is_true(origin, "ConfiguredByAddress");
 	date = lists_time(source->lists, cluster, origin, "Date");
-	/* If the files come from several runs, use the date of the oldest run. */
+	/* If the files were collected at different times, use the earliest date. */
 	if (date > 0 && (cluster->listed_at == 0 || date < cluster->listed_at))
 		cluster->listed_at = date;
 }
 
 /*
- * Classifies an entry of gaps.json by its wording. Saved inventories come from every released
- * version of collect, so phrases can be added here but never removed. Any other reason is a
- * failure.
+ * Determines why data is missing, based on the message that scripts/collect wrote to gaps.json. An
+ * unrecognized message is treated as a collection failure. Never remove a phrase, because the file
+ * can come from any released version of the script.
  */
 static enum gap_cause cause_of(const char *reason)
 {
@@ -98,7 +98,9 @@ static void add_unmatched_store(
 {
 	struct unmatched_key_store store = {.is_orphaned = false};
 
-	/* A cluster that isn't in service still exists. */
+	/*
+	 * Skip key stores whose cluster exists but isn't in service, because they aren't orphaned.
+	 */
 	if (!lists_is_cluster_id(cluster_id, strlen(cluster_id)) ||
 	    text_is_among(cluster_id, lists->idle, lists->n_idle))
 		return;
@@ -112,8 +114,8 @@ static void add_unmatched_store(
 }
 
 /*
- * Returns true if the inventory has every cluster of its Regions. The collect script never filters
- * 'describe-clusters', but output that was saved by hand might be filtered.
+ * Returns true if the saved 'describe-clusters' output is known to include every cluster in its
+ * Regions. scripts/collect never filters that output, but a user who saved it manually might have.
  */
 static bool has_all_clusters(const struct lists_reader *reader)
 {
@@ -146,8 +148,9 @@ void lists_find_orphaned_stores(const struct lists_reader *reader)
 }
 
 /*
- * Returns true if a list of key stores applies to the cluster. The list doesn't name its Region, so
- * it is assumed to apply to the clusters that are described in the same directory.
+ * Returns true if the current list of KMS key stores is from the same Region as the cluster. The
+ * list doesn't name its Region, so this assumes that files in one directory are from the same
+ * Region.
  */
 static bool applies_to_cluster(
     const struct lists_source *source, const struct listed_cluster *cluster)
@@ -170,8 +173,8 @@ void lists_parse_key_stores(struct lists_source *source, const struct json *resp
 		    id[0] != '\0' ? lists_find_cluster(lists, id) : NULL;
 
 		/*
-		 * A cluster can have only one key store, so this entry is enough even if the list
-		 * is truncated.
+		 * A cluster can have only one key store, so there can't be another one even if the
+		 * list of key stores is truncated.
 		 */
 		if (cluster) {
 			add_key_store(lists, cluster, at);

@@ -1,14 +1,14 @@
 /*
- * Checks that no keys are missing from a saved inventory.
+ * Checks that no keys are missing from the saved 'key list' output of a cluster.
  *
  * 'key list' shows a crypto user all public keys, plus the keys that the user owns or that are
  * shared with the user. Every page of output includes the total number of those keys. A user's list
- * is therefore complete if the inventory has that many keys that are visible to the user. The order
+ * is therefore complete if the saved files contain that many keys that the user can see. The order
  * and overlap of the pages don't matter.
  *
- * An admin may be able to list the keys of all users, but AWS's help promises only the public keys.
- * An admin's list therefore replaces a missing user's list only if it contains every known key,
- * including at least one secret or private key.
+ * An admin may be able to list the keys of all users, but AWS documents this only for public keys.
+ * An admin's list can therefore substitute for a crypto user's missing list only if it contains
+ * every known key, including at least one secret or private key.
  */
 #include "lab/lists/private.h"
 
@@ -21,13 +21,17 @@
 struct user_tally {
 	size_t visible; /* Number of non-public keys in the cluster that the user can see. */
 	size_t on_page; /* Number of non-public keys on the current page that the user can see. */
-	size_t candidate_pages; /* Number of final pages that this user might have listed. */
-	/* Largest number of users who might have listed one of the candidate pages. */
+	/*
+	 * Number of saved key lists that might be this user's. Only the last page of each list is
+	 * counted.
+	 */
+	size_t candidate_pages;
+	/* Largest number of users that any one of those key lists could belong to. */
 	size_t candidate_users;
 	bool is_listed;
 	/*
-	 * The total of the last key list that was reported as incomplete, to avoid duplicate
-	 * reports.
+	 * The key count of the last list that was reported as incomplete. It is used to avoid
+	 * reporting the same list twice.
 	 */
 	uint64_t reported;
 };
@@ -40,8 +44,8 @@ struct census {
 	size_t public_keys;
 	bool has_admin_list;
 	/*
-	 * For each key, true if the key appears in an admin's list whose total matches the known
-	 * keys.
+	 * For each key, true if the key appears in an admin's key list that has the expected total
+	 * count.
 	 */
 	bool *admin_saw;
 	bool is_admin_list_complete;
@@ -136,8 +140,9 @@ static bool sees_page(const struct census *census, size_t user)
 }
 
 /*
- * Reports missing keys if the page's total exceeds the number of known keys. Returns true if the
- * page is unfiltered and the two numbers are equal.
+ * Compares the total count in a page of 'key list' output with the number of keys that were saved,
+ * and reports any missing keys. Returns true if the numbers are equal and the command had no
+ * filter.
  */
 static bool check_total(
     const struct census *census, const struct lists_page *page, struct user_tally *tally)
@@ -156,8 +161,8 @@ static bool check_total(
 }
 
 /*
- * Returns the user who listed the page, according to the login command or the file path. Returns
- * NULL if neither names a user.
+ * Returns the user who ran 'key list' to produce this page, according to the login command or the
+ * file path. Returns NULL if neither names a user.
  */
 static const struct listed_user *named_user(
     const struct listed_cluster *cluster, const struct lists_page *page)
@@ -180,8 +185,9 @@ static bool has_admin_list(const struct listed_cluster *cluster)
 }
 
 /*
- * Returns the counters of the user that the page's login or path names. Returns NULL if no user is
- * named, or if that user couldn't have listed the page.
+ * Returns the key counters of the user who produced this page of 'key list' output, according to
+ * the login command or the file path. Returns NULL if the user is unknown or couldn't have produced
+ * the page.
  */
 static struct user_tally *named_lister(struct census *census, const struct lists_page *page)
 {
@@ -208,8 +214,9 @@ static void mark_seen_by_admin(struct census *census, const struct lists_page *p
 }
 
 /*
- * Returns true if the admin's list proves that no keys are missing. Every key must have a known
- * owner, because a key without one could belong to a user whose list is missing.
+ * Returns true if an admin's key list proves that no keys are missing. This requires every key to
+ * have a known owner, because a key with an unknown owner could belong to a user whose key list
+ * wasn't saved.
  */
 static bool is_admin_list_complete(const struct census *census)
 {
@@ -228,8 +235,8 @@ static bool is_admin_list_complete(const struct census *census)
 }
 
 /*
- * Checks a page that doesn't belong to a single crypto user. Either an admin listed it, or it
- * combines several users' lists.
+ * Checks a page of 'key list' output that doesn't come from a single crypto user. Such a page comes
+ * from an admin, or combines the output of several users.
  */
 static void check_common_page(struct census *census, const struct lists_page *page)
 {
@@ -239,8 +246,8 @@ static void check_common_page(struct census *census, const struct lists_page *pa
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
 	/*
-	 * Only the owner can see an unshared secret or private key, so the page includes that
-	 * owner's list.
+	 * Only the owner can see an unshared secret or private key. If the page has such a key, it
+	 * must include the owner's key list.
 	 */
 	for (size_t i = 0; i < page->count; i++) {
 		const struct key_view *key = find_key(census->cluster, page->references[i]);
@@ -257,7 +264,10 @@ static bool fits_page(const struct census *census, const struct lists_page *page
 	       known_keys(census, &census->users[user]) == page->total;
 }
 
-/* Returns true if the page could have come from an admin who can see only public keys. */
+/*
+ * Returns true if this page of 'key list' output could have come from an admin who sees only public
+ * keys.
+ */
 static bool fits_admin(const struct census *census, const struct lists_page *page)
 {
 	return !census->has_admin_list && !page->is_verbose && page->total == census->public_keys;
@@ -292,8 +302,9 @@ static void check_unnamed_page(struct census *census, const struct lists_page *p
 }
 
 /*
- * Reports a complete key list that is missing keys which other files show. The files were then
- * saved at different times, and merging them would make deleted keys appear to exist.
+ * Reports a problem if a user's complete key list omits keys that appear in other files. This means
+ * that the files were saved at different times, so merging them could make deleted keys appear to
+ * exist.
  */
 static void check_listers(const struct census *census, const struct lists_page *page)
 {

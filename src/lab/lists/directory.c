@@ -1,4 +1,6 @@
-/* Loads the files in an inventory directory, and adds a note for each entry that it skips. */
+/*
+ * Loads all files from a directory of saved command output, and reports each entry that it skips.
+ */
 #include "lab/lists/private.h"
 
 #include "base/error.h"
@@ -56,8 +58,8 @@ static int load_file(struct loader *loader, const char *path, const char *name,
 }
 
 /*
- * Handles a stat() failure. A broken symbolic link is reported as missing inventory data. Any other
- * error indicates a problem with this host, and is returned.
+ * Handles a stat() failure. A broken symbolic link is recorded as missing data, and is not fatal.
+ * Any other error is returned, because it indicates a problem with this host.
  */
 static int report_unreadable(
     struct lists *lists, const char *path, const char *name, struct error *err)

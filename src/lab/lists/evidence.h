@@ -1,6 +1,6 @@
 /*
- * Defines the per-cluster state that the inventory parser accumulates. The state is evaluated after
- * all files have been read.
+ * Defines the state that the parser accumulates for each cluster while it reads saved command
+ * output. The state is evaluated after all files have been read.
  */
 #ifndef LOCALHSM_LAB_LISTS_EVIDENCE_H
 #define LOCALHSM_LAB_LISTS_EVIDENCE_H
@@ -12,9 +12,11 @@ struct lists_evidence {
 	/* The cluster's state, according to describe-clusters. */
 	bool is_active, is_migrating, is_degraded;
 	const char *state_message; /* May be NULL. */
-	bool is_collected;         /* True if scripts/collect saved the cluster's files. */
+	/* True if the cluster's files were saved by scripts/collect rather than manually. */
+	bool is_collected;
 	/*
-	 * True if the client was configured by IP address, in which case it rejects --cluster-id.
+	 * True if cloudhsm-cli was configured with an HSM IP address. Such a client rejects
+	 * --cluster-id.
 	 */
 	bool is_by_address;
 	/* The newest deleted backup that can still be restored. */
@@ -42,8 +44,8 @@ struct lists_evidence {
 	const char **serials; /* Serial numbers of the HSMs. */
 	size_t n_serials;
 	/*
-	 * Directories that are assumed to belong to this cluster, although they aren't named after
-	 * its ID.
+	 * Directories whose files are assumed to describe this cluster, although their names don't
+	 * contain the cluster ID.
 	 */
 	const char **folders;
 	size_t n_folders;

@@ -1,5 +1,5 @@
 /*
- * Runs one inventory file through the parsers for all supported formats, and reports any content
+ * Parses one file of saved command output by trying every supported format, and reports any content
  * that couldn't be used.
  */
 #include "lab/lists/private.h"
@@ -178,8 +178,8 @@ static void read_layers(struct lists_source *source, struct bytes *data)
 }
 
 /*
- * Adds a note for each type of problem in the file. Returns true if any problem makes the inventory
- * incomplete.
+ * Reports each type of problem that was found in the file. Returns true if any of the problems
+ * caused data to be lost.
  */
 static bool note_findings(const struct lists_source *source)
 {
@@ -235,8 +235,8 @@ void lists_read_file(struct lists_reader *reader, struct lists_file *file)
 		lists_gap(source.lists, NULL, file->path,
 		    "the file contains an error message instead of the expected output");
 	/*
-	 * Don't report incomplete.txt. The collect script uses it to repeat key references that are
-	 * already reported individually.
+	 * Don't warn about incomplete.txt, which scripts/collect writes. That file only lists keys
+	 * whose problems are already reported individually.
 	 */
 	else if (fnmatch("*/incomplete.txt", file->path, 0) != 0)
 		lists_gap(source.lists, NULL, file->path,

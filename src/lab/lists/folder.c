@@ -1,7 +1,7 @@
 /*
- * Determines which cluster the files in a directory named "cluster" belong to. The collect script
- * uses that name when it runs without --cluster-id. An inventory may combine several runs of the
- * script, each with its own describe-clusters output.
+ * Determines which cluster a directory of saved output belongs to when the directory is simply
+ * named "cluster". scripts/collect uses that name when it runs without --cluster-id. The input may
+ * combine several runs of the script, each with its own describe-clusters output.
  */
 #include "lab/lists/private.h"
 
@@ -54,9 +54,9 @@ void lists_record_folder(struct lists_source *source, const char *cluster_id)
 }
 
 /*
- * Returns true if another directory already has files for the cluster. Directories from the same
- * run of the collect script count only if they were assigned to the cluster, because they may be
- * outdated.
+ * Returns true if another directory already has files for the cluster. A directory that is merely
+ * named after the cluster doesn't count if it is in the same output directory as 'path', because it
+ * may be outdated.
  */
 static bool has_files_elsewhere(
     const struct lists_reader *reader, const char *cluster_id, const char *path, size_t run_len)
@@ -75,8 +75,9 @@ static bool has_files_elsewhere(
 }
 
 /*
- * Identifies a directory's cluster by elimination. Returns the only cluster that was described in
- * the same run and has no files elsewhere. Returns NULL unless there is exactly one such cluster.
+ * Identifies a directory's cluster by elimination. The candidates are the clusters in the
+ * accompanying describe-clusters output that have no files in other directories. Returns the only
+ * candidate, or NULL if there isn't exactly one.
  */
 static const struct listed_cluster *find_remaining(
     const struct lists_reader *reader, const char *path)

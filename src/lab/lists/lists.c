@@ -1,4 +1,7 @@
-/* Manages the notes and the memory of a parsed inventory. */
+/*
+ * Records the problems that are found while parsing saved command output, and manages the memory of
+ * the parsed data.
+ */
 #include "lab/lists/private.h"
 
 #include "base/sentence.h"

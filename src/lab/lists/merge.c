@@ -1,6 +1,6 @@
 /*
- * Merges duplicate descriptions of a key, and reports the keys that are unusable or have missing
- * attributes.
+ * Merges the descriptions of a key that appears in several files. Also reports keys that are
+ * unusable or have missing attributes.
  */
 #include "lab/lists/private.h"
 
@@ -82,7 +82,10 @@ void lists_merge_keys(struct listed_cluster *cluster)
 	cluster->n_keys = kept;
 }
 
-/* Reports any problems with a key. Returns true if the key can be added to the local replica. */
+/*
+ * Reports any problems with a key. Returns true if the key can be added to a local replica of the
+ * cluster.
+ */
 static bool check_key(
     struct lists *lists, const struct listed_cluster *cluster, const struct listed_key *key)
 {

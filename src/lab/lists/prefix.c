@@ -15,14 +15,14 @@
  * Regular expressions for the prefixes of common logging systems. A line can have several prefixes.
  */
 static const char *const known_prefixes[] = {
-    DATE "?" TIME END,                        /* GitHub Actions, 'docker logs -t', and ts(1) */
-    "[^\t\"]+\t[^\t\"]+\t" DATE TIME "( |$)", /* Output of 'gh run view --log' */
-    DATE TIME " [0-9a-f]{2}[OE]([ +]|$)",     /* GitLab CI job logs */
-    "\\[" DATE "?" TIME "]" END,              /* Jenkins logs */
-    DATE TIME " std(out|err) [FP]" END,       /* containerd logs */
-    "\\[pod/" NAME "]" END,                   /* Output of 'kubectl logs --prefix' */
-    NAME " +\\|" END,                         /* Output of 'docker compose' */
-    "#[0-9]+ [0-9]+\\.[0-9]+" END,            /* Output of 'docker build' */
+    DATE "?" TIME END, /* Timestamps from GitHub Actions, 'docker logs -t', and ts(1) */
+    "[^\t\"]+\t[^\t\"]+\t" DATE TIME "( |$)",              /* Output of 'gh run view --log' */
+    DATE TIME " [0-9a-f]{2}[OE]([ +]|$)",                  /* GitLab CI job logs */
+    "\\[" DATE "?" TIME "]" END,                           /* Jenkins logs */
+    DATE TIME " std(out|err) [FP]" END,                    /* containerd logs */
+    "\\[pod/" NAME "]" END,                                /* Output of 'kubectl logs --prefix' */
+    NAME " +\\|" END,                                      /* Output of 'docker compose' */
+    "#[0-9]+ [0-9]+\\.[0-9]+" END,                         /* Output of 'docker build' */
     DATE TIME " [a-z]" NAME " " NAME "(\\[[0-9]+])?:" END, /* syslog and journalctl output */
     "\\[ *[0-9]+\\.[0-9]+] " NAME "\\[[0-9]+]:" END,       /* cloud-init console output */
 };
@@ -52,8 +52,8 @@ static size_t known_length(const regex_t *known, const char *line)
 }
 
 /*
- * Removes known log prefixes. A prefix on an isolated line is kept, because the text could be a key
- * label.
+ * Removes known log prefixes, such as timestamps. A prefix is removed only if an adjacent line also
+ * has one, because an isolated match could be part of a key label.
  */
 static void strip_known(struct lists_lines *lines, const regex_t *known)
 {
@@ -98,8 +98,9 @@ static const char *skip_similar(const char *line, const char *prefix)
 }
 
 /*
- * Detects an unfamiliar log prefix. The text before an opening brace is a prefix if the next line
- * repeats that text before a JSON field name.
+ * Detects a log prefix in an unknown format. If a line ends with an opening brace, the text before
+ * the brace may be a prefix. It is accepted if the next line has the same text, followed by a JSON
+ * field name.
  */
 static void detect_prefix(const char *line, const char *next, char prefix[PREFIX_MAX])
 {

@@ -1,6 +1,6 @@
 /*
- * Fills in default values for the cluster settings that are missing from a saved inventory, and
- * adds a note for each assumption.
+ * Fills in default values for the cluster settings that are missing from the saved command output,
+ * and reports each value that it assumes.
  */
 #include "lab/lists/private.h"
 
@@ -158,16 +158,16 @@ static bool shows_quorum(const struct listed_cluster *cluster)
 }
 
 /*
- * Records which cluster properties the inventory contains. Call it before filling in default
- * values.
+ * Records which cluster properties were found in the saved output. Call this function before
+ * filling in default values.
  */
 static void find_shown(struct listed_cluster *cluster)
 {
 	const struct lists_evidence *evidence = cluster->evidence;
 	const bool is_hsm1 = evidence->has_type && cluster->type == HSM_TYPE_HSM1_MEDIUM;
 	/*
-	 * A cluster with no trust anchors can't be enforcing mutual TLS, or no client could have
-	 * connected to collect the inventory.
+	 * A cluster with no trust anchors can't be enforcing mutual TLS. Otherwise, no client could
+	 * have connected to it to collect this data.
 	 */
 	const bool lacks_anchors = evidence->has_anchors && cluster->n_anchors == 0;
 	const struct {

@@ -1,6 +1,7 @@
 /*
- * Declares the internals of the inventory parser. These functions don't return errors. Invalid
- * input is recorded as a note, and an allocation failure marks lists->pool as failed.
+ * Declares the internals of the parser for saved cloudhsm-cli and AWS CLI output. These functions
+ * don't return errors. They record invalid input in a list of notes for the user, and mark
+ * lists->pool as failed if memory runs out.
  */
 #ifndef LOCALHSM_LAB_LISTS_PRIVATE_H
 #define LOCALHSM_LAB_LISTS_PRIVATE_H
@@ -25,9 +26,15 @@ struct lists_page {
 	size_t count;
 	bool is_last, is_verbose, is_filtered;
 	bool is_merged; /* True if the collect script merged several users' lists into this page. */
-	/* True if the collect script verified that an admin's list contains all of these keys. */
+	/*
+	 * True if scripts/collect confirmed that an admin's key list also contains all of these
+	 * keys.
+	 */
 	bool is_verified_by_admin;
-	/* The range of evidence->listed_by that names the users whose lists were merged. */
+	/*
+	 * The users whose key lists were merged into this page, as a range of indexes into
+	 * evidence->listed_by.
+	 */
 	size_t first_lister, n_listers;
 };
 
@@ -37,7 +44,10 @@ struct lists_paging {
 	bool has_last;
 };
 
-/* Maps a directory named "cluster" to the cluster that its files belong to. */
+/*
+ * Records which cluster a directory of saved output belongs to, if the directory is simply named
+ * "cluster".
+ */
 struct lists_folder {
 	const char *path;                     /* Path of any file in the directory. */
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the cluster is unknown. */
@@ -61,13 +71,19 @@ struct lists_source {
 	struct lists *lists;
 	const char *path;
 	bool has_list, has_error;
-	/* Command output that was embedded in JSON strings. It is parsed after the current text. */
+	/*
+	 * Command output that was found inside JSON strings. It is parsed after the text that
+	 * contained it.
+	 */
 	struct bytes wrapped;
 	unsigned layer; /* Nesting depth of the current text, which is 0 for the file itself. */
 	struct {
 		size_t count, line;
 	} findings[FINDING_COUNT];
-	/* The user, cluster, and filter that the file's most recent command lines specified. */
+	/*
+	 * The username, cluster ID, and key filter from the most recent commands that appear in the
+	 * file.
+	 */
 	char login[USERNAME_MAX + 1];
 	char cluster_id[RESOURCE_ID_MAX + 1], session_cluster_id[RESOURCE_ID_MAX + 1];
 	bool is_filtered, command_continues;
@@ -81,13 +97,13 @@ struct lists_source {
 void lists_note_backups(
     struct lists *lists, const struct listed_cluster *cluster, const char *reason);
 /*
- * Marks the most recent note as concerning only this user's keys. Does nothing if 'username' is
- * empty.
+ * Records that the most recently reported problem affects only this user's keys. Does nothing if
+ * 'username' is empty.
  */
 void lists_mark_keys_of(struct lists *lists, const char *username);
 /* Sets the cause of the most recent note. The default cause is GAP_DAMAGED. */
 void lists_mark_cause(struct lists *lists, enum gap_cause cause);
-/* Reports missing data that was replaced with an assumed value. */
+/* Reports that a value is missing from the input, and that a default was assumed instead. */
 #define lists_gap_presumed(lists, ...)                                                             \
 	(lists_gap(lists, __VA_ARGS__), lists_mark_cause(lists, GAP_PRESUMED))
 /* Buffer size for the functions below, which format a name such as "user alice" for a note. */
@@ -136,13 +152,13 @@ bool lists_is_described_in(const struct listed_cluster *cluster, const char *pat
  */
 struct listed_cluster *lists_cluster_of_folder(struct lists_reader *reader, const char *path);
 /*
- * Returns true if the file is in a directory named "cluster". The collect script uses that name
- * when it runs without --cluster-id.
+ * Returns true if the file is in a directory named "cluster". scripts/collect uses that name
+ * instead of the cluster ID when it runs without --cluster-id.
  */
 bool lists_is_in_unnamed_folder(const char *path);
 /*
- * Assigns a cluster to each directory named "cluster" whose files don't identify one. Call it
- * between the two passes.
+ * Determines which cluster each directory named "cluster" belongs to, if its files don't say. Call
+ * this function after parsing the cluster descriptions, and before parsing the other output.
  */
 void lists_assign_folders(struct lists_reader *reader);
 
@@ -176,8 +192,8 @@ MUST_CHECK bool lists_number(const struct json *object, const char *member, uint
  */
 bool lists_copy_text(const char *text, char *to, size_t size);
 /*
- * Returns a timestamp field as microseconds since 1970, or 0 if the field is missing. If the field
- * has an unknown format, the function also records a gap for the cluster, which may be NULL.
+ * Returns a timestamp field as microseconds since 1970, or 0 if the field is missing. A timestamp
+ * in an unknown format is reported as missing data. 'cluster' may be NULL.
  */
 int64_t lists_time(struct lists *lists, const struct listed_cluster *cluster,
     const struct json *object, const char *member);
@@ -223,7 +239,10 @@ void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
 /* Looks up a user by name, ignoring case. Returns NULL if the user hasn't been parsed yet. */
 struct listed_user *lists_find_user(const struct listed_cluster *cluster, const char *name);
 
-/* Starts a new page of a key list, using the login and filter of the file's most recent command. */
+/*
+ * Adds an empty page of 'key list' output to the cluster. The page gets the username and filter of
+ * the most recent command in the file.
+ */
 struct lists_page *lists_add_page(
     struct lists_source *source, struct listed_cluster *cluster, uint64_t total);
 void lists_page_add_key(struct lists *lists, struct lists_page *page, uint64_t reference);

@@ -1,5 +1,6 @@
 /*
- * Parses the files of a saved inventory. The files are already in memory, so this code does no I/O.
+ * Parses saved cloudhsm-cli and AWS CLI output. The files are already in memory, so this code does
+ * no I/O.
  *
  * The first pass reads only the cluster descriptions, because all other output must be assigned to
  * a cluster. The second pass reads everything else. finish() then merges duplicate keys, fills in

@@ -67,8 +67,8 @@ static void each_group(struct lists *lists, struct listed_cluster *cluster,
 
 /*
  * Returns the key handle or user ID that an output file describes, or 0 if it is unknown. The
- * number comes from the commands that wrote the file, or else from the file name if that contains
- * exactly one number.
+ * number is taken from the commands that wrote the file. If there are none, and the file name
+ * contains exactly one number, that number is used.
  */
 static uint64_t subject_of_file(
     const struct sdk3_response *responses, size_t count, bool *is_by_name)
@@ -124,8 +124,9 @@ static void expand_list(
 	    list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
 
 	/*
-	 * If the list marks owned keys with "(o)", its user is identified later from those keys'
-	 * owner, which is more reliable than a file name.
+	 * Record whose key list this is. If the list marks the user's own keys with "(o)", wait and
+	 * identify the user as the owner of those keys. That is more reliable than using the file
+	 * name.
 	 */
 	if (is_complete && !strstr(at, "(o"))
 		mark_listed(lists, cluster, list.subject.number);

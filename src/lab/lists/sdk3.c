@@ -13,8 +13,8 @@
 
 #define WORDS_MAX 24
 #define ROW_MAX 512    /* Maximum length of a command line or listUsers row, in bytes. */
-#define COLUMNS_MIN 30 /* Narrowest terminal width that is considered. */
-#define SERVERS_MAX 64 /* Limited by the number of bits in a mask. */
+#define COLUMNS_MIN 30 /* Minimum terminal width. Shorter lines are assumed not to be wrapped. */
+#define SERVERS_MAX 64 /* Maximum number of HSMs. Each HSM needs one bit in a 64-bit mask. */
 #define USER_MANAGEMENT_SERVICE 3
 #define QUORUM_SERVICE 4
 
@@ -160,8 +160,8 @@ void sdk3_compare_servers(struct listed_cluster *cluster)
 }
 
 /*
- * Records findKey output as a page of a key list, because findKey shows the same keys as 'key
- * list'.
+ * Stores findKey output as if it were a page of 'key list' output, because both commands show the
+ * same keys.
  */
 static void add_page(struct lists_source *source, struct listed_cluster *cluster,
     const struct sdk3_response *response)
@@ -344,8 +344,8 @@ static bool read_key_info(struct sdk3_response *response, const char *text)
 }
 
 /*
- * Returns true if a line might continue an attribute value that the terminal wrapped. That requires
- * all earlier lines of the value to have the same width.
+ * Returns true if a line might be the continuation of a long attribute value that the terminal
+ * wrapped. This is possible only if all earlier lines of the value have the same width.
  */
 static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
 {
@@ -358,8 +358,8 @@ static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
 }
 
 /*
- * Appends the pending continuation lines to the attribute value. It does so only if another
- * attribute of the same key follows, which proves that the lines weren't a prompt or a heading.
+ * Appends the lines that the terminal wrapped to the current attribute value. This is done only if
+ * another attribute of the same key follows. Otherwise, the lines might be a prompt or a heading.
  */
 static void join_overflow(struct lists_source *source, const char *next_attribute, size_t line)
 {

@@ -58,15 +58,15 @@ struct sdk3_parser {
 	size_t line;                   /* Line number at which the response began. */
 	size_t users;                  /* Number of listUsers rows that have been read. */
 	/*
-	 * The mask bits of the HSMs that the next and the current listUsers responses come from.
-	 * Each is 0 if no heading named an HSM.
+	 * The HSMs that the next and the current listUsers responses come from. Each HSM is
+	 * represented by one bit, and 0 means that the HSM is unknown.
 	 */
 	uint64_t next_server, server;
 	const char *attribute; /* Name of the attribute whose value is being read, or NULL. */
 	size_t value_lines;
 	/*
-	 * True if the attribute name had trailing blanks, so the value's trailing blanks are
-	 * padding too.
+	 * True if the line with the attribute's name was padded with trailing spaces. Trailing
+	 * spaces in the value are then treated as padding too.
 	 */
 	bool is_padded;
 	/* The current attribute value, or the first part of a wrapped listUsers row. */
@@ -82,7 +82,8 @@ bool sdk3_read_line(struct lists_source *source, const char *text, size_t line);
 /* Finishes the current response. The caller must also call it at the end of the input. */
 void sdk3_end_response(struct lists_source *source);
 /*
- * Marks the users that listUsers shows on only some HSMs. Call it after all files have been read.
+ * Marks a user as inconsistent if listUsers shows the user on only some of the HSMs. Call this
+ * function after all files have been read.
  */
 void sdk3_compare_servers(struct listed_cluster *cluster);
 void sdk3_responses_done(struct sdk3_response *responses, size_t count);

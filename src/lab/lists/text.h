@@ -39,8 +39,8 @@ enum lists_finding {
 };
 
 /*
- * The scanner splits a long "matched_keys" array into chunks, and marks each chunk with the field
- * LISTS_PART_MEMBER. The remaining keys arrive with the full response.
+ * The JSON scanner delivers a long "matched_keys" array in chunks, and adds the field
+ * LISTS_PART_MEMBER to each chunk. The last keys are delivered with the rest of the response.
  */
 #define LISTS_KEYS_MEMBER "matched_keys"
 #define LISTS_PART_MEMBER "more_keys_follow"
@@ -94,8 +94,9 @@ MUST_CHECK bool lists_split_lines(const struct bytes *text, struct lists_lines *
 void lists_lines_done(struct lists_lines *lines);
 
 /*
- * These functions remove the prefixes that logging systems add to each line. Compile the pattern
- * 'known' first, and free it with regfree(). Both functions return false if memory runs out.
+ * These functions remove the prefixes that logging systems add to each line. Call
+ * lists_compile_prefixes() first to initialize 'known', and free it later with regfree(). Both
+ * functions return false if memory runs out.
  */
 MUST_CHECK bool lists_compile_prefixes(regex_t *known);
 MUST_CHECK bool lists_strip_prefixes(struct lists_lines *lines, const regex_t *known);

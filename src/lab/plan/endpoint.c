@@ -1,5 +1,6 @@
 /*
- * Reads the settings of an existing cluster, and derives a new cluster's settings from the source.
+ * Reads the settings of an existing cluster, and chooses the settings for a new cluster based on
+ * the migration's source cluster.
  */
 #include "lab/plan/private.h"
 
@@ -91,8 +92,8 @@ static void copy_tags(struct planner *planner)
 }
 
 /*
- * Chooses simulated subnets for the new cluster. Prefers the source's VPC if that VPC is defined in
- * the destination Region.
+ * Chooses simulated subnets for the new cluster. Prefers the source cluster's VPC if that VPC
+ * exists in the destination Region.
  */
 static int choose_subnets(struct planner *planner, struct error *err)
 {

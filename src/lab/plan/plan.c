@@ -107,8 +107,8 @@ size_t plan_decide(
 	(void)vsnprintf(reason, sizeof(reason), format, values);
 	va_end(values);
 	/*
-	 * Reuse an identical decision. Search backward, because the decisions for keys are at the
-	 * end, and most calls are for keys.
+	 * Reuse an existing entry with the same migration method and reason. Search backward,
+	 * because most calls are for keys, and their entries are at the end.
 	 */
 	for (size_t i = plan->n_decisions; i-- > 0;) {
 		const struct plan_decision *known = &plan->decisions[i];
@@ -168,8 +168,8 @@ static void count_routes(struct plan *plan)
 }
 
 /*
- * Copies the inventory's notes about missing or assumed data, except for notes about clusters that
- * aren't part of this plan.
+ * Copies the parser's notes about missing or assumed cluster data to the plan. Skips notes about
+ * clusters that aren't part of this migration.
  */
 static void copy_inventory_notes(struct plan *plan, const struct lists *lists)
 {
@@ -204,7 +204,10 @@ static int decide_all(struct planner *planner, struct error *err)
 {
 	int rc = plan_open_sides(planner, err);
 
-	/* Reserve decision 0 as a placeholder, which plan_decide() returns if memory runs out. */
+	/*
+	 * Reserve the first entry of plan->decisions as a placeholder. plan_decide() returns its
+	 * index if memory runs out.
+	 */
 	plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_text(ERR_MEMORY));
 	if (rc == 0 && planner->request->lists)
 		copy_inventory_notes(planner->plan, planner->request->lists);

@@ -1,4 +1,7 @@
-/* Declares the planner's internal state and functions. plan.c describes the order of the steps. */
+/*
+ * Declares the internal state and functions of the migration planner. See plan.c for the order of
+ * the planning steps.
+ */
 #ifndef LOCALHSM_LAB_PLAN_PRIVATE_H
 #define LOCALHSM_LAB_PLAN_PRIVATE_H
 
@@ -19,7 +22,11 @@
 struct name_list {
 	char names[640]; /* The distinct names, each followed by a NUL. */
 	size_t len, stored;
-	size_t named, count; /* Number of items that 'names' covers, and total number of items. */
+	/*
+	 * 'count' is the total number of items. 'named' is the number of items whose names are
+	 * stored.
+	 */
+	size_t named, count;
 };
 #define NAME_LIST_INIT                                                                             \
 	{                                                                                          \
@@ -34,8 +41,8 @@ struct plan_side {
 	struct inventory cluster;
 	struct check_report checks;
 	/*
-	 * The findings for the saved inventory, which has more details than the replica built from
-	 * it.
+	 * The results of running 'localhsm check' on the data collected from the real cluster. That
+	 * data has more details than the cluster's local replica.
 	 */
 	struct check_report listed_checks;
 	bool has_no_admin;
@@ -46,23 +53,36 @@ struct plan_side {
 /* Counts the migrated keys and other items that the plan's notes must mention. */
 struct plan_tally {
 	size_t needs_trust, trusted, templates, trusted_templates;
-	/* Keys that are unwrapped or imported, and those that have no label. */
+	/*
+	 * Number of keys that are re-created by unwrapping or importing, and how many of them have
+	 * no label.
+	 */
 	size_t recreated, unlabeled;
 	/* These counters apply only to keys that are migrated to KMS. */
 	size_t symmetric, decrypting, limited_usage, assumed_hash, assumed_usage;
-	size_t omitted_by_clone;  /* Selected keys that even a clone would not migrate. */
-	size_t rejected_by_clone; /* Keys that a clone would reject, such as 3DES keys. */
+	/* Number of selected keys that wouldn't be migrated even by cloning the cluster. */
+	size_t omitted_by_clone;
+	/* Number of keys that a clone of the source cluster would reject, such as 3DES keys. */
+	size_t rejected_by_clone;
 	/*
-	 * Keys that a clone would reject, and that also can't be copied elsewhere or can't be
-	 * deleted.
+	 * Number of keys that prevent cloning. A clone would reject these keys, and they can't be
+	 * moved out of the source cluster first.
 	 */
 	size_t unremovable;
 	size_t dropped_tags, present;
-	size_t with_quorum, ed25519; /* Migrated keys that need a newer Client SDK version. */
+	/*
+	 * Numbers of migrated keys that have a quorum or use Ed25519. Both features need a newer
+	 * Client SDK version.
+	 */
+	size_t with_quorum, ed25519;
 };
 
 struct planner {
-	struct estate *estate; /* The simulated account, set to the Region of a new destination. */
+	/*
+	 * The simulated AWS account. If the plan creates a cluster, this is set to that cluster's
+	 * Region.
+	 */
+	struct estate *estate;
 	const struct plan_request *request;
 	struct plan *plan;
 	struct plan_side source, destination;
@@ -76,7 +96,10 @@ struct planner {
 	struct error in_place_refusal; /* Set if AWS would reject an in-place migration. */
 	/* True if the HSM type, mode, and Region allow an in-place migration. */
 	bool could_be_in_place;
-	/* True if a note assumes that FIPS clusters reject 3DES keys. */
+	/*
+	 * True if the plan's advice relies on the unconfirmed assumption that FIPS clusters reject
+	 * 3DES keys.
+	 */
 	bool assumes_des3_rejection;
 
 	bool *is_needed;       /* For each user, true if the user owns or shares a migrated key. */
@@ -101,8 +124,8 @@ struct planner {
 bool plan_name_is_plain(const char *name);
 void name_list_add(struct name_list *list, const char *name);
 /*
- * Adds the label in quotes. Adds 'fallback' instead if the label is NULL, is too long, or contains
- * special characters.
+ * Adds a quoted key label to the list. Adds 'fallback' instead if the label is NULL, is too long,
+ * or contains special characters.
  */
 void name_list_add_label(struct name_list *list, const char *label, const char *fallback);
 /* Adds the key's label, or its reference if the label can't be used in a sentence. */
@@ -117,11 +140,15 @@ void plan_count_outcomes(struct plan *plan);
 void plan_write_summary(struct plan *plan);
 
 /*
- * Returns the index of the decision with this route and reason, and adds the decision if necessary.
+ * Adds a migration method ('route') and the reason for choosing it to plan->decisions, unless an
+ * identical entry exists. Returns the index of the entry.
  */
 size_t plan_decide(struct planner *planner, enum route route, const char *guess, const char *format,
     ...) PRINTF_LIKE(4, 5);
-/* Appends a sentence to the key's reason, without changing its migration method. */
+/*
+ * Appends a sentence to the explanation of the key's migration method. The method itself is
+ * unchanged.
+ */
 void plan_add_reason(struct planner *planner, struct plan_key *key, const char *sentence);
 /* Adds a note to the plan. Notes are printed in the order in which they are added. */
 void plan_note(struct planner *planner, enum note_kind kind, const char *format, ...)
@@ -156,21 +183,21 @@ void plan_fill_endpoint(struct plan_side *side, struct plan_endpoint *endpoint);
 /* Chooses the tags, HSM count, backup retention period, and subnets for a new cluster. */
 MUST_CHECK int plan_configure_new_cluster(struct planner *planner, struct error *err);
 /*
- * Records which of the settings that the plan uses are missing from the inventory. The type of
- * destination must already be known.
+ * Records which cluster settings the plan must assume, because they weren't collected from the real
+ * cluster. Call this function after the type of destination has been chosen.
  */
 void plan_find_assumed_settings(struct planner *planner);
 /*
- * Returns true if a KMS key store uses the cluster, or if the inventory can't rule that out. A
- * cluster without the user 'kmsuser' can't have a key store.
+ * Returns true if a KMS custom key store uses the cluster, or if there is too little data to rule
+ * that out. A cluster without the user 'kmsuser' can't have a key store.
  */
 bool plan_may_have_key_store(const struct plan_side *side);
 
 /* Chooses a migration method for each user on the source. */
 MUST_CHECK int plan_users(struct planner *planner, struct error *err);
 /*
- * If a filter is set, omits the users who don't own or share any migrated key. Call this function
- * after plan_keys().
+ * If --filter was specified, removes users from the plan unless they own or share a migrated key.
+ * Call this function after plan_keys().
  */
 void plan_drop_unneeded_users(struct planner *planner);
 /*
@@ -202,12 +229,16 @@ enum copy_state { COPY_NONE, COPY_POSSIBLE, COPY_DIFFERENT, COPY_UNFINISHED, COP
 /* The working state for a source key while its migration method is being chosen. */
 struct candidate {
 	struct planner *planner;
-	size_t index;                 /* The key's index in the source's inventory. */
+	size_t index;                 /* The key's index in the source cluster's array of keys. */
 	const struct key_object *key; /* The key's attributes, without its key material. */
 	struct plan_key *row;
 	bool is_selected, is_decided;
 	enum copy_state copy;
-	const char *doubt; /* Explains why the copy's key material can't be confirmed, or NULL. */
+	/*
+	 * Explains why it is unknown whether the destination's copy has the same key material. May
+	 * be NULL.
+	 */
+	const char *doubt;
 	/*
 	 * Earlier steps set these flags if the key needs a trusted wrapping key, or if the key is
 	 * already on the destination.
@@ -248,16 +279,23 @@ void plan_find_copy(struct candidate *candidate);
 /* Lists the destination's keys that are not confirmed copies of source keys. */
 void plan_list_destination_keys(struct planner *planner);
 
-/* Finds duplicate key labels and IDs. Call plan_list_destination_keys() first. */
+/*
+ * Finds the key labels and IDs that will be duplicated on the destination cluster. Call
+ * plan_list_destination_keys() first.
+ */
 void plan_find_clashes(struct planner *planner);
 
-/* These steps check whether a key can be exported from the source. */
+/* Each of these functions checks one requirement for exporting a key from the source cluster. */
 plan_step_fn plan_step_client_works, plan_step_owner_logs_in, plan_step_wrappable,
     plan_step_transport_key, plan_step_approvers;
-/* Returns 0 if the source's HSMs would wrap the key, or the error that they would report. */
+/*
+ * Checks whether the source cluster's HSMs would wrap the key. Returns 0 if so, or the error code
+ * that they would report.
+ */
 int plan_check_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal);
 /*
- * Returns 0 if every HSM in the cluster can store 'more' additional keys, or else the HSM's error.
+ * Checks whether every HSM in the cluster has capacity for the additional keys in 'more'. Returns 0
+ * if so, or the error code that a full HSM would report.
  */
 int plan_check_capacity(
     const struct plan_side *side, const struct key_counts *more, struct error *refusal);
@@ -265,13 +303,14 @@ int plan_check_capacity(
 /* These steps always make a decision, unless an internal failure occurs. */
 plan_step_fn plan_to_cluster, plan_to_kms;
 /*
- * Updates the counters that determine whether a clone would migrate more keys than this plan. Call
- * this function for every key, because a backup also contains keys that don't match the filter.
+ * Updates the counters that determine whether cloning the cluster would migrate more keys than this
+ * plan does. Call this function even for keys that --filter excludes, because a clone contains
+ * every key.
  */
 MUST_CHECK int plan_count_clone_alternative(const struct candidate *candidate, struct error *err);
 /*
- * Updates each public key's decision to match its private key. Call this function after all keys
- * have been planned for KMS.
+ * Marks a public key as migrated to KMS if its private key is migrated. Call this function after a
+ * migration method has been chosen for every key.
  */
 void plan_pair_public_keys(struct planner *planner);
 

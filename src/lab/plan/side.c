@@ -1,6 +1,6 @@
 /*
- * Reads the source and destination clusters, and chooses between an in-place migration, a clone,
- * and an empty cluster.
+ * Reads the source and destination clusters of a migration, and decides whether to migrate in
+ * place, clone the source, or create an empty cluster.
  */
 #include "lab/plan/private.h"
 
@@ -19,7 +19,7 @@ int plan_locate(struct planner *planner, struct error *err)
 	if (rc == 0)
 		rc = estate_region_of(planner->estate, request->source_id, source->region, err);
 	/*
-	 * An empty Region means that the source doesn't exist. open_side() reports that error
+	 * The Region is empty if the source cluster doesn't exist. open_side() reports that error
 	 * later.
 	 */
 	if (rc != 0 || source->region[0] == '\0')
@@ -124,8 +124,9 @@ static bool needs_fingerprints(const struct planner *planner)
 }
 
 /*
- * Runs the 'localhsm check' rules on the saved inventory, because the temporary replica doesn't
- * have the real cluster's states, backups, or certificates.
+ * Runs the 'localhsm check' rules on the data that was collected from the real cluster. The
+ * temporary local replica isn't sufficient, because it doesn't have the real cluster's states,
+ * backups, or certificates.
  */
 static int check_listed(const struct planner *planner, struct plan_side *side, struct error *err)
 {
@@ -219,8 +220,8 @@ static int check_type_and_mode(const struct planner *planner, struct error *err)
 }
 
 /*
- * Chooses the method that preserves the most data. An in-place migration is preferred, then a
- * clone, and then an empty cluster.
+ * Chooses the type of destination that preserves the most data. In order of preference, the options
+ * are an in-place migration, a clone of the source cluster, and an empty cluster.
  */
 static int choose_new_cluster(struct planner *planner, struct error *err)
 {

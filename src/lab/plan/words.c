@@ -1,4 +1,4 @@
-/* Defines the names of the cluster settings that can be missing from an inventory. */
+/* Defines the names of the cluster settings that a migration plan can report as unknown. */
 #include "lab/plan/words.h"
 
 #include "lab/twin.h"

@@ -11,8 +11,8 @@
 bool plan_carries_all_keys(const struct plan *plan);
 bool plan_filter_matches_nothing(const struct plan *plan);
 /*
- * These functions access all of the source's keys by index. The keys that match the filter come
- * first.
+ * These functions access the source cluster's keys by index. The keys that match --filter come
+ * first, followed by all other keys.
  */
 size_t plan_count_source_keys(const struct plan *plan);
 const struct plan_key *plan_source_key(const struct plan *plan, size_t index);

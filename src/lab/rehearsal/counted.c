@@ -11,7 +11,8 @@
 /* The localhsm subcommands that emulate the AWS CLI. */
 static const char *const services[] = {"cloudhsmv2", "cloudhsm", "kms"};
 /*
- * These commands always count. They change the simulation even if no change was recorded for them.
+ * The report always includes these commands. They modify the simulation even if the command history
+ * shows no changes for them.
  */
 static const char *const actions[] = {"up", "down", "twin", "fault set", "fault clear", "clock set",
     "clock advance", "clock reset", "snapshot load", "share", "join", "leave", "upgrade"};

@@ -13,8 +13,8 @@
 #include <string.h>
 
 /*
- * If it is unconfirmed that AWS rejects a request, the request is also reported as an assumption,
- * with this text.
+ * A leniency is a request that localhsm accepts but AWS is expected to reject. If that rejection is
+ * unconfirmed, the report also lists it as an assumption about AWS, using the text in this table.
  */
 static const char *const doubts[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) NULL,
@@ -23,8 +23,9 @@ static const char *const doubts[LENIENCY_COUNT] = {
 };
 
 /*
- * Older versions recorded each leniency as a sentence instead of a name. These are the hashes of
- * those sentences, so don't update them when a message is reworded.
+ * When localhsm accepts a request that AWS rejects, it records a warning by name. Older versions
+ * recorded the warning's text instead. This table has the hashes of those old texts, so don't
+ * update it when a warning is reworded.
  */
 static const uint32_t released[] = {
     [LENIENCY_DES3_IN_FIPS] = 0xd6864bce,
@@ -65,8 +66,8 @@ static const uint32_t released[] = {
 };
 
 /*
- * The report skips these entries, which older versions recorded for leniencies that no longer
- * exist. Don't reword them, because they must match the stored strings.
+ * Older versions recorded these warnings about differences from AWS. The warnings no longer apply,
+ * so the report skips them. Don't reword them, because they must match the stored strings.
  */
 static const char *const withdrawn[] = {
     GUESS_LENIENCY_MARK "PKCS11_DERIVED_SENSITIVE",
@@ -95,8 +96,9 @@ static const struct leniency *find_released(const char *sentence, size_t len)
 }
 
 /*
- * Converts an entry that was recorded by name. The result's 'text' is NULL if the entry is not of
- * the type that 'of_leniencies' selects.
+ * Looks up the text of a command history entry by its ID. If 'of_leniencies' is true, the caller
+ * wants only warnings about requests that AWS may reject. Otherwise, it wants only assumptions
+ * about AWS. For any other entry, the result's 'text' is NULL.
  */
 
 static struct journal_line read_name(int id, bool of_leniencies)
@@ -117,8 +119,8 @@ static struct journal_line read_name(int id, bool of_leniencies)
 }
 
 /*
- * Converts an entry that is not a known name. The entry is either a sentence from an older version
- * or a name from a newer version.
+ * Parses a command history entry that isn't a known name. Such an entry is either a full sentence
+ * that an older version recorded, or a name that was added in a newer version.
  */
 static struct journal_line read_sentence(const char *text, size_t len, bool of_leniencies)
 {

@@ -7,7 +7,10 @@
 #include "lab/document/page.h"
 #include "lab/rehearsal.h"
 
-/* A diagram with more rows doesn't fit on the first page, which then shows only the totals. */
+/*
+ * Maximum number of diagram rows that fit on the report's first page. A larger diagram is moved to
+ * a later section, and the first page shows only totals.
+ */
 #define FLOW_ROWS_MAX 7
 
 /* Formats a time as "2026-01-31 09:24 UTC", and returns 'text'. */
@@ -29,8 +32,8 @@ extern const struct downgrade_words {
  */
 void movement_headline(const struct movement *movement, struct bytes *out);
 /*
- * Returns the number of keys on all source clusters, plus the number of keys that were deleted from
- * other clusters.
+ * Returns the total number of keys in a migration: all keys on the source clusters, plus any keys
+ * that were deleted from other clusters.
  */
 size_t movement_total(const struct movement *movement);
 bool movement_has_twins(const struct movement *movement);
@@ -47,8 +50,8 @@ enum recovery_method {
 enum recovery_method movement_recovery_method(const struct movement_site *site);
 
 /*
- * Returns the height of the diagram, which has one row for each source and one for each flow of
- * keys.
+ * Returns the number of rows in the migration diagram. It has one row for each source cluster, and
+ * one for each arrow that shows where keys went.
  */
 size_t rehearsal_flow_rows(const struct movement *movement);
 
@@ -66,7 +69,10 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 void rehearsal_put_losses(struct page *page, const struct movement *movement);
 void rehearsal_put_log(struct page *page, const struct rehearsal *rehearsal);
 
-/* Returns true if the report counts this command. Read-only localhsm commands are not counted. */
+/*
+ * Returns true if the report includes this command in its totals. Read-only localhsm commands are
+ * excluded.
+ */
 bool rehearsal_counts(const struct journal_command *command);
 bool rehearsal_is_library_call(const struct journal_command *command);
 
@@ -77,13 +83,17 @@ bool rehearsal_is_library_call(const struct journal_command *command);
 struct journal_line {
 	const char *text;
 	size_t len;
-	/* NULL for a guess, or for a leniency that this version doesn't know. */
+	/*
+	 * Set if the entry describes a request that AWS may reject, and this version recognizes it.
+	 * Otherwise NULL.
+	 */
 	const struct leniency *leniency;
 	bool is_guessed_message; /* True if AWS may word the command's error message differently. */
 };
 /*
- * Reads the next entry from *at, and advances *at. Reads only leniencies if 'of_leniencies' is
- * true, and otherwise only guesses. Returns false if no entries remain.
+ * Reads the next entry from a command's recorded warnings, and advances *at. If 'of_leniencies' is
+ * true, reads only warnings about requests that AWS may reject. Otherwise, reads only unconfirmed
+ * assumptions about AWS. Returns false if no entries remain.
  */
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line);
 

@@ -13,8 +13,8 @@
 #include <string.h>
 
 /*
- * Compare by identity where possible, because an older version may have recorded the same entry
- * with different wording.
+ * Returns true if two entries describe the same warning. Compares their definitions rather than
+ * their text where possible, because an older version may have used different wording.
  */
 static bool is_same_entry(const struct guess_usage *usage, const struct journal_line *line)
 {
@@ -44,8 +44,9 @@ static void add_leniencies(struct pool *pool, struct guess_usages *list, const c
 }
 
 /*
- * Adds the leniencies that were recorded outside any command, with a command count of 0. This
- * resets all counts, so call it before adding any command.
+ * Adds the warnings about requests that AWS may reject, for requests that weren't part of any
+ * recorded command. This sets every entry's command count to 0, so call it before adding any
+ * commands.
  */
 static void add_others(struct pool *pool, struct guess_usages *list, const char *at)
 {
@@ -55,8 +56,8 @@ static void add_others(struct pool *pool, struct guess_usages *list, const char 
 }
 
 /*
- * Counts the assumptions that a command relied on. If the wording of the command's error message is
- * unconfirmed, the message itself is listed.
+ * Counts the unconfirmed assumptions about AWS that a command relied on. If AWS might word the
+ * command's error message differently, that message is counted as an assumption too.
  */
 static void add_guesses(
     struct pool *pool, struct guess_usages *list, const struct journal_command *command)

@@ -28,7 +28,10 @@ const struct words route_words[MOVEMENT_ROUTES] = {
     [MOVED_UNTRACED] = {"unknown", "copied by an unknown method"},
 };
 
-/* Each text is followed by a cluster ID. */
+/*
+ * The JSON name and display text of each operation that copies an HSM's contents. The report
+ * appends a cluster ID to the display text.
+ */
 const struct words copy_words[COPY_KINDS] = {
     [COPY_MIGRATION] = {"in-place", "In-place migration of"},
     [COPY_ROLLBACK] = {"rollback", "Rollback of"},

@@ -1,4 +1,7 @@
-/* Reads a credentials file, and assigns passwords to the users of replica clusters. */
+/*
+ * Reads a credentials file, and assigns its passwords to the users in local replicas of real
+ * clusters.
+ */
 #include "lab/twin.h"
 
 #include "base/array.h"
@@ -43,7 +46,10 @@ static int add_entry(struct twin_passwords *passwords, enum user_role role, cons
 	struct twin_password entry = {.role = role}, *items;
 	const struct twin_password *known;
 
-	/* Ignore an invalid username, as lines for all other nonexistent users are ignored. */
+	/*
+	 * Ignore a line with an invalid username, just like any other line for a user who doesn't
+	 * exist.
+	 */
 	if (user_name_normalise(name, entry.username, &(struct error)ERROR_INIT) != 0)
 		return 0;
 	known = find_entry(passwords, role, entry.username);

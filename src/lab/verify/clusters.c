@@ -1,6 +1,6 @@
 /*
- * Finds the source and destination in the inventory, and checks that they are the clusters in the
- * plan.
+ * Finds the migration's source and destination clusters in the collected data, and checks that they
+ * are the clusters that the plan describes.
  */
 #include "lab/verify/private.h"
 
@@ -34,8 +34,8 @@ static void refuse_other_cluster(struct verification *verification, const struct
 }
 
 /*
- * Returns true if any key has the key material that the plan recorded. That proves that the
- * inventory comes from the real cluster, because a local replica has only dummy keys.
+ * Returns true if any key still has the key material that the migration plan recorded. That proves
+ * that the data was collected from the real cluster, because a local replica has only dummy keys.
  */
 static bool has_planned_material(
     const struct verification *verification, const struct verify_side *side)
@@ -86,8 +86,9 @@ static bool has_runbook_tag(const struct listed_cluster *cluster)
 }
 
 /*
- * Returns the ID of the only cluster in the inventory other than the source, or NULL if there isn't
- * exactly one. If 'needs_tag' is true, only clusters that migrate.sh tagged are considered.
+ * If the collected data describes exactly one cluster besides the source, returns that cluster's
+ * ID. Otherwise, returns NULL. If 'needs_tag' is true, only clusters that migrate.sh tagged are
+ * considered.
  */
 static const char *find_only_other(const struct verification *verification, bool needs_tag)
 {
@@ -144,8 +145,8 @@ static int check_given_id(const struct verification *verification, struct error 
 		    "The value of --destination-cluster-id is invalid or refers to the source "
 		    "cluster. Specify the ID or name of the new cluster");
 	/*
-	 * An unknown cluster ID is reported later as missing data. An unknown name is probably a
-	 * typo, so reject it now.
+	 * If the cluster was specified by ID, a missing cluster is reported later. If it was
+	 * specified by name, fail now, because an unknown name is probably a typo.
 	 */
 	if (starts_with(given, "cluster-"))
 		return 0;
@@ -210,8 +211,8 @@ static void check_destination(struct verification *verification)
 }
 
 /*
- * After an in-place migration, the inventory describes the migrated cluster, so treat it as the
- * destination. Only the plan describes the cluster before the migration.
+ * After an in-place migration, the data collected under the source's ID describes the migrated
+ * cluster, so treat it as the destination. Only the plan describes the cluster as it was before.
  */
 static void take_source_as_destination(struct verification *verification)
 {

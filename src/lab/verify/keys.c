@@ -14,7 +14,7 @@ static const char kms_user_note[] =
 /* The key attributes that are preserved when a key is imported into KMS. */
 #define KMS_FACTS (KIND_FACTS | MATERIAL_FACTS | FACT(ATTR_CURVE) | FACT(ATTR_KEY_LENGTH_BYTES))
 
-/* The operations that 'localhsm check' can advise turning off on a wrapping key. */
+/* The usage attributes that 'localhsm check' may recommend disabling on a wrapping key. */
 #define WRAPPING_KEY_USAGE (FACT(ATTR_WRAP) | FACT(ATTR_UNWRAP) | FACT(ATTR_DECRYPT))
 /* cloudhsm-cli prints U+FFFD in place of bytes that aren't valid UTF-8. */
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
@@ -23,7 +23,10 @@ static const char kms_user_note[] =
 struct tally {
 	size_t unlisted_keys, uncompared, failed_comparison, replaced, unfinished, inconsistent,
 	    inexact_labels;
-	/* A mask of the expected attributes that the destination's inventory doesn't show. */
+	/*
+	 * A bit mask of the key attributes that should be verified, but weren't collected from the
+	 * destination cluster.
+	 */
 	uint64_t unlisted_attributes;
 };
 
@@ -70,7 +73,10 @@ static bool is_superseded(const struct migration_plan *plan, const struct planne
 	       key_differences(&key->facts, key->on_source, KIND_FACTS | MATERIAL_FACTS) != 0;
 }
 
-/* Builds the expected copy from the plan, and fills in missing attributes from the source. */
+/*
+ * Determines the attributes that the key's copy should have. They come from the migration plan, and
+ * any that the plan omits come from the current key on the source cluster.
+ */
 static void prepare(struct verification *verification, struct planned_key *key)
 {
 	const struct verify_side *source = &verification->source;
@@ -169,8 +175,8 @@ static void compare_source(
 }
 
 /*
- * Returns true if the inventory would list this owner's keys. The keys of a KMS custom key store
- * appear only in an admin's key list.
+ * Returns true if the saved key lists would show any key that this user owns. The keys of a KMS
+ * custom key store appear only in an admin's key list.
  */
 static bool would_list_keys(const struct verify_side *side, const char *owner)
 {
@@ -264,8 +270,8 @@ static bool has_compared(const struct runbook_result *runbook_result)
 }
 
 /*
- * Returns true if 'localhsm plan' already compared the key material of the key and its copy. That
- * is possible only for simulated clusters that are not replicas of real ones.
+ * Returns true if 'localhsm plan' already confirmed that the key and its copy have the same key
+ * material. It can't do that for a local replica of a real cluster, which has only dummy keys.
  */
 static bool plan_has_compared(
     const struct verification *verification, const struct planned_key *key)
@@ -275,9 +281,9 @@ static bool plan_has_compared(
 }
 
 /*
- * Returns the final state of a key that was copied by a backup, by replication, or by an in-place
- * migration. For these methods, migrate.sh can compare key material only if the key has a key check
- * value or a public key.
+ * Returns the verification result for a key that was migrated by backup, by replication, or in
+ * place. With these methods, migrate.sh can compare the key material only if the key has a key
+ * check value or a public key.
  */
 static enum final_state judge_exact_copy(
     const struct verification *verification, const struct planned_key *key, struct tally *tally)
@@ -291,9 +297,9 @@ static enum final_state judge_exact_copy(
 		return STATE_UNVERIFIABLE;
 	}
 	/*
-	 * In a rehearsal, the dummy keys don't match the plan. Rely on migrate.sh, which compared
-	 * the keys before and after the in-place migration. A resumed run can't make that
-	 * comparison, and says so in the 'detail' column.
+	 * A practice migration uses dummy keys, which can't be compared with the plan. Rely on
+	 * migrate.sh instead, which compared the keys before and after the in-place migration. If
+	 * the script was resumed, it couldn't compare them, and 'detail' is not empty.
 	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
 		       key_evidence(key->copy).digits &&
@@ -304,8 +310,8 @@ static enum final_state judge_exact_copy(
 }
 
 /*
- * Returns the final state of a key whose material can't be verified from the inventory. The
- * decision relies on the results file from migrate.sh.
+ * Returns the verification result for a key whose material can't be compared using the saved key
+ * lists. The result is based on the comparison that migrate.sh recorded in its results file.
  */
 static enum final_state judge_by_runbook_result(struct verification *verification,
     const struct planned_key *key, struct row *row, struct tally *tally)
@@ -344,8 +350,9 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 }
 
 /*
- * Checks whether the destination has a key that the plan doesn't migrate. A backup or an earlier
- * migration may have copied the key. Matches that the plan couldn't confirm are ignored.
+ * For a key that the plan doesn't migrate, checks whether the destination has a copy anyway. The
+ * copy may come from a backup or an earlier migration. A key that the plan lists only as a possible
+ * copy is ignored.
  */
 static void find_other_copy(
     const struct verification *verification, const struct planned_key *key, struct row *row)
@@ -403,7 +410,10 @@ void verify_waive_key(struct verification *verification, struct row *row, enum w
 	if (!row->owner || strcmp(row->owner, KMS_USER) != 0)
 		return;
 	row->result = RESULT_UNPROVED;
-	/* Avoid listing the key twice, because it was already added to 'left'. */
+	/*
+	 * Clear this flag so that the report doesn't list the key twice. The key was already added
+	 * to the list of unmigrated keys.
+	 */
 	row->is_only_on_source = false;
 	row->detail = "According to the plan, this key is not to be migrated.";
 	verify_explain_owner(verification, row);
@@ -449,9 +459,9 @@ static void judge_undecided_key(struct verification *verification, const struct 
 }
 
 /*
- * Reports a key that was excluded or can't be migrated. Such a key may be absent from the
- * destination. However, if a key can't be migrated and the destination has a copy anyway, the copy
- * must match.
+ * Reports a key that was excluded or can't be migrated. The destination doesn't need to have such a
+ * key. However, if the destination has a copy of a key that can't be migrated, any difference in
+ * that copy is a failure.
  */
 static void judge_waived_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
@@ -587,8 +597,8 @@ static bool knows_key_store(const struct migration_plan *plan)
 }
 
 /*
- * Fails an in-place migration if the plan doesn't list a user's keys, because the loss of those
- * keys couldn't be detected.
+ * Makes the verification of an in-place migration fail if the plan doesn't list some user's keys.
+ * Without that list, it is impossible to detect whether the migration lost any of them.
  */
 static void report_unlisted_users(struct verification *verification)
 {

@@ -108,8 +108,9 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 }
 
 /*
- * Returns true if the planned key can be matched with this KMS key. A key that can no longer be
- * migrated still qualifies, because an earlier migration may have imported it.
+ * Returns true if the KMS key is eligible to be matched with a key in the migration plan. This
+ * includes keys that can no longer be migrated, because an earlier migration may have imported
+ * them.
  */
 static bool may_have(const struct planned_key *key, const struct kms_key *candidate)
 {
@@ -124,8 +125,8 @@ static void offer(struct planned_key *key, struct kms_key *candidate)
 }
 
 /*
- * Matches KMS keys by their descriptions. If a description was edited, the ARN in the results file
- * is used instead.
+ * Matches each key in the migration plan with a KMS key, using the key reference in the KMS key's
+ * description. If the description was edited, uses the ARN that migrate.sh recorded instead.
  */
 void verify_pair_kms_keys(struct verification *verification)
 {

@@ -39,7 +39,10 @@ static int after_search(const void *wanted, const void *item)
 	return by_search(wanted, item) >= 0 ? 1 : -1;
 }
 
-/* Among keys that match the same search, sorts unrelated keys before migrated copies. */
+/*
+ * Sorts search results so that keys that match the same search are adjacent. Within each group,
+ * migrated copies come last.
+ */
 static int by_search_and_origin(const void *a, const void *b)
 {
 	const struct search_hit *x = a, *y = b;
@@ -77,8 +80,9 @@ static void add_key(
 }
 
 /*
- * Adds the source's current keys. Also adds planned keys that are no longer on the source, and
- * unlabeled keys under the labels that the migration gives them.
+ * Adds the keys that a label search should find on the source cluster. These include keys that have
+ * been deleted since the plan was created. An unlabeled key is added under the label that the
+ * migration assigns to it.
  */
 static void add_source(
     const struct verification *verification, struct pool *pool, struct search_hits *search_hits)
@@ -120,8 +124,8 @@ static void check_key(
 			     actual = count_found(after, &search, &first);
 
 		/*
-		 * If the source has no match, the label was changed there. That change is reported
-		 * separately.
+		 * If the search finds nothing on the source cluster, the key was relabeled there,
+		 * which is reported separately.
 		 */
 		if (expected > 0 && actual > expected)
 			key->clash =

@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * Returns a digest of the whole inventory. The digest is the SHA-256 hash of the output of
- * sha256sum for all files, so an auditor can reproduce it.
+ * Returns one digest for all of the input files. It is the SHA-256 hash of the output that
+ * sha256sum prints for those files, so an auditor can reproduce it.
  */
 static const char *digest_files(
     struct verification *verification, struct lists_file *files, size_t count)
@@ -164,8 +164,8 @@ static void check_key_store(struct verification *verification, const struct veri
 }
 
 /*
- * Returns true if the only problem in 'note' is that the owner of a key in an admin's key list is
- * unknown.
+ * Returns true if 'note' reports only that a key's owner is unknown, because the key appeared only
+ * in an admin's key list.
  */
 static bool is_about_ownerless_keys(const struct lists_note *note, const struct verify_side *side)
 {
@@ -181,9 +181,8 @@ static bool is_about_ownerless_keys(const struct lists_note *note, const struct 
 }
 
 /*
- * Returns true if some users' key lists are missing, but verification doesn't require any of those
- * lists. Keys with unknown owners must belong to those users, so the unknown owners are not an
- * error.
+ * Returns true if keys with unknown owners are acceptable. That is the case if some users' key
+ * lists are missing, and none of those lists is required. The keys must then belong to those users.
  */
 static bool are_owners_excused(const struct migration_plan *plan, const struct verify_side *side)
 {
@@ -245,12 +244,12 @@ static void report_gaps(struct verification *verification)
 }
 
 /*
- * Returns the time of the data that the plan is based on, or 0 if that time is unknown. This is the
- * date of the original inventory, or else the date in the plan.
+ * Returns the time when the cluster data in the plan was collected. If the plan doesn't record that
+ * time, returns the plan's creation date, or 0 if that is unknown too.
  *
- * A date that is later than the plan file's modification time is ignored, because a rehearsal can
- * advance the simulator's clock. The modification time can't replace the date, because the file may
- * be a copy.
+ * A creation date that is later than the plan file's modification time is ignored, because the
+ * simulator's clock may have been advanced. The modification time itself isn't used, because
+ * copying the file changes it.
  */
 static int64_t time_of_plan(const struct verification *verification, const struct verify_side *side)
 {
@@ -262,8 +261,8 @@ static int64_t time_of_plan(const struct verification *verification, const struc
 }
 
 /*
- * Returns true if the destination's inventory was collected again after the plan was created, but
- * the source's was not.
+ * Returns true if the source cluster's data is outdated: only the destination's data was collected
+ * again after the plan was created.
  */
 static bool is_source_stale(const struct verification *verification, const struct verify_side *side)
 {
@@ -279,9 +278,9 @@ static void check_age(struct verification *verification, const struct verify_sid
 	const int64_t planned = time_of_plan(verification, side),
 		      dated = side->cluster->lists.saved_at;
 	/*
-	 * If the inventory has no date, use its oldest file's modification time. Copying a file
-	 * updates that time, so it can prove that the inventory is outdated, but not that it is
-	 * recent.
+	 * If the collection date wasn't recorded, use the modification time of the oldest file.
+	 * Copying a file updates that time, so it can prove only that the data is outdated, not
+	 * that it is recent.
 	 */
 	const int64_t listed = dated > 0 ? dated : verification->oldest_file;
 	char then[TIME_TEXT_SIZE];
@@ -312,8 +311,8 @@ static void check_age(struct verification *verification, const struct verify_sid
 }
 
 /*
- * Checks that the inventory covers every HSM. cloudhsm-cli reports "full" coverage if all reachable
- * HSMs have a key, so an unreachable HSM could hide a missing key.
+ * Checks that the client could reach every HSM when the keys were listed. cloudhsm-cli reports
+ * "full" coverage if all reachable HSMs have a key, so an unreachable HSM could hide a missing key.
  */
 static void check_hsms_reached(struct verification *verification, const struct verify_side *side)
 {

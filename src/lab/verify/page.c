@@ -253,8 +253,8 @@ static void put_failing_rows(struct page *page, const struct rows *rows)
 }
 
 /*
- * Lists up to 'max' findings: failures if 'failing' is true, and otherwise warnings. Returns true
- * if some findings were omitted.
+ * Lists up to 'max' failures if 'failing' is true, or up to 'max' warnings otherwise. Returns true
+ * if some were omitted.
  */
 static bool put_findings(
     struct page *page, const struct verification *verification, bool failing, size_t max)

@@ -7,7 +7,7 @@
 enum purpose {
 	ANY_KEY,
 	KEY_IN_RESULTS, /* Match a key with the copy that the results file names. */
-	/* Match only keys for which the inventory shows nothing but the label and reference. */
+	/* Match only keys for which nothing but the label and key reference is known. */
 	LABEL_ONLY_KEY,
 };
 
@@ -18,18 +18,18 @@ enum purpose {
 static const struct key_round rounds[] = {
     {ALL_FACTS, ANY_MATERIAL, KEY_IN_RESULTS},
     {NAME_AND_TYPE_FACTS | SETTING_FACTS, SAME_MATERIAL},
-    /* These rounds match copies whose attributes were changed. */
+    /* Match copies whose attributes were changed after the migration. */
     {NAME_AND_TYPE_FACTS | MATERIAL_FACTS, ANY_MATERIAL, KEY_IN_RESULTS},
     {NAME_AND_TYPE_FACTS, SAME_MATERIAL},
-    /* These rounds match copies whose labels were changed. */
+    /* Match copies that were relabeled after the migration. */
     {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, ANY_MATERIAL, KEY_IN_RESULTS},
     {FACT(FACT_OWNER) | KIND_FACTS, EQUAL_EVIDENCE},
-    /* These rounds match keys whose material the inventory doesn't identify. */
+    /* Match keys whose key material can't be compared. */
     {NAME_AND_TYPE_FACTS | SETTING_FACTS, POSSIBLE_MATERIAL},
     {NAME_AND_TYPE_FACTS, POSSIBLE_MATERIAL},
     /*
-     * These rounds match a different key that has replaced the copy, so that the difference can be
-     * reported.
+     * Finally, ignore the key material. If a copy was replaced with a different key, this matches
+     * the new key so that the difference can be reported.
      */
     {ALL_FACTS & ~ORIGIN_FACTS & ~MATERIAL_FACTS, ANY_MATERIAL},
     {NAME_FACTS | FACT(ATTR_CLASS), ANY_MATERIAL},
@@ -55,16 +55,17 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 	    !verify_is_preexisting(verification, key))
 		return true;
 	/*
-	 * The destination had this key before the migration, and it may be an unconfirmed copy. If
-	 * there is a results file, rely on that file instead, because migrate.sh compared the keys.
+	 * The destination already had this key before the migration, so match it only if the plan
+	 * lists it as a possible copy. If migrate.sh saved its results, rely on those instead,
+	 * because the script compared the keys.
 	 */
 	return find_preexisting(verification, key)->may_be_copy &&
 	       verification->n_runbook_results == 0;
 }
 
 /*
- * Returns the slot of the destination key with this reference. Returns NULL if the key doesn't
- * exist, is already matched, or is excluded from matching.
+ * Returns the entry in 'pairing' for the destination key with this reference. Returns NULL if the
+ * key doesn't exist, is already matched, or is excluded from matching.
  */
 static struct key_slot *find_free(
     const struct verify_side *side, const struct key_pairing *pairing, uint64_t reference)
@@ -93,9 +94,9 @@ static void pair_by_results(
 }
 
 /*
- * Matches keys that keep their references when they are migrated. A key that the plan doesn't
- * migrate must also have matching attributes, because a clone can reuse a free reference for an
- * unrelated key.
+ * Matches keys with their copies by key reference, if the migration method preserves references.
+ * For a key that the plan doesn't migrate, the attributes must match too, because a cloned cluster
+ * can assign the same reference to an unrelated key.
  */
 static void pair_by_reference(const struct verification *verification, struct key_pairing *pairing)
 {
@@ -114,9 +115,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 }
 
 /*
- * Prevents temporary wrapping keys, and copies of keys that the plan doesn't migrate, from being
- * matched with a required key. Such a copy is still compared with its own original, unless the user
- * excluded that key.
+ * Excludes two types of destination key from matching: temporary wrapping keys, and copies of keys
+ * that the plan doesn't migrate. Such a copy is still compared with its own original, unless the
+ * user excluded the original from the plan.
  */
 static void leave_out(const struct verification *verification, struct key_pairing *pairing)
 {

@@ -53,8 +53,8 @@ static int read_object(struct reading *reading, const struct json *object,
 }
 
 /*
- * Copies a string out of the JSON tree. The tree is freed before the inventory is read, because
- * both can be large.
+ * Copies a string out of the plan's JSON tree. To save memory, the tree is freed before the other
+ * input files are read.
  */
 static const char *copy(const struct reading *reading, const char *text)
 {
@@ -230,8 +230,8 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 	key->route = entry.route;
 	key->waiver = entry.waiver;
 	/*
-	 * Older plans don't record why a key has no migration method, so infer the reason from the
-	 * missing data.
+	 * Older plans don't record why a key has no migration method. If such a plan is incomplete
+	 * and doesn't describe the key, assume that the key's attributes were unknown.
 	 */
 	key->lacks_attributes =
 	    !has_route &&

@@ -41,19 +41,19 @@ struct runbook_result {
 };
 
 /*
- * Describes a search by label and class that matches more keys on the destination than on the
- * source.
+ * Describes a key search by label and class that finds more keys after the migration than before.
  */
 struct label_clash {
 	/* The user whose search is ambiguous, or NULL if there is no such user. */
 	const char *user;
 	size_t expected, actual;
-	uint64_t other; /* The key reference of one unexpected match. */
+	uint64_t other; /* The key reference of one of the extra keys that the search finds. */
 };
 
 struct planned_key {
 	struct key_record facts;
-	enum route route; /* ROUTES if the plan has no migration method for the key. */
+	/* The key's migration method, or the sentinel value ROUTES if it has none. */
+	enum route route;
 	const char *reason, *new_label, *kms_spec, *kms_usage;
 	uint64_t private_key;
 	/*
@@ -66,16 +66,17 @@ struct planned_key {
 	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
 				  created. */
 	/*
-	 * 'is_required' is true if the destination must have the key. A key that is neither
-	 * required nor excluded has no migration method, and makes verification fail.
+	 * 'is_required' is true if the destination must have a copy of the key. Verification fails
+	 * if a key is neither required nor excluded, because the plan then has no way to migrate
+	 * it.
 	 */
 	bool is_required, is_transport_key;
 	struct label_clash clash;
 	struct key_record wanted; /* The attributes that the copy should have. */
 	const struct runbook_result *runbook_result;
 	/*
-	 * The key on the source and its copy on the destination. Each is NULL if the inventory
-	 * doesn't list it.
+	 * The key on the source cluster and its copy on the destination cluster. Each is NULL if it
+	 * wasn't found.
 	 */
 	const struct key_record *on_source, *copy;
 	struct kms_key *kms_key;
@@ -87,7 +88,8 @@ struct planned_user {
 	enum route route;
 	bool mfa, quorum;
 	bool is_waived;
-	bool is_unlisted; /* True if this user's keys were unknown when the plan was created. */
+	/* True if this user's key list was missing when the migration plan was created. */
+	bool is_unlisted;
 	/*
 	 * True if the user was locked out when the plan was created, or if the plan doesn't record
 	 * the lock status.
@@ -95,21 +97,25 @@ struct planned_user {
 	bool may_be_locked;
 };
 
-/* Describes the source or the destination, with data from both the plan and the inventory. */
+/* Describes the source or destination cluster of a migration, both as planned and as it is now. */
 struct verify_side {
 	const char *name;
 	/* These values come from the plan, and are NULL if the plan omits them. */
 	const char *id, *region, *hsm_type, *mode;
 	const char *certificate; /* SHA-256 hash of the cluster certificate in the plan, or NULL. */
 	bool is_twin; /* True if the plan was created from a local replica (twin) of the cluster. */
-	/* Date of the inventory that was used to create the plan, or 0 if unknown. */
+	/* Time when the cluster data in the plan was collected, or 0 if unknown. */
 	int64_t listed_at;
-	const struct inventory *cluster; /* NULL if the inventory doesn't include the cluster. */
+	/* The cluster's current state, or NULL if no data was collected from the cluster. */
+	const struct inventory *cluster;
 	bool has_gaps;
 	/* Each service's quorum value in the plan, or 0 if unknown. */
 	uint64_t quorum[QUORUM_VALUES];
 	const struct key_record *keys; /* Sorted by key reference. */
-	/* For each entry in 'keys', true if a result row already covers that key. */
+	/*
+	 * For each entry in 'keys', true if the key is already included in the verification
+	 * results.
+	 */
 	bool *is_paired;
 	size_t n_keys;
 };
@@ -128,8 +134,8 @@ struct migration_plan {
 	bool has_attributes;
 	int64_t saved_at; /* Modification time of the plan file, or 0 if unknown. */
 	/*
-	 * Number of keys that the plan's filter excluded. Set only for the oldest plans, which
-	 * don't list those keys.
+	 * Number of keys that --filter excluded. This is set only for plans in the oldest format,
+	 * which doesn't list those keys.
 	 */
 	uint64_t n_unnamed;
 	uint64_t hsms;            /* Planned number of HSMs in the destination. */
@@ -137,7 +143,10 @@ struct migration_plan {
 	size_t n_keys;
 	struct preexisting_key *preexisting_keys; /* Sorted by key reference. */
 	size_t n_preexisting_keys;
-	/* 'users' are the source's users, and 'preexisting_users' exist only on the destination. */
+	/*
+	 * 'users' lists the source cluster's users. 'preexisting_users' lists the users who existed
+	 * only on the destination when the plan was created.
+	 */
 	struct planned_user *users, *preexisting_users;
 	size_t n_users, n_preexisting_users;
 };
@@ -158,17 +167,18 @@ struct kms_key {
 enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RESULT_SAME, RESULTS };
 
 /*
- * The final state of a source key or user, which determines whether verification passes. The JSON
- * output calls this field "end".
+ * The verification result for one key or user of the source cluster. In the JSON output, this field
+ * is named "end".
  */
 enum final_state {
 	STATE_MISSING_DATA, /* The input files are missing required data. */
-	STATE_FAILED,       /* The input files show a problem. */
-	STATE_VERIFIED,     /* The inventory shows that the copy is correct. */
+	STATE_FAILED, /* The input files show that the key or user wasn't migrated correctly. */
+	/* The data collected from the destination confirms that the copy is correct. */
+	STATE_VERIFIED,
 	/* The attributes match, and migrate.sh or 'localhsm plan' compared the key material. */
 	STATE_VERIFIED_BY_RUNBOOK,
-	STATE_UNVERIFIABLE, /* The attributes match, but an inventory can't identify this key's
-			       material. */
+	/* The attributes match, but there is too little data to compare the key material. */
+	STATE_UNVERIFIABLE,
 	STATE_NOT_REQUIRED,
 	STATE_NONE, /* The row doesn't describe a key or user from the source. */
 	FINAL_STATES
@@ -181,7 +191,7 @@ enum key_category {
 	COUNTED_AS_EXCLUDED,
 	COUNTED_AS_UNMOVABLE,
 	COUNTED_AS_FAILED,
-	COUNTED_AS_UNKNOWN, /* The inventory doesn't show whether the key was migrated. */
+	COUNTED_AS_UNKNOWN, /* There is too little data to tell whether the key was migrated. */
 	KEY_CATEGORIES
 };
 
@@ -200,12 +210,13 @@ struct row {
 	bool is_planned;
 	bool is_deleted; /* True if the key was deleted from the source. */
 	/*
-	 * For a key that the plan doesn't migrate, these are true if the destination has a copy
-	 * anyway, and if that copy is verified.
+	 * These flags apply to a key that the plan doesn't migrate. The first is true if the
+	 * destination has a copy anyway. The second is true if that copy was verified.
 	 */
 	bool has_other_copy, is_other_copy_verified;
-	bool is_only_on_source; /* Set by verify_count_key(). */
-	bool has_finding;       /* True if a separate finding already reports this row's problem. */
+	/* True if the key exists only on the source cluster. Set by verify_count_key(). */
+	bool is_only_on_source;
+	bool has_finding; /* True if a separate finding already reports this row's problem. */
 	const char *proof;
 	const char *detail; /* An explanation, or NULL. It can contain user-supplied text. */
 	const char *reason; /* Why the plan has no migration method for the key, or NULL. */
@@ -246,39 +257,50 @@ struct verify_finding {
 
 struct input_file {
 	const char *path, *sha256; /* 'path' is NULL if the file wasn't found. */
-	int64_t date;              /* The date recorded in the input, or 0 if unknown. */
+	int64_t date;              /* The date that the file's contents specify, or 0 if unknown. */
 };
 
 struct verification {
 	struct verify_request request;
-	/* Stores the cluster ID if the user specified the destination by name. */
+	/* If the user specified the destination cluster by name, this stores the cluster's ID. */
 	struct cluster_choice named;
 	struct input_file plan_file, lists, results;
-	int64_t oldest_file; /* Modification time of the oldest file in the inventory. */
+	/* Modification time of the oldest file that was collected from the clusters. */
+	int64_t oldest_file;
 	struct migration_plan plan;
 	struct lists listed;
-	/* After an in-place migration, only 'destination' has inventory data. */
+	/*
+	 * After an in-place migration, there is only one cluster, and its current data is in
+	 * 'destination'.
+	 */
 	struct verify_side source, destination;
 	struct runbook_result *runbook_results; /* Sorted by key reference. */
 	size_t n_runbook_results;
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
-	/* True if the inventory comes from a local replica (twin) of the source. */
+	/* True for a practice migration, which runs on a local replica of the source cluster. */
 	bool is_rehearsal;
-	/* True if the key material in the plan can be compared with the inventory. */
+	/*
+	 * True if the key material that the plan recorded can be compared with the current keys.
+	 * False in a practice migration, because the current keys are then dummy keys.
+	 */
 	bool knows_material;
 
 	struct rows keys, left, users;
 	size_t key_states[FINAL_STATES], user_states[FINAL_STATES];
 	size_t key_outcomes[KEY_CATEGORIES], keys_only_on_source;
 	size_t undecided_keys, new_keys, stricter_keys, restricted_usage_keys;
-	bool is_on_one_hsm; /* True if the destination has one HSM, and the source had more. */
+	/*
+	 * True if the destination cluster has only one HSM, although the source cluster had
+	 * several.
+	 */
+	bool is_on_one_hsm;
 	struct verify_finding *findings;
 	size_t n_findings;
 	const char **unchecked;
 	size_t n_unchecked;
-	/* 'summary' is 'headline' followed by 'outcome'. */
+	/* 'summary' is the concatenation of 'headline' and 'outcome'. */
 	const char *headline, *outcome, *summary;
 
 	struct pool pool;
@@ -314,7 +336,7 @@ void verify_add_row(struct verification *verification, struct rows *rows, const 
 void verify_count_key(struct verification *verification, struct row *row, enum final_state state);
 void verify_count_user(struct verification *verification, struct row *row, enum final_state state);
 
-/* A key from the plan whose attributes are still being parsed. */
+/* Accumulates a key's attributes while they are parsed from the migration plan. */
 struct key_draft {
 	struct key_view view;
 	uint64_t known;
@@ -324,7 +346,9 @@ struct key_draft {
  * returns false if the value is invalid.
  */
 MUST_CHECK bool verify_draft_parse_attribute(struct key_draft *draft, const struct json *member);
-/* Converts the draft into a key record, and frees the draft's contents. */
+/*
+ * Converts the parsed attributes in 'draft' into a key record, and frees the contents of 'draft'.
+ */
 void verify_draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key);
 /* Fills in a key record from a DER-encoded public key. Returns false if 'spki' can't be parsed. */
 bool verify_parse_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key);
@@ -357,7 +381,10 @@ bool verify_is_plain_word(const char *text);
 
 MUST_CHECK int verify_read_plan(struct verification *verification, struct error *err);
 MUST_CHECK int verify_read_lists(struct verification *verification, struct error *err);
-/* Finds the source in the inventory, and checks that it is the cluster in the plan. */
+/*
+ * Finds the source cluster in the collected data, and checks that it is the cluster that the plan
+ * describes.
+ */
 void verify_find_source(struct verification *verification);
 /*
  * Reads the results file from migrate.sh. Sets *new_cluster to the ID of the cluster that
@@ -375,12 +402,15 @@ void verify_check_mtls(struct verification *verification);
 void verify_summarize(struct verification *verification);
 
 /*
- * Returns a user from the inventory, or NULL if the cluster has no such user or its user list is
- * missing.
+ * Looks up one of the cluster's current users by name. Returns NULL if there is no such user, or if
+ * the user list wasn't collected.
  */
 const struct inventory_user *verify_listed_user(const struct verify_side *side, const char *name);
 
-/* Adds a difference to the row if too few users can approve operations with the copy. */
+/*
+ * Checks that enough users can approve operations with a migrated key to meet its quorum. If not,
+ * records the problem in 'row'.
+ */
 void verify_check_approvers(
     struct verification *verification, const struct key_record *copy, struct row *row);
 
@@ -393,17 +423,17 @@ struct planned_user *verify_find_user(const struct migration_plan *plan, const c
  */
 void verify_find_label_clashes(struct verification *verification);
 
-/* Adds a row for each key on the source or destination that is not in the plan. */
+/* Adds a result row for each key that exists on either cluster but isn't in the migration plan. */
 void verify_add_unplanned_keys(struct verification *verification);
 
 /*
- * Returns the inventory's data for a cluster, or NULL if the inventory lists neither its users nor
- * its keys.
+ * Returns the data that was collected from a cluster, or NULL if neither its users nor its keys
+ * were collected.
  */
 const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id);
 /*
- * Loads a cluster's users and keys into 'side'. Does nothing if the inventory doesn't include the
+ * Loads a cluster's users and keys into 'side'. Does nothing if no data was collected from the
  * cluster.
  */
 void verify_load_side(struct verification *verification, struct verify_side *side);
@@ -412,7 +442,10 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
  */
 bool verify_has_key_list(const struct verify_side *side, const char *owner);
 
-/* Sets 'copy' for each planned key that has a match on the destination cluster. */
+/*
+ * Matches each key in the migration plan with a key on the destination cluster, and stores the
+ * match in the key's 'copy' field.
+ */
 void verify_pair_keys(struct verification *verification);
 bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key);
 /* Returns true if the destination already had the key when the plan was created. */
@@ -428,7 +461,10 @@ void verify_add_extra_kms_keys(struct verification *verification);
 
 /* Records a key that was excluded or can't be migrated. */
 void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver);
-/* If kmsuser owns the key, explains why the inventory shows so little about it. */
+/*
+ * If the key belongs to a KMS custom key store (user kmsuser), adds an explanation of why so little
+ * is known about it.
+ */
 void verify_explain_owner(struct verification *verification, struct row *row);
 /* Compares the attributes in the mask 'which', and adds each difference to the row. */
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
@@ -450,8 +486,8 @@ const char *verify_result_label(const struct row *row);
 const char *verify_topic_name(enum topic topic);
 
 /*
- * Returns true if the inventory includes the cluster, and shows all the data in 'facts', which is a
- * mask of enum shown_fact values.
+ * Returns true if all of the cluster properties in 'facts' were collected. 'facts' is a mask of
+ * enum shown_fact values.
  */
 static inline bool verify_shows(const struct verify_side *side, unsigned facts)
 {

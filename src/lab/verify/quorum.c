@@ -100,8 +100,9 @@ static void compare_value(
 	const uint64_t actual = side->cluster->quorum[service];
 	const char *name = quorum_service_name(service);
 	/*
-	 * Only a clone or an in-place migration inherits the source's quorum values. Any other
-	 * destination fails only if its value was lowered after the plan was created.
+	 * A clone or an in-place migration inherits the source's quorum values, so a lower value is
+	 * a failure. For any other destination, it is only a warning, unless the value was lowered
+	 * after the plan was created.
 	 */
 	const bool must_match = is_clone(&verification->plan) || is_in_place(&verification->plan) ||
 				actual < side->quorum[service];

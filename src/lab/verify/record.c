@@ -120,8 +120,8 @@ void verify_compare_material(struct verification *verification, struct row *row,
 	    key_differences(original, copy, MATERIAL_FACTS) == 0)
 		row->proof = evidence.is_public ? "public key" : "check value";
 	/*
-	 * If no other attribute differs, the keys can't be the same only because the destination
-	 * generated its key. Report the 'local' attribute as the difference.
+	 * If the keys differ but no difference was recorded, the destination must have generated
+	 * its own key. Report the 'local' attribute as the difference.
 	 */
 	if (match == MATCH_DIFFERENT && row->n_differences == 0)
 		verify_add_difference(verification, row,

@@ -169,8 +169,8 @@ static bool has_name(const char *path, const char *name)
 }
 
 /*
- * Returns "real" or "rehearsal", which selects the files to read. The plan's directory can contain
- * the results of both a rehearsal and the real migration.
+ * Decides whether to read the results of the real migration or of a practice migration, because the
+ * plan's directory can contain both. Returns "real" or "rehearsal".
  */
 static const char *choose_mode(struct verification *verification)
 {

@@ -1,4 +1,7 @@
-/* Adds findings and rows to a verification, and counts the results. */
+/*
+ * Records the failures, warnings, and per-key and per-user results of 'localhsm verify', and keeps
+ * their totals.
+ */
 #include "lab/verify/private.h"
 
 #include "base/error.h"

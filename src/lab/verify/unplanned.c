@@ -1,4 +1,4 @@
-/* Reports the keys that are in the inventory but not in the plan. */
+/* Reports the keys that exist on either cluster but aren't in the migration plan. */
 #include "lab/verify/private.h"
 
 static struct row begin_extra_row(const struct key_record *key)
@@ -12,8 +12,8 @@ static struct row begin_extra_row(const struct key_record *key)
 }
 
 /*
- * Returns true if a key has a label that is reserved for temporary wrapping keys, and was created
- * after the plan. The oldest plans don't list every key, so this always returns false for them.
+ * Returns true if a key was created after the plan and has a label that is reserved for temporary
+ * wrapping keys. Always returns false for plans in the oldest format, which doesn't list every key.
  */
 static bool may_be_transport_key(
     const struct verification *verification, const struct key_record *key)
@@ -56,8 +56,8 @@ static void add_transport_keys(struct verification *verification, const struct v
 }
 
 /*
- * Returns the clone's copy of a key that is not in the plan, or NULL. A backup also includes keys
- * that were created after the plan.
+ * Returns the cloned cluster's copy of a key that isn't in the migration plan, or NULL. Such a copy
+ * exists if the key was created after the plan but before the backup.
  */
 static const struct key_record *take_from_clone(
     const struct verification *verification, const struct key_record *key)
@@ -93,8 +93,8 @@ static bool may_be_old(const struct migration_plan *plan, const struct key_recor
 }
 
 /*
- * Returns true if the plan's filter explains all source keys that are not in the plan. The oldest
- * plans record only how many keys the filter excluded, so this compares the counts.
+ * Returns true if --filter accounts for all source keys that are missing from the plan. Plans in
+ * the oldest format record only the number of excluded keys, so this function compares counts.
  */
 static bool are_all_filtered(const struct verification *verification)
 {

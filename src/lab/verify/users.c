@@ -1,6 +1,7 @@
 /*
- * Compares each user on the destination with the source's current inventory. After an in-place
- * migration, the source no longer exists, so users are compared with the plan instead.
+ * Compares each user on a migration's destination cluster with the current user on the source
+ * cluster. After an in-place migration, the source no longer exists, so users are compared with the
+ * plan instead.
  *
  * Backups and replication preserve MFA and signing keys, so losing either is a failure. A
  * re-created user starts without them, which causes only a warning.

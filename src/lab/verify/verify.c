@@ -1,11 +1,11 @@
 /*
- * Verifies a migration by comparing the plan, the current inventory of both clusters, and the
- * results file from migrate.sh.
+ * Verifies a migration by comparing the plan, the data collected from both clusters, and the
+ * results that migrate.sh recorded.
  *
  * run_steps() reads the inputs, identifies the clusters, and then checks the keys, users, quorum
- * values, and mutual TLS settings. Each key and user of the source gets exactly one final state.
- * The default state is "missing data", so nothing passes without evidence. Verification passes only
- * if no key, user, or finding has failed.
+ * values, and mutual TLS settings. Each key and user of the source cluster gets exactly one result.
+ * The default result is "missing data", so nothing passes without evidence. Verification passes
+ * only if none of the checks fail.
  */
 #include "lab/verify/private.h"
 

@@ -161,8 +161,8 @@ static void check_key(struct planner *planner, struct plan_key *key, const struc
 	struct matches same_id = {.count = 0};
 
 	/*
-	 * If the clone has a copy of the key under another reference, replication adds a second key
-	 * with the same label.
+	 * If the destination already has a copy of this key under a different key reference,
+	 * replicating the key creates a duplicate label.
 	 */
 	if (route == ROUTE_REPLICATE && key->copy != 0 && key->copy != key->record->reference &&
 	    taken.count < PLAN_TAKEN_MAX)

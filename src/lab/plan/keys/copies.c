@@ -7,8 +7,8 @@
 #define SAME_IDENTITY (BY_NAME | KIND_FACTS | FACT(FACT_OWNER))
 
 /*
- * Keys are paired in rounds, best matches first. Each round's third field is the copy state that it
- * accepts.
+ * Source keys are matched with their copies in several passes, best matches first. The third field
+ * specifies how closely a copy must match in that pass.
  */
 static const struct key_round confirmed_rounds[] = {
     {SAME_IDENTITY, SAME_MATERIAL, COPY_EQUAL},
@@ -22,7 +22,8 @@ static const struct key_round possible_rounds[] = {
 };
 
 /*
- * Returns the attributes that migrate.sh sets in its last step and can still change on this copy.
+ * Returns a bit mask of the attributes that migrate.sh could still change on a copied key. The
+ * script sets these attributes last, so an interrupted migration may have left them unset.
  */
 static uint64_t unfinished_flags(const struct key_record *copy)
 {
@@ -33,8 +34,8 @@ static uint64_t unfinished_flags(const struct key_record *copy)
 }
 
 /*
- * Compares the settings of two keys that have the same key material. Ignores attributes whose
- * values were assumed, and attributes that are stricter on the copy.
+ * Compares the attributes of a key and its copy. Ignores attributes whose real values are unknown,
+ * and attributes that are more restrictive on the copy.
  */
 static enum copy_state compare_settings(const struct key_record *key, const struct key_record *copy)
 {
@@ -87,7 +88,10 @@ static bool is_in_state(void *context, const struct key_round *round, size_t ori
 		   &planner->destination.cluster.keys[copy], NULL) == round->purpose;
 }
 
-/* Pairs keys by reference, because a key in a clone might have been relabeled. */
+/*
+ * Matches source keys with their copies in a cloned cluster. Uses key references instead of labels,
+ * because a copy might have been relabeled.
+ */
 static void pair_replicas(struct planner *planner)
 {
 	const struct inventory *clone = &planner->destination.cluster;

@@ -84,8 +84,9 @@ int plan_check_capacity(
 int plan_step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 {
 	/*
-	 * The source must store the temporary public wrapping key. To verify a generic secret in
-	 * another cluster, migrate.sh also needs a second temporary key (the witness key).
+	 * The source cluster needs capacity for the temporary public wrapping key. If a generic
+	 * secret is migrated to another cluster, migrate.sh also needs a second temporary key to
+	 * verify the copy.
 	 */
 	const bool has_witness = candidate->key->view.type == KEY_GENERIC_SECRET &&
 				 candidate->planner->plan->kind != DESTINATION_KMS;

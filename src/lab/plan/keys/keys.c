@@ -134,7 +134,10 @@ static uint64_t decisive_attributes(const struct candidate *candidate)
 		return ATTRIBUTE_BIT(ATTR_MODULUS) | ATTRIBUTE_BIT(ATTR_EC_POINT);
 	if (route == ROUTE_KMS)
 		return wrapping_attributes | (class == KEY_CLASS_PRIVATE ? usage_attributes : 0);
-	/* Replication compares every attribute with the clone's existing copy of the key. */
+	/*
+	 * If the cloned cluster already has this key, every attribute matters, because 'key
+	 * replicate' compares them all.
+	 */
 	if (plan->kind == DESTINATION_CLONE &&
 	    candidate->row->copy == candidate->row->record->reference)
 		return UINT64_MAX;
@@ -142,8 +145,8 @@ static uint64_t decisive_attributes(const struct candidate *candidate)
 }
 
 /*
- * Adds a caveat to the key's reason if the decision relies on data that is missing from the
- * inventory.
+ * Adds a warning to the explanation of the key's migration method if that method was chosen from
+ * incomplete data.
  */
 static void add_caveats(struct candidate *candidate)
 {
@@ -175,7 +178,10 @@ static void add_caveats(struct candidate *candidate)
 	plan_add_reason(planner, candidate->row, sentence);
 }
 
-/* Flags a label that might not be valid UTF-8. In an inventory, invalid bytes appear as U+FFFD. */
+/*
+ * Warns if the key's label might not be valid UTF-8. In saved cloudhsm-cli output, invalid bytes
+ * appear as U+FFFD.
+ */
 static void check_label(struct candidate *candidate)
 {
 	struct plan_key *key = candidate->row;

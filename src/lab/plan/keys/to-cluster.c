@@ -8,8 +8,8 @@
 #include <string.h>
 
 /*
- * During the migration, the destination must also store three temporary keys: an RSA wrapping key
- * pair, and a witness key that is used to verify the copies.
+ * During the migration, the destination must also store three temporary keys: the two keys of an
+ * RSA wrapping key pair, and a key that is used to verify the copies.
  */
 static const struct key_counts transport_keys = {.total = 3, .asymmetric = 2};
 
@@ -143,8 +143,8 @@ static int step_owner_unlocked_on_destination(struct candidate *candidate, struc
 }
 
 /*
- * Reserves capacity for the key on the destination, in addition to the 'temporary' keys. Marks the
- * key as undecided if the destination is full.
+ * Reserves capacity for the key on the destination cluster, leaving room for the temporary keys in
+ * 'temporary'. If the cluster is full, the key gets no migration method.
  */
 static int reserve_capacity(struct candidate *candidate, const struct key_counts *temporary)
 {
@@ -217,7 +217,7 @@ static int recreate(struct candidate *candidate, struct error *err)
 }
 
 /*
- * Checks whether every HSM would accept a replica of the key. Capacity is checked separately by
+ * Checks whether the key could be replicated to every HSM. Capacity is checked separately by
  * reserve_capacity(), which also counts the other migrated keys.
  */
 static int check_replica(const struct partition *hsms, size_t count, const struct key_object *key,
@@ -232,8 +232,9 @@ static int check_replica(const struct partition *hsms, size_t count, const struc
 }
 
 /*
- * Checks whether the key can be replicated when the clone already has a key with the same
- * reference. The comparison requires the key material, so this function loads the complete key.
+ * Checks whether the key can be replicated to a cluster that already has a key with the same
+ * reference. Comparing the two keys requires the key material, so this function loads the complete
+ * key.
  */
 static int check_replacement(const struct candidate *candidate, struct error *refusal)
 {
@@ -271,7 +272,11 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	struct error refusal = ERROR_INIT;
 	int rc = 0;
 
-	/* If both clusters store the same version of the key, skip the slow comparison. */
+	/*
+	 * If the destination has no key with this reference, check that it would accept the key.
+	 * Otherwise, compare the two keys, but only if their versions differ, because the
+	 * comparison is slow.
+	 */
 	if (!there)
 		rc = check_replica(
 		    clone->partitions, clone->n_partitions, candidate->key, true, &refusal);

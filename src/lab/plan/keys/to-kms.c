@@ -34,8 +34,8 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 }
 
 /*
- * Records each asymmetric key, and makes a provisional decision for public keys.
- * plan_pair_public_keys() revises that decision after all private keys have been planned.
+ * Collects the asymmetric keys, and provisionally marks each public key as not migrated.
+ * plan_pair_public_keys() later changes that if the matching private key is imported into KMS.
  */
 static int step_public(struct candidate *candidate, struct error *err)
 {
@@ -47,7 +47,10 @@ static int step_public(struct candidate *candidate, struct error *err)
 		    candidate->row;
 	if (key->view.class != KEY_CLASS_PUBLIC)
 		return 0;
-	/* If keys of this type can't be wrapped, the whole key pair must be replaced. */
+	/*
+	 * If keys of this type can't be wrapped, the private key can't be exported, so the user
+	 * needs a new key pair.
+	 */
 	if (plan_check_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
 		return plan_step_wrappable(candidate, err);
 	return DECIDE(candidate, ROUTE_STAYS, NULL,

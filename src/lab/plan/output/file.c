@@ -97,26 +97,26 @@ static bool has_valid_checksum_line(const struct bytes *script)
 bool plan_is_unedited_script(const struct bytes *script)
 {
 	/*
-	 * These are the SHA-256 digests of released scripts that have no checksum line. Whenever
-	 * the collect script changes, add the digest of its last released version.
+	 * SHA-256 digests of the released scripts that don't contain their own checksum. Whenever
+	 * you change scripts/collect, add the digest of its last released version.
 	 */
 	static const char *const released[] = {
-	    /* Version 0.2.0 of migrate.sh and the collect script. */
+	    /* Digests of migrate.sh and scripts/collect in version 0.2.0. */
 	    "61641fe5f179f8643fe09011c43affb89c2e6936b3f1c54278e69f19e59b3c25",
 	    "aab8d5be707e1a77306597d0f052d5c6a681b5aee1296e39f1ffacde3379bfeb",
-	    /* Version 0.3.0 of migrate.sh and the collect script. */
+	    /* Digests of migrate.sh and scripts/collect in version 0.3.0. */
 	    "1871319833b8866676244fe3beaa87770c01cf18163dc579aca14ff4ef754fd4",
 	    "4454e05bc37964a79ff9512ba8b770a8443a364c15ff41a4ad31aa9d470af401",
 	    /*
-	     * Version 0.4.0 of migrate.sh: the installed file, and one variant for each type of
-	     * destination.
+	     * Digests of migrate.sh in version 0.4.0: the installed file, and one variant for each
+	     * type of migration destination.
 	     */
 	    "92e4aa965797b88eddd2a8e483d9aff59f5fca43132115bc0531e839fd853e46",
 	    "b78b54f8d4799c843c572c7e9391b41085681c62b6b1b96fdb0be1c8a80365bf",
 	    "7c4556168c8c342391d08bfd1a5001f8fa46f22d1d1e697a67aa1f3ed8decb6d",
 	    "d908cc353a237c821f23db886fcd1bd17c5d6cb2f6ea23d8de339e56d3b9d939",
 	    "b51c4064d0f48d8068d56476beae48426d99aae6f8c594cb99c66c2e5f5c388a",
-	    /* Version 0.4.0 of the collect script. */
+	    /* Digest of scripts/collect in version 0.4.0. */
 	    "91d9b69e93315ece201e1760db144562e8264fad41ff59095e3ccad0af43a0d6",
 	};
 	bool found = has_valid_checksum_line(script);

@@ -59,7 +59,7 @@ static void put_attributes(struct json_writer *out, const struct key_record *key
 
 /*
  * Each key includes its attributes, shared users, and quorum values, so that migrate.sh and
- * 'localhsm verify' can compare them with a new inventory.
+ * 'localhsm verify' can later compare them with the actual keys.
  */
 #define KEY_COLUMNS(X, IF)                                                                         \
 	X(REFERENCE, "key-reference", record->reference)                                           \

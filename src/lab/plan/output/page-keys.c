@@ -8,10 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 
-/* These limits keep the summary of unmigrated keys at the top of the document short. */
+/*
+ * The document starts with a summary of the keys that won't be migrated. These limits keep that
+ * summary short.
+ */
 #define REASONS_MAX 4
 #define LABELS_MAX 3
-#define LABEL_WIDTH 48 /* A key with a longer label is identified by its reference. */
+/* Maximum label width. A key with a longer label is identified by its key reference instead. */
+#define LABEL_WIDTH 48
 
 #define EXCLUDED "excluded"
 #define METHOD_SIZE 48
@@ -29,8 +33,9 @@ static unsigned rank(const struct plan_decision *decision)
 }
 
 /*
- * Defines the order of the groups: keys that can't be migrated, then undecided keys, then excluded
- * keys. Within each category, larger groups come first.
+ * Returns true if key group 'a' is listed before group 'b'. Keys that can't be migrated come first,
+ * then keys that have no migration method yet, and then excluded keys. Within each category, larger
+ * groups come first.
  */
 static bool is_before(const struct plan_decision *a, const struct plan_decision *b)
 {
@@ -227,7 +232,10 @@ static void put_legend(
 	page_fact(page, name_group(plan, group, text));
 }
 
-/* Calls 'visit' for each group of keys that share a decision, starting with the unmigrated keys. */
+/*
+ * Calls 'visit' for each group of keys that have the same migration method and reason. Keys that
+ * aren't migrated are visited first.
+ */
 static void each_group(struct page *page, const struct plan *plan,
     void (*visit)(struct page *, const struct plan *, const struct plan_decision *))
 {

@@ -23,7 +23,10 @@ static void note_assumed_key_settings(struct planner *planner)
 		    COUNTED(tally->assumed_usage, "key"));
 }
 
-/* Lists the cluster settings that the plan assumes because they are missing from the inventory. */
+/*
+ * Lists the cluster settings for which the plan assumes default values, because they weren't
+ * collected from the real cluster.
+ */
 static void note_unknown_settings(
     struct planner *planner, const struct plan_side *side, const struct plan_endpoint *endpoint)
 {

@@ -110,7 +110,10 @@ static void note_certificates(struct planner *planner)
 		  "clone uses the same CA.");
 }
 
-/* Even an existing clone can need these steps, if mutual TLS was set up after its backup. */
+/*
+ * Adds the cutover steps that set up mutual TLS on the destination. Even a clone can need them, if
+ * mutual TLS was set up on the source after the clone's backup was created.
+ */
 static void note_mutual_tls(struct planner *planner)
 {
 	const struct inventory *from = &planner->source.cluster,

@@ -175,7 +175,10 @@ static const char *lost_tags(struct planner *planner)
 static const struct field {
 	const char *name;
 	loss_fn *loss;
-	/* The data (enum shown_fact) that the inventory must have to compare this field. */
+	/*
+	 * The cluster properties that must be known to compare this field, as a mask of enum
+	 * shown_fact values.
+	 */
 	unsigned facts;
 	const char *display_name; /* The name of the setting, for use in a sentence. */
 } fields[] = {
@@ -189,13 +192,14 @@ static const struct field {
     {"VpcId", lost_vpc, SHOWN_SUBNETS, "the VPC"}, {"CreateTimestamp", lost_history},
     {"SourceBackupId", lost_history}, {"HsmTypeRollbackExpiration", lost_history},
     {"StateMessage", lost_history}, {"PreCoPassword", lost_history},
-    {"BackupPolicy", no_loss}, /* AWS supports only one backup policy. */
-    {"State", no_loss},        /* Both clusters are ACTIVE. */
+    {"BackupPolicy", no_loss}, /* Never changes, because AWS supports only one backup policy. */
+    {"State", no_loss},        /* Never changes, because both clusters are ACTIVE. */
 };
 
 /*
- * Returns true if the inventory doesn't show whether the field is preserved. A new cluster's
- * network settings are not needed, because migrate.sh reads them from the source.
+ * Returns true if there is too little data to tell whether the migration preserves the field. The
+ * network settings of a new cluster don't count as unknown, because migrate.sh copies them from the
+ * source cluster.
  */
 static bool is_unknown(const struct planner *planner, const struct field *field)
 {

@@ -15,18 +15,27 @@
  * inherits the finding.
  */
 enum finding_scope {
-	SCOPE_HSMS,          /* The state and backups of the cluster's current HSMs. */
-	SCOPE_INCONSISTENCY, /* Data that is inconsistent across the HSMs. */
+	SCOPE_HSMS, /* Findings about the state and backups of the cluster's current HSMs. */
+	SCOPE_INCONSISTENCY, /* Findings about data that differs between the cluster's HSMs. */
 	SCOPE_SETTINGS,      /* The Availability Zones, HSM count, and backup settings. */
 	SCOPE_HSM_TYPE,
 	SCOPE_CERTIFICATE, /* The cluster certificate, which all clones share. */
-	SCOPE_CONTENTS,    /* Policies, lockouts, and other state that only a backup preserves. */
+	/*
+	 * Findings about policies, lockouts, and other state that is copied only by restoring a
+	 * backup.
+	 */
+	SCOPE_CONTENTS,
 	SCOPE_KEY_COUNT,
-	SCOPE_USERS,       /* The users, even if they are re-created. */
-	SCOPE_KEY,         /* A single key, even if it is copied by wrapping. */
-	SCOPE_KEY_STORE,   /* A KMS key store, which continues to use the source. */
-	SCOPE_DESTINATION, /* Any finding about an existing destination. */
-	SCOPE_INVENTORY,   /* Problems with the inventory, which the plan reports separately. */
+	SCOPE_USERS, /* Findings about users, which still apply if the users are re-created. */
+	SCOPE_KEY, /* Findings about one key, which still apply if the key is copied by wrapping. */
+	/*
+	 * Findings about a KMS key store. The key store keeps using the source cluster.
+	 */
+	SCOPE_KEY_STORE,
+	/* Findings that the destination cluster already has before the migration. */
+	SCOPE_DESTINATION,
+	/* Findings about incomplete input data, which the plan reports separately. */
+	SCOPE_INVENTORY,
 	SCOPES
 };
 
@@ -115,8 +124,9 @@ static enum finding_scope scope_of(enum rule_id rule)
 #define ALL_KINDS (LIKE_SOURCE | EXISTING | KIND(KMS))
 
 /*
- * For each scope, lists the types of destination that keep a finding and the types that resolve it.
- * Both masks have one bit for each value of enum destination_kind.
+ * For each category of 'localhsm check' finding, specifies which types of migration destination
+ * inherit the problem and which resolve it. Both masks have one bit for each value of enum
+ * destination_kind.
  */
 static const struct {
 	unsigned kept_by, resolved_by;
@@ -148,8 +158,8 @@ static int by_reference(const void *reference, const void *key)
 }
 
 /*
- * Returns true if the migration creates a copy of the key. An existing copy doesn't count, because
- * the destination's own findings already cover it.
+ * Returns true if the migration creates a new copy of the key. Returns false if the destination
+ * already has a copy, because that copy's problems are reported with the destination.
  */
 static bool adds_key(const struct plan *plan, const char *name)
 {
@@ -177,9 +187,9 @@ static bool adds_admin(const struct plan *plan)
 }
 
 /*
- * Returns true if the migration adds the key or user that the finding is about. A finding about the
- * whole cluster is inherited only by a new cluster. This function is not used for backups or
- * in-place migrations.
+ * Returns true if the migration adds the key or user that a finding is about. For a finding about
+ * the whole cluster, returns true if the destination is a new cluster. Don't use this function for
+ * migrations that restore a backup or run in place.
  */
 static bool adds_subject(const struct planner *planner, const struct check_finding *found)
 {
@@ -231,7 +241,10 @@ static bool remains(
 	return adds_subject(planner, found);
 }
 
-/* Accumulates the findings that have the same rule and severity and remain after the migration. */
+/*
+ * A group of 'localhsm check' findings that will still apply after the migration. All of them have
+ * the same rule and severity.
+ */
 struct remainder {
 	struct plan_finding row;
 	struct name_list subjects;
@@ -253,7 +266,10 @@ static void add_finding(struct remainder *remainder, const struct check_finding 
 	if (!is_counted(found) && strcmp(found->name, found->cluster_id) != 0)
 		name_list_add_label(&remainder->subjects, found->label ? found->label : found->name,
 		    plan_name_is_plain(found->name) ? found->name : "?");
-	/* Copy only this rule's message, because other messages can contain untrusted text. */
+	/*
+	 * Include the message only for certificate expiration. The messages of other rules can
+	 * contain untrusted text.
+	 */
 	if (found->rule == RULE_CERTIFICATE_EXPIRY)
 		bytes_append_format(&remainder->dates, " %s", found->message);
 }

@@ -104,8 +104,8 @@ static void note_cluster_losses(struct planner *planner)
 	note_keys(planner);
 	note_users(planner);
 	/*
-	 * Compare policies even for an existing clone, because it is missing any policy that was
-	 * set after its backup.
+	 * Compare the quorum and mutual TLS settings even if the destination is an existing clone.
+	 * The source's settings may have changed since it was cloned.
 	 */
 	if (!plan_carries_all_keys(plan))
 		note_policies(planner);

@@ -57,8 +57,8 @@ static void note_keys(struct planner *planner)
 }
 
 /*
- * Adds the names of the users or keys that have a finding for 'rule' with at least the given
- * severity.
+ * Adds to 'list' each user or key for which 'localhsm check' reported a violation of 'rule' with
+ * severity 'least' or higher.
  */
 static void add_subjects(
     const struct plan_side *side, enum rule_id rule, enum severity least, struct name_list *list)
@@ -246,8 +246,9 @@ static void note_in_place(struct planner *planner)
 }
 
 /*
- * Returns the quota to plan with. For a replica of a real cluster, the result is at most the AWS
- * default, because the simulated quotas were raised to fit the replica.
+ * Returns the quota that the plan should assume. If the source is a local replica of a real
+ * cluster, the result is capped at the AWS default, because the simulated quotas were raised to fit
+ * the replica.
  */
 static uint64_t effective_quota(const struct planner *planner, uint64_t quota, uint64_t by_default)
 {
@@ -298,8 +299,9 @@ static void note_quotas(struct planner *planner)
 	note_quota(
 	    planner, &planner->quotas, plan->destination.region, 1, plan->destination.n_hsms);
 	/*
-	 * Within one Region, the temporary HSM needs no additional quota, because it is deleted
-	 * before the new cluster's HSMs are created.
+	 * migrate.sh temporarily adds an HSM to the source cluster to trigger a backup. That HSM is
+	 * deleted before the new cluster's HSMs are created, so it needs extra quota only if the
+	 * Regions differ.
 	 */
 	if (has_extra_hsm && plan_changes_region(plan))
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);

@@ -1,4 +1,7 @@
-/* Lists the cutover steps that restore signing keys, quorums, and MFA on the destination. */
+/*
+ * Lists the cutover steps that set up signing keys, quorums, and MFA again on the migration's
+ * destination cluster.
+ */
 #include "lab/plan/private.h"
 
 #include "localhsm/quorum.h"
@@ -214,8 +217,8 @@ static void note_service(
 void plan_note_registrations(struct planner *planner)
 {
 	/*
-	 * Set the value for the 'quorum' service last, because any later change would require
-	 * approvals.
+	 * The 'quorum' service must come last. Once its quorum is enabled, changing any other
+	 * quorum value requires approvals.
 	 */
 	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	struct approvers admins;

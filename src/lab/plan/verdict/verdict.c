@@ -219,8 +219,9 @@ static void advise_clone(struct planner *planner, size_t gained)
 }
 
 /*
- * Suggests a clone if it would migrate more keys. Any 3DES keys that the clone rejects must first
- * be moved elsewhere, so suggest nothing if one of them can't be copied or deleted.
+ * Suggests cloning the source cluster if that would migrate more keys. If the clone would reject
+ * 3DES keys, the user must first move them to another cluster. Nothing is suggested if one of those
+ * keys can't be moved.
  */
 static void note_alternative(struct planner *planner)
 {

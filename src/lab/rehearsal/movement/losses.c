@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * Adds a loss for each item that the copied HSM was missing. Takes ownership of the item names in
- * 'origin'.
+ * Records each user, key, or setting that was lost because it was missing from the HSM that was
+ * copied. Takes ownership of the item names in 'origin'.
  */
 static void add_losses(
     struct movement *movement, const struct note_row *note, struct backup_origin *origin)
@@ -53,8 +53,8 @@ static int by_loss_and_hsm(const void *a, const void *b)
 }
 
 /*
- * Sorts the losses and removes duplicates. The same loss is recorded for each new HSM of a
- * migration, and for each periodic backup.
+ * Sorts the list of lost users, keys, and settings, and removes duplicates. Duplicates occur
+ * because an item is recorded again for each new HSM and each periodic backup.
  */
 static void drop_repeats(struct movement *movement)
 {
@@ -102,8 +102,9 @@ int survey_find_losses(
 		if (notes[i].kind != NOTE_LACKS || notes[i].count >= COPY_KINDS)
 			continue;
 		/*
-		 * Ignore losses from a migration that was rolled back. An early rollback restores
-		 * the lost items, and a late rollback records its own losses.
+		 * Ignore data that was lost in an in-place migration if the migration was rolled
+		 * back. Either the rollback restored the data, or the loss was recorded again for
+		 * the rollback.
 		 */
 		if (notes[i].count == COPY_MIGRATION &&
 		    is_in_place(movement, notes[i].cluster_id, IN_PLACE_ROLLED_BACK))

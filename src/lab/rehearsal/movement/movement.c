@@ -1,5 +1,5 @@
 /*
- * Determines the result of a practice migration by following each key's material.
+ * Determines the result of a practice migration by tracking where each key's material was copied.
  *
  * analyze() runs these steps in one read transaction, and each step depends on the earlier ones:
  * 1. Read the current clusters and keys, and then the recorded key events.
@@ -7,7 +7,8 @@
  * 3. Group the events by key, and find the sources, destinations, and temporary wrapping keys.
  * 4. Determine each key's outcome, the weakened security settings, and the rollback options.
  *
- * The array of sites can grow only in step 1, because later steps keep pointers into it.
+ * A site is a location of keys, either a cluster or a KMS Region. The array of sites can grow only
+ * in step 1, because later steps keep pointers into it.
  */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
@@ -125,8 +126,8 @@ static void sum_up_twins(struct movement *movement)
 }
 
 /*
- * Orders sites by creation, with NULL last. Comparing the pointers works because all sites are
- * stored in one array in creation order.
+ * Orders sites (clusters and KMS Regions) by creation time, with NULL last. Comparing the pointers
+ * works because all sites are stored in one array in creation order.
  */
 
 static int compare_sites(const struct movement_site *a, const struct movement_site *b)

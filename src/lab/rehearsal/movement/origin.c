@@ -88,8 +88,9 @@ bool survey_is_copy(
 }
 
 /*
- * Marks the originals among the keys that have the same material. A key is an original if it
- * existed before the rehearsal, or if it is in the first cluster that had the material.
+ * Determines which of the keys with the same key material are originals rather than copies. A key
+ * is an original if it existed before the practice migration, or if it is in the first cluster that
+ * had the key material.
  */
 static void mark_originals(const struct survey *survey, const struct material *material)
 {
@@ -124,8 +125,8 @@ static void add_link(struct survey *survey, size_t source, size_t destination)
 }
 
 /*
- * Returns the original that 'copy' was created from, or NULL. If several clusters had the key,
- * prefer the cluster whose backup was restored, and then a cluster that exported the key.
+ * Returns the key that 'copy' was copied from, or NULL. If several clusters had that key, prefers
+ * the cluster whose backup was restored. The next choice is a cluster that exported the key.
  */
 static const struct key_copy *find_origin(
     const struct survey *survey, const struct material *material, const struct key_copy *copy)
@@ -163,7 +164,10 @@ static void link_copies(struct survey *survey, const struct material *material)
 	}
 }
 
-/* Marks each restored cluster as a destination, even if its backup contained no keys. */
+/*
+ * Marks each cluster that was restored from a backup as a migration destination, even if the backup
+ * contained no keys.
+ */
 static void link_clones(struct survey *survey)
 {
 	for (size_t i = 0; i < survey->movement->n_sites; i++) {
@@ -219,8 +223,8 @@ static bool may_be_transport(const struct traits *traits)
 }
 
 /*
- * Returns true if a key that was created during the rehearsal is a temporary wrapping key. Call
- * this only after the ordinary keys have identified the source clusters.
+ * Returns true if a key that was created during the practice migration is a temporary wrapping key.
+ * Call this function only after the source clusters have been identified from the other keys.
  */
 static bool is_transport(
     const struct survey *survey, const struct traits *traits, const struct key_copy *copy)
@@ -252,8 +256,8 @@ static void mark_transport(const struct survey *survey, const struct material *m
 }
 
 /*
- * Records the source and destination of each copied key. If 'possible_transport' is true, only
- * possible temporary wrapping keys are processed. Otherwise, only the other keys are processed.
+ * Records the source and destination of each copied key. If 'possible_transport' is true, processes
+ * only the keys that might be temporary wrapping keys. Otherwise, processes all other keys.
  */
 static void link_materials(struct survey *survey, bool possible_transport)
 {

@@ -51,8 +51,8 @@ static struct movement_key *add_key(
 }
 
 /*
- * Adds a key that originated in its cluster. If the key was deleted, it is also queued for the
- * search of backups.
+ * Adds an original key (not a copy) to the results. If the key was deleted, also adds it to the
+ * list of keys to look for in backups.
  */
 static struct movement_key *add_original(
     struct survey *survey, const struct key_copy *copy, enum movement_outcome outcome)
@@ -83,8 +83,9 @@ static enum movement_route find_route(
 }
 
 /*
- * Returns the copy of 'key' that the site has now, or NULL. If there are several copies, prefer one
- * with the same owner, then the same label, and then the same reference.
+ * Returns the current copy of 'key' in a cluster or KMS Region, or NULL if there is none. If there
+ * are several copies, a matching owner counts most, then a matching label, and then a matching key
+ * reference.
  */
 static const struct key_copy *find_copy(const struct survey *survey,
     const struct material *material, const struct key_copy *key, size_t site)
@@ -159,8 +160,8 @@ static bool exists_anywhere(
 }
 
 /*
- * Returns true if the inventory of another real cluster has a key that might be a copy of 'key'.
- * Unless 'anywhere' is true, only the migration's destinations are searched.
+ * Returns true if the saved listing of another real cluster has a key that might be a copy of
+ * 'key'. Unless 'anywhere' is true, only the migration's destination clusters are searched.
  */
 static bool may_have_copy(const struct survey *survey, const struct key_copy *key, bool anywhere)
 {
@@ -215,8 +216,8 @@ static void add_unmoved(struct survey *survey, const struct material *material,
 }
 
 /*
- * Returns true if the key was imported from outside during the rehearsal. A key doesn't count if a
- * cluster generated or already had the same key pair.
+ * Returns true if the key was imported from an external source during the practice migration.
+ * Returns false if any cluster generated the key material or already had it.
  */
 static bool was_imported(const struct material *material, const struct key_copy *key)
 {

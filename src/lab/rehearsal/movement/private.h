@@ -26,23 +26,29 @@ struct protections {
 	const char *signing_keys;
 };
 
-/* Private data about a cluster or a KMS Region, which supplements struct movement_site. */
+/*
+ * Internal data about a site (a cluster or a KMS Region), in addition to the data in struct
+ * movement_site.
+ */
 struct site_facts {
 	unsigned char lineage[16];
 	/*
-	 * The security settings before the rehearsal and now. If the cluster has no HSMs, 'last'
-	 * comes from its latest backup.
+	 * The security settings before the practice migration ('first') and now ('last'). If the
+	 * cluster has no HSMs, 'last' comes from its latest backup.
 	 */
 	struct protections first, last;
-	bool is_preexisting; /* True if the cluster had HSMs or a backup before the rehearsal. */
+	/* True if the cluster had HSMs or a backup before the practice migration. */
+	bool is_preexisting;
 	bool has_contents;
 	/* NULL unless the cluster is a local replica of a real cluster. */
 	const struct twin_record *twin;
 	/*
-	 * True if the real cluster enforces mutual TLS, or would inherit enforcement from a backup.
+	 * True if this cluster would enforce mutual TLS on AWS, because it is a replica of a real
+	 * cluster that enforces it, or a clone of such a replica.
 	 */
 	bool inherits_mtls;
-	struct key_index listed; /* The keys from the real cluster's inventory that still exist. */
+	/* An index of the simulated keys that represent real keys. Deleted keys are omitted. */
+	struct key_index listed;
 	size_t parent;   /* Index of the cluster that this cluster was cloned from, or NO_SITE. */
 	int64_t created; /* Creation time, on the store_monotonic_now() clock. */
 	/* Start time of the in-place migration on the store_monotonic_now() clock, or 0. */
@@ -58,8 +64,8 @@ struct occurrence {
 
 /* The history of one key in one cluster or KMS Region, combined from all of the key's events. */
 struct key_copy {
-	const struct key_record
-	    *listed; /* The inventory's record of this key or of its original, or NULL. */
+	/* The data collected about the real key that this key represents or copies, or NULL. */
+	const struct key_record *listed;
 	/* NULL unless this key represents a key on a real cluster. */
 	const struct key_record *record;
 	const struct key_trace *first, *last;
@@ -68,8 +74,8 @@ struct key_copy {
 	size_t site, order;
 	int64_t since;
 	bool is_preexisting, is_present, was_exported, was_wrapping_key;
-	bool is_original; /* True if the key wasn't copied from another cluster during the
-			     rehearsal. */
+	/* True if the key is an original, not a copy created during the practice migration. */
+	bool is_original;
 	bool is_transport;
 };
 
@@ -88,7 +94,8 @@ struct survey {
 	struct movement *movement;
 	struct twin_facts twins;
 	struct site_facts *facts; /* This array is parallel to movement->sites. */
-	int64_t began; /* Start time of the rehearsal, on the store_monotonic_now() clock. */
+	/* Start time of the practice migration, on the store_monotonic_now() clock. */
+	int64_t began;
 	bool has_initial_state;
 	struct occurrence *occurrences;
 	size_t n_occurrences;
@@ -97,8 +104,8 @@ struct survey {
 	struct material *materials;
 	size_t n_materials;
 	/*
-	 * A matrix that records which sites copied keys to which other sites. Access it with
-	 * survey_link().
+	 * A matrix with a row and a column for each cluster or KMS Region. An entry is true if keys
+	 * were copied from one to the other. Access it with survey_link().
 	 */
 	bool *links;
 	struct movement_copy *moved;
@@ -126,13 +133,13 @@ static inline bool *survey_link(const struct survey *survey, size_t source, size
 }
 
 /*
- * Reads the current clusters and KMS keys. Adds each site, and adds an occurrence of type 'event'
- * for each key.
+ * Adds all current clusters and KMS Regions to the analysis, and records an event of type 'event'
+ * for each of their keys.
  */
 MUST_CHECK int survey_estate(struct survey *survey, enum trace_event event, struct error *err);
 /*
- * Sets *site to the index of the site with this ID, or to NO_SITE if the cluster is unknown. A KMS
- * Region is added on first use.
+ * Looks up a cluster or KMS Region by ID, and stores its index in *site. The index is NO_SITE for
+ * an unknown cluster. A KMS Region is added on first use.
  */
 MUST_CHECK int survey_find_site(
     struct survey *survey, const char *id, size_t *site, struct error *err);
@@ -141,8 +148,8 @@ MUST_CHECK int survey_add(
     struct survey *survey, struct key_trace *trace, int64_t at, struct error *err);
 
 /*
- * Reads the recorded initial state and key events. Sets 'has_initial_state' only if the records
- * belong to the rehearsal that started at time 'began'.
+ * Reads the recorded initial state and key events. Sets 'has_initial_state' only if that recording
+ * started at time 'began'.
  */
 MUST_CHECK int survey_read_records(struct survey *survey, int64_t began, struct error *err);
 
@@ -158,29 +165,30 @@ bool survey_is_copy(
     const struct survey *survey, const struct key_copy *key, const struct key_copy *copy);
 
 /*
- * If the most recently added site is a replica of a real cluster, records which of its values are
- * assumed. The site's 'parent' must already be set.
+ * If the most recently added cluster is a local replica of a real cluster, records which of its
+ * values were assumed rather than collected. The cluster's 'parent' field must already be set.
  */
 MUST_CHECK int survey_describe_twin(struct survey *survey, struct error *err);
 /*
- * Links each key to its record in the real cluster's inventory. Call this after
- * survey_find_origins().
+ * Links each simulated key to the data that was collected about the real key. Call this function
+ * after survey_find_origins().
  */
 MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
 /*
- * For two keys with the same simulated material, returns false if the inventory doesn't confirm
- * that the real keys are also the same.
+ * Two simulated keys can share dummy key material even if the real keys aren't known to be
+ * identical. Returns false in that case, and true if 'copy' is confirmed to be a copy of 'key'.
  */
 bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy *copy);
 /*
- * Searches the site's inventory for a key that is the same as 'key' (MATCH_SAME) or might be the
- * same (MATCH_UNKNOWN). Returns NULL if there is none.
+ * Searches the keys that were collected from a real cluster. Returns a key that is identical to
+ * 'key' if 'match' is MATCH_SAME, or one that might be identical if 'match' is MATCH_UNKNOWN.
+ * Returns NULL if there is none.
  */
 const struct key_copy *survey_find_listed(
     const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match);
 /*
- * Records that the report relies on assumed attributes or templates, if the inventory doesn't show
- * them for this migrated key.
+ * Checks whether the real attributes and wrap templates of a migrated key are known. If not,
+ * records that the report relies on assumed values.
  */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route);
@@ -189,8 +197,8 @@ void survey_note_presumed(
 MUST_CHECK int survey_find_outcomes(struct survey *survey, struct error *err);
 
 /*
- * These functions add each weakened security setting to movement->downgrades. To find changes to a
- * key that wasn't copied, pass the same key as 'key' and 'copy'.
+ * These functions find the security settings that a migration weakened, and add them to
+ * movement->downgrades. To check a key that wasn't copied, pass it as both 'key' and 'copy'.
  */
 void survey_compare_key(
     struct survey *survey, const struct key_copy *key, const struct key_copy *copy);

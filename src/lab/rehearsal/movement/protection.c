@@ -31,8 +31,8 @@ static const struct {
 };
 
 /*
- * Adds a downgrade unless 'detail' is empty. Moves the text out of 'detail', which can then be
- * reused. 'key' may be NULL.
+ * Records a weakened security setting, unless its description in 'detail' is empty. Empties
+ * 'detail' so that the caller can reuse it. 'key' may be NULL.
  */
 static void add(struct survey *survey, enum downgrade_kind kind, size_t site,
     const struct key_trace *key, struct bytes *detail)
@@ -85,12 +85,12 @@ static void describe_quorum(
 }
 
 /*
- * Three states of a key: 'first' is the original before the rehearsal, 'last' is the original's
- * latest state, and 'now' is the copy's current state.
+ * Three states of a migrated key. 'first' and 'last' are the original key's states before and after
+ * the practice migration. 'now' is the current state of the copy.
  */
 struct versions {
 	const struct key_trace *first, *last, *now;
-	/* The original's record in the real cluster's inventory, or NULL. */
+	/* The data collected from the real cluster about the original key, or NULL. */
 	const struct key_record *listed;
 };
 
@@ -133,8 +133,8 @@ static void describe(enum downgrade_kind kind, const struct versions *key, struc
 }
 
 /*
- * A temporary wrapping key has no earlier state to compare with, so it weakens security only if it
- * is marked as trusted.
+ * Reports a temporary wrapping key as a security risk if it is marked as trusted. Its other
+ * attributes aren't checked, because a new key has no earlier values to compare with.
  */
 static void check_transport(struct survey *survey, const struct key_copy *key)
 {
@@ -149,20 +149,20 @@ void survey_compare_key(
     struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
 {
 	/*
-	 * Compare with the last recorded change, because copying an out-of-sync HSM may have undone
-	 * that change.
+	 * For a key that wasn't copied, start from its state after the last recorded change.
+	 * Cloning an out-of-sync HSM may have undone that change.
 	 */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
 	/*
-	 * Ignore the initial state of a key that was created during the rehearsal, because the key
-	 * may have been set up in several steps.
+	 * If the key was created during the practice migration, ignore its initial attributes,
+	 * because it may have been set up in several steps.
 	 */
 	const struct versions versions = {
 	    key->is_preexisting ? key->first : last, last, copy->last, key->listed};
 	bool is_in_kms = survey->movement->sites[copy->site].is_kms;
 	/*
-	 * KMS keys have no CloudHSM attributes or owners, so only the loss of a key quorum is
-	 * reported for them.
+	 * KMS keys have no CloudHSM attributes or owners. For a key that was imported into KMS,
+	 * check only whether it lost its quorum protection.
 	 */
 	enum downgrade_kind end = is_in_kms ? DOWNGRADE_KEY_QUORUM : DOWNGRADE_TRUSTED;
 
@@ -179,7 +179,8 @@ void survey_compare_key(
 }
 
 /*
- * Adds a downgrade for each of the site's users who is in the 'was' list but not in the 'now' list.
+ * Reports each user who lost a security feature, such as MFA. 'was' lists the users who had the
+ * feature, and 'now' lists those who still have it.
  */
 static void compare_users(
     struct survey *survey, enum downgrade_kind kind, size_t site, const char *was, const char *now)
@@ -197,8 +198,8 @@ static void compare_users(
 }
 
 /*
- * The strictest security settings that a cluster or any of its sources had, before or after the
- * rehearsal.
+ * The strictest security settings of a cluster and of the clusters that its keys came from, either
+ * before or after the practice migration.
  */
 struct baseline {
 	unsigned quorum[QUORUM_VALUES];

@@ -1,6 +1,6 @@
 /*
  * Writes and reads the stored history of keys. The first record describes all clusters and keys at
- * the start of the rehearsal. Each later record describes one event for one key.
+ * the start of a practice migration. Each later record describes one event for one key.
  */
 #include "lab/rehearsal/movement/private.h"
 
@@ -110,8 +110,9 @@ static int read_record(void *context, int64_t at, const struct bytes *blob, stru
 	if (reading->is_first) {
 		reading->is_first = false;
 		/*
-		 * The records are stale if the start times differ. That happens when an older
-		 * version of localhsm restarts recording without replacing these records.
+		 * If the stored start time differs from the current one, the records are from an
+		 * earlier recording. Older versions of localhsm don't replace them when recording
+		 * restarts.
 		 */
 		survey->has_initial_state = (int64_t)bytes_read_u64(&reader) == reading->began;
 		survey->began = at;

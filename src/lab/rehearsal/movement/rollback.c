@@ -41,8 +41,8 @@ static int backup_has_key(
 }
 
 /*
- * Searches one backup for the site's deleted keys. Skips keys that were already found in a newer
- * backup.
+ * Searches one backup for the keys that were deleted from a cluster. Skips keys that were already
+ * found in a newer backup.
  */
 static int search_backup(
     struct survey *survey, size_t site, const struct backup_row *backup, struct error *err)

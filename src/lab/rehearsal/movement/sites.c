@@ -12,7 +12,7 @@
 
 static const char kms_prefix[] = "KMS in ";
 
-/* Appends a site to movement->sites, and a matching entry to survey->facts. */
+/* Appends a cluster or KMS Region to movement->sites, and a matching entry to survey->facts. */
 static int add_site(struct survey *survey, const char *id, const char *region, struct error *err)
 {
 	struct movement *movement = survey->movement;

@@ -66,8 +66,8 @@ int survey_describe_twin(struct survey *survey, struct error *err)
 }
 
 /*
- * Links a key to its record in the real cluster's inventory. Replicas from older versions have no
- * such records, so only the type and class of their keys are known.
+ * Links a simulated key to the data that was collected about the real key. Older versions of
+ * localhsm didn't store that data, so for their keys only the type and class are known.
  */
 static void identify(struct survey *survey, struct key_copy *copy)
 {
@@ -119,8 +119,8 @@ const struct key_copy *survey_find_listed(
 }
 
 /*
- * Backups and replication preserve every attribute, so unknown attributes matter only for the other
- * migration methods.
+ * Records that the report relies on assumed attributes of a migrated key. This matters only if the
+ * key was wrapped or imported, because backups and replication preserve every attribute.
  */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route)

@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * These limits keep the summary on one page, and are measured in character columns. Key labels get
- * the space that remains after the flow diagram and the list of weakened settings.
+ * These sizes, in characters, keep the report's summary on one page. Key labels get the space that
+ * remains after the diagram and the list of weakened security settings.
  */
 #define PAGE_ROOM 1800
 #define FLOW_ROOM 180
@@ -21,7 +21,10 @@
 #define PRESUMPTION_ROOM 30
 #define LABELS_ROOM_MIN 200
 #define SHARE_KEYS_MAX 20
-/* If more types of setting were weakened, the first page omits their counts. */
+/*
+ * If more than this many types of security setting were weakened, the first page lists them without
+ * counts.
+ */
 #define COUNTED_KINDS_MAX 8
 #define LABEL_WIDTH_MAX 36
 #define SEPARATOR_WIDTH 3
@@ -126,8 +129,9 @@ static size_t find_room(const struct movement *movement)
 }
 
 /*
- * Returns this outcome's relative share of the space for labels. Deleted and unmigrated keys get
- * three times as much space, because they need attention.
+ * Returns the relative amount of space that the summary gives to the labels of keys with this
+ * migration outcome. Deleted and unmigrated keys get three times as much space, because they need
+ * attention.
  */
 static size_t share_of(const struct movement *movement, enum movement_outcome outcome)
 {
@@ -157,8 +161,8 @@ static void put_key_fact(struct page *page, const struct movement *movement,
 		return;
 	}
 	/*
-	 * Sort a copy of the keys by label. The original array is grouped by site, but the summary
-	 * doesn't show sites.
+	 * Sort a copy of the array by label. The original is grouped by cluster, but the summary
+	 * doesn't show clusters.
 	 */
 	memcpy(keys, keys_with(movement, outcome), count * sizeof(*keys));
 	array_sort(keys, count, sizeof(*keys), by_label);
@@ -268,7 +272,10 @@ static void put_row(struct page *page, const struct movement_key *key)
 	page_end_block(page, PAGE_CELL);
 }
 
-/* Lists keys that all have the same outcome and site. */
+/*
+ * Lists a group of keys that have the same migration outcome and are in the same cluster or KMS
+ * Region.
+ */
 static void put_site(
     struct page *page, const struct movement_key *keys, size_t count, bool as_table)
 {
@@ -323,7 +330,10 @@ static bool is_alike(const struct downgrade *a, const struct downgrade *b)
 		   strcmp(a->detail, b->detail) == 0);
 }
 
-/* Writes one list item for a group of downgrades that is_alike() considers equivalent. */
+/*
+ * Writes one list item for a security setting that was weakened in the same way for one or more
+ * keys or users.
+ */
 static void put_downgrades(struct page *page, const struct downgrade *first, size_t count)
 {
 	bool is_of_users = first->kind == DOWNGRADE_MFA || first->kind == DOWNGRADE_REGISTRATION;

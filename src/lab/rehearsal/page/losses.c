@@ -7,7 +7,9 @@
 
 #include <string.h>
 
-/* The maximum number of lost items that the first page names. */
+/*
+ * Maximum number of lost users, keys, and settings that are named on the first page of the report.
+ */
 #define NAMED_MAX 3
 
 static void say_lack(struct page *page, const struct lack *lack, bool with_reference)

@@ -25,7 +25,8 @@ static void put_leniencies(struct page *page, const struct guess_usages *lenienc
 
 		page_say(page, "%s", usage->text);
 		/*
-		 * Older versions stored a phrase instead of a sentence, so add the missing period.
+		 * Append a description of what AWS does. Text that an older version recorded has no
+		 * final period, so add one first.
 		 */
 		if (usage->leniency)
 			page_say(page, "%s %s",

@@ -55,7 +55,10 @@ int twin_certificate_sha256(const char *pem, char sha256[TWIN_SHA256_SIZE], stru
 	return rc;
 }
 
-/* Appends a key's EC point, restoring the DER header if the saved inventory had one. */
+/*
+ * Appends a key's EC point. Restores the DER header if the real cluster reported the point with
+ * one.
+ */
 
 static void put_point(struct bytes *out, const struct listed_key *key)
 {

@@ -1,6 +1,7 @@
 /*
- * Stores and loads the missing data and inconsistencies that a replica cluster doesn't reproduce.
- * Each category is kept in a database setting named "<category>:<cluster ID>".
+ * Stores and loads the known limitations of a real cluster's local replica: data that wasn't
+ * collected, and inconsistencies between HSMs that the replica doesn't reproduce. Each category is
+ * kept in a database setting named "<category>:<cluster ID>".
  */
 #include "lab/twin.h"
 

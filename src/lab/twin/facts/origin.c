@@ -1,5 +1,6 @@
 /*
- * Finds the real key that a dummy key represents, using the fingerprint of the dummy key material.
+ * A local replica of a cluster has a dummy key in place of each real key. This file uses a dummy
+ * key's fingerprint to find the real key that it represents.
  */
 #include "lab/twin.h"
 

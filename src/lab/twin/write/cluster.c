@@ -1,6 +1,6 @@
 /*
- * Creates one replica cluster in the database, with the IDs, IP addresses, users, keys, and backups
- * from the saved inventory.
+ * Creates a local replica of one real cluster in the database. The replica gets the IDs, IP
+ * addresses, users, keys, and backups that were collected from the real cluster.
  */
 #include "lab/twin/write/private.h"
 
@@ -26,9 +26,10 @@ struct cluster_builder {
 	const struct twin_materials *materials;
 	const struct twin_rejections *rejections;
 	struct cluster_row row;
-	/* Storage of the first HSM, which is copied to the other HSMs. */
+	/* The first HSM's users and keys, which are then copied to the other HSMs. */
 	struct partition partition;
-	struct subnet_choice chosen; /* Default subnets, used if the inventory has none. */
+	/* Default subnets, which are used if the real cluster's subnets are unknown. */
+	struct subnet_choice chosen;
 };
 
 static bool has_subnet(const struct subnet_row *rows, size_t count, const char *subnet_id)
@@ -41,8 +42,8 @@ static bool has_subnet(const struct subnet_row *rows, size_t count, const char *
 }
 
 /*
- * Chooses a /24 CIDR block around the address of an HSM in the Availability Zone, because the
- * inventory doesn't include subnet ranges.
+ * Chooses a /24 CIDR block that contains the address of an HSM in the Availability Zone, because
+ * the real subnet's range is unknown.
  */
 static void guess_range(const struct listed_cluster *listed, const char *zone, char cidr[20])
 {
@@ -168,7 +169,10 @@ static int make_key(struct cluster_builder *builder, const struct listed_key *fr
 	int rc = key_view_copy(&key->view, &from->view, err);
 
 	key->view.inconsistent = 0;
-	/* Discard the real public key values. They are recomputed from the dummy key material. */
+	/*
+	 * Discard the real key's public values. The simulated key gets new ones, which are computed
+	 * from its dummy key material.
+	 */
 	bytes_done(&key->view.ec_point);
 	bytes_done(&key->view.modulus);
 	bytes_done(&key->view.public_exponent);
@@ -467,8 +471,8 @@ static int make_row(struct cluster_builder *builder, const char *clone_of,
 }
 
 /*
- * Attaches the subnets from the inventory to the cluster, or the Region's default subnets if the
- * inventory has none.
+ * Attaches the real cluster's subnets to the simulated cluster. If they are unknown, uses the
+ * Region's default subnets.
  */
 static int add_network(struct cluster_builder *builder, struct error *err)
 {
@@ -516,8 +520,8 @@ static int add(struct cluster_builder *builder, const char *clone_of, struct hsm
 	if (rc == 0 && !builder->listed->skips_backups)
 		rc = add_backups(builder, err);
 	/*
-	 * Record a client connection, because a client connected to the real cluster to collect the
-	 * inventory.
+	 * Record that a client has connected to the cluster. One must have connected to the real
+	 * cluster to list its users and keys.
 	 */
 	if (rc == 0)
 		rc = estate_record_client(estate, &builder->row, err);

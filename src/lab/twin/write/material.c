@@ -52,8 +52,8 @@ static size_t find_material(const struct lists *twin, const char *name)
 }
 
 /*
- * Assigns key material indexes to the users' signing keys, starting after 'last'. Returns the
- * highest index in use.
+ * Assigns each user's signing key an index in the array of keys to generate, starting after 'last'.
+ * Returns the highest index in use.
  */
 static size_t number_users(struct lists *twin, size_t last)
 {

@@ -27,9 +27,9 @@ struct twin_materials {
 void twin_materials_done(struct twin_materials *materials);
 
 /*
- * Generates the dummy material for all keys, in parallel. It also generates an RSA signing key for
- * each user who had registered one, and sets the user's 'material' index. Returns ERR_INTERRUPTED
- * if the user cancels.
+ * Generates dummy key material for all keys, in parallel. Also generates an RSA signing key for
+ * each user who registered one on the real cluster, and stores its index in the user's 'material'
+ * field. Returns ERR_INTERRUPTED if the operation is canceled.
  */
 MUST_CHECK int twin_make_materials(
     struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err);
@@ -42,8 +42,9 @@ struct twin_rejections {
 };
 
 /*
- * Creates a cluster with its HSMs and backups in the estate's current Region. 'clone_of' is the ID
- * of an already created clone of the cluster, or NULL. If the cluster has no ID, one is generated.
+ * Creates a cluster with its HSMs and backups in the simulated account's current Region. If the
+ * cluster has no ID, one is generated. If the cluster is a clone of one that was already created,
+ * 'clone_of' is that cluster's ID. Otherwise, it is NULL.
  *
  * Items that the HSMs reject are skipped and reported to 'rejections'. Returns ERR_LAB if the
  * cluster already exists.

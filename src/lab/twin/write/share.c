@@ -1,6 +1,6 @@
 /*
- * Determines which keys must get the same dummy material: the public and private keys of a pair,
- * replicated keys, and other copies.
+ * Determines which keys in the local replicas of real clusters must get the same dummy key
+ * material. These are the public and private keys of a pair, and all copies of one key.
  */
 #include "lab/twin.h"
 
