@@ -79,8 +79,8 @@ const char *advice_next_zone(const struct cluster_view *cluster)
 }
 
 /*
- * Explains how to use keys in a cluster with only one HSM. The configure-cli command is suggested
- * only if a single cluster is configured, because it fails otherwise.
+ * Tells the user how to use keys in a cluster that has only one HSM. The suggested configure-cli
+ * command fails if several clusters are configured, so it is shown only if 'is_only' is true.
  */
 static void advise_single_hsm(
     struct command_context *context, const struct cluster_view *cluster, bool is_only)

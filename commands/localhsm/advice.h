@@ -13,13 +13,16 @@ struct config;
 struct estate;
 
 /*
- * Returns the number of configured clusters, not counting the placeholder in a new configuration.
+ * Returns the number of clusters in the client configuration. A new configuration file contains a
+ * placeholder entry, which isn't counted.
  */
 size_t advice_count_clusters(const struct config *config);
 /*
- * Warns that cloudhsm-cli now requires --cluster-id, if the configuration has several clusters and
- * their number is greater than 'before'. The warning lists the cluster IDs, and shows how to remove
- * any clusters that no longer exist.
+ * If the client configuration now has several clusters, warns that cloudhsm-cli requires
+ * --cluster-id. 'before' is the previous number of clusters. No warning is printed unless the
+ * number has increased.
+ *
+ * The warning lists the cluster IDs, and shows how to remove any clusters that no longer exist.
  */
 void advise_several(struct command_context *context, struct estate *estate,
     const struct config *config, size_t before);

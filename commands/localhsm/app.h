@@ -17,17 +17,20 @@
 struct error;
 
 struct app {
-	struct host host;   /* The host is closed after each command. */
+	/* The open database and client configuration. Both are closed after each command. */
+	struct host host;
 	bool is_unrecorded; /* True if the command is omitted from the command history. */
 	struct renewal renewal;
 	/* The value of LOCALHSM_ADMIN_PASSWORD, or empty if the variable is not set. */
 	struct secret admin_password;
 	/*
-	 * The AWS profile settings for commands that imitate the AWS CLI. The --region option
-	 * overrides the profile's Region.
+	 * The settings from the user's AWS profile, for commands that imitate the AWS CLI. The
+	 * --region option overrides the profile's Region.
 	 */
 	struct aws_settings aws;
-	/* The process state that 'localhsm run' passes on to its child process. */
+	/*
+	 * The original signal settings and core file limit, which are restored in child processes.
+	 */
 	struct inheritance inheritance;
 	int exit_status; /* The exit status of the child process of 'localhsm run'. */
 };
@@ -40,15 +43,15 @@ ASSERT_HOST_FIRST(struct app);
 MUST_CHECK int app_init(struct app *app, struct error *err);
 void app_done(struct app *app);
 /*
- * Restores LOCALHSM_ADMIN_PASSWORD, so that getenv() and child processes can read it. Can fail with
- * ERR_MEMORY.
+ * Puts LOCALHSM_ADMIN_PASSWORD back in the environment, so that getenv() and child processes can
+ * read it. app_init() removed the variable. Can fail with ERR_MEMORY.
  */
 MUST_CHECK int app_export_password(const struct app *app, struct error *err);
 
 /*
- * Opens the client configuration so that clusters can be added. The new clusters replace any that
- * no longer exist. The configurations of the libraries and the Client SDK 3 tools are updated when
- * the command finishes.
+ * Opens the cloudhsm-cli configuration so that clusters can be added. If the configured clusters no
+ * longer exist, the new clusters replace them. The configuration files of the client libraries and
+ * the Client SDK 3 tools are updated when the command finishes.
  */
 MUST_CHECK int app_edit_config(struct app *app, struct error *err);
 
@@ -58,7 +61,7 @@ MUST_CHECK int app_edit_config(struct app *app, struct error *err);
  */
 struct lab app_lab(const struct app *app);
 
-/* These functions implement the callbacks in struct program. */
+/* The command-line framework calls these functions before and after each command. */
 int app_settings(struct command_context *context, const struct args *args, const char **output,
     struct error *err);
 int app_prepare(struct command_context *context, const struct command *command,

@@ -1,4 +1,6 @@
-/* Implements 'localhsm approve', which signs a token file in place. */
+/*
+ * Implements 'localhsm approve', which adds signatures to a cloudhsm-cli quorum or MFA token file.
+ */
 #include "lab/approve.h"
 
 #include "cli/args.h"

@@ -65,7 +65,7 @@ static int visit_cluster(
 	return lab_can_enter(cluster) ? visit->callback(visit, cluster, err) : 0;
 }
 
-/* Creating a new configuration */
+/* The following functions create a new client configuration. */
 
 static int add_to_config(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
@@ -101,7 +101,7 @@ static int configure(struct visit *visit, struct error *err)
 	return rc;
 }
 
-/* Suggesting changes to an existing configuration */
+/* The following functions suggest commands that update an existing client configuration. */
 
 static int advise_adding(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
@@ -122,8 +122,9 @@ static int advise_adding(struct visit *visit, const struct cluster_view *cluster
 	if (rc != 0)
 		return rc;
 	/*
-	 * If the configuration has only an IP address that matches no cluster, the first command
-	 * replaces that entry instead of adding a cluster.
+	 * A configuration without cluster IDs contains only an IP address that matches no cluster.
+	 * In that case, omit "add-cluster" from the first suggested command, so that the command
+	 * replaces the address.
 	 */
 	bytes_append_text(&visit->commands, "\n  ");
 	quoted_append_words(&visit->commands, "configure-cli");
@@ -169,8 +170,8 @@ static int advise(struct command_context *context, struct visit *visit, struct e
 	if (rc == 0)
 		rc = advise_removing(visit, err);
 	/*
-	 * Don't warn if the user configured a single cluster by IP address, because that was a
-	 * deliberate choice.
+	 * Don't suggest any changes if the user deliberately configured a single cluster by IP
+	 * address.
 	 */
 	if (rc != 0 || visit->by_address || visit->commands.len == 0)
 		return rc;

@@ -29,11 +29,11 @@ MUST_CHECK int client_host_each_cluster(
 void client_host_remove_ca_files(const struct bytes *ca_files);
 
 /*
- * If no cluster is configured yet, adds every usable cluster to the client configuration, and sets
- * *done to true if there were any.
+ * If the client configuration has no clusters, adds every usable cluster to it. Sets *done to true
+ * if at least one cluster was added.
  *
- * An existing configuration is left unchanged. If it doesn't match the clusters, a warning shows
- * the commands that would update it.
+ * A configuration that already has clusters is left unchanged. If it is out of date, a warning
+ * shows the commands that would update it.
  */
 MUST_CHECK int client_host_configure(
     struct command_context *context, struct app *app, bool *done, struct error *err);

@@ -4,14 +4,16 @@
 
 #include "localhsm/cluster-name.h"
 
-#define ONLY_CLUSTER "the only cluster" /* Describes the default cluster in an option's help. */
+/* The default value that the help shows for a cluster ID option. */
+#define ONLY_CLUSTER "the only cluster"
 
 /*
- * Resolves the cluster ID or name in *cluster_id with estate_resolve_name(). If *cluster_id is
- * NULL, selects the only cluster in any Region, and points *cluster_id to its ID in 'choice'.
+ * Determines the ID of the cluster to use. On entry, *cluster_id is a cluster ID, a cluster name,
+ * or NULL. On success, it points to a cluster ID, which may be stored in 'choice'.
  *
- * When selecting a default, returns ERR_LAB if there are no clusters. If there are several, returns
- * ERR_USAGE with a message that tells the user to specify 'option'.
+ * If *cluster_id is NULL, the account must have exactly one cluster across all Regions. Returns
+ * ERR_LAB if there are none. If there are several, returns ERR_USAGE with a message that tells the
+ * user to specify 'option'.
  */
 MUST_CHECK int cluster_choose(struct estate *estate, const char *option,
     struct cluster_choice *choice, const char **cluster_id, struct error *err);

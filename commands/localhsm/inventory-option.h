@@ -7,9 +7,9 @@
 #include "cli/command.h"
 
 /*
- * Defines two entries of an option table: --inventory at index, and --lists at index + 1. To
- * require exactly one of the two, pass a nonzero one_of group. If group is 0, both are optional,
- * and the command's check function must call inventory_option_check().
+ * Defines two entries of an option table: --inventory at 'index', and its synonym --lists at
+ * 'index' + 1. If 'group' is nonzero, the user must specify exactly one of the two. If 'group' is
+ * 0, both are optional, and the command must validate them with inventory_option_check().
  */
 #define INVENTORY_OPTIONS(index, group, help_text)                                                 \
 	[index] = {.name = "inventory",                                                            \

@@ -73,7 +73,8 @@ struct join_job {
 	enum share_change share_change;
 	struct share_view view;
 	size_t n_usable;
-	size_t n_before;       /* Number of previously configured clusters that are kept. */
+	/* Number of clusters in the client configuration before this command adds any. */
+	size_t n_before;
 	bool is_changed;       /* True if the client configuration was modified. */
 	struct bytes skipped;  /* IDs of the clusters that clients can't connect to. */
 	struct bytes ca_files; /* Paths of the new CA files, which are deleted on failure. */
@@ -85,7 +86,10 @@ static bool is_wanted(const struct join_job *job, const struct cluster_view *clu
 	       (!job->cluster_id || strcmp(job->cluster_id, cluster->cluster_id) == 0);
 }
 
-/* These checks run before any client file is written. */
+/*
+ * The following functions check the clusters and the client configuration before any file is
+ * written.
+ */
 
 static int count_cluster(void *arg, const struct lab *lab UNUSED,
     const struct cluster_view *cluster, struct error *err UNUSED)
@@ -146,8 +150,8 @@ static int reject_unknown_cluster(
 }
 
 /*
- * Fills in missing cluster IDs in the configuration. Fails if the configuration refers to an
- * unknown cluster, which may belong to another simulated account or to AWS.
+ * Fills in missing cluster IDs in the client configuration. Fails if a configured cluster isn't in
+ * this simulated account, because the cluster may belong to another simulated account or to AWS.
  */
 static int check_config(const struct host *host, struct error *err)
 {
@@ -167,11 +171,11 @@ static int check_config(const struct host *host, struct error *err)
 	return rc;
 }
 
-/* Client configuration */
+/* The following functions update the client configuration. */
 
 /*
- * Opens the client configuration. Entries that localhsm wrote for clusters that no longer exist are
- * dropped. Such entries occur, for example, after a container volume is re-created.
+ * Opens the client configuration, and drops the entries that localhsm wrote for clusters that no
+ * longer exist. For example, re-creating a container volume can leave such entries behind.
  */
 static int open_config(struct join_job *job, struct error *err)
 {
@@ -223,7 +227,7 @@ static int configure(struct join_job *job, struct error *err)
 	return rc;
 }
 
-/* Shared database */
+/* The following functions connect this host to a shared database. */
 
 static int accept_invitation(struct join_job *job, const struct args *args, struct error *err)
 {
@@ -241,8 +245,9 @@ static int accept_invitation(struct join_job *job, const struct args *args, stru
 }
 
 /*
- * Undoes the join after a failure. If the host had already joined and only its connection string
- * changed, the new string is kept, because it is known to work.
+ * Disconnects this host from the shared database after 'localhsm join' fails. If the host was
+ * already connected and only its connection string changed, the new string is kept, because it is
+ * known to work.
  */
 static void undo_join(const struct join_job *job, struct error *err)
 {
@@ -262,7 +267,7 @@ static void undo_join(const struct join_job *job, struct error *err)
 			  "again");
 }
 
-/* Output */
+/* The following functions print the result and any warnings. */
 
 static bool is_world_readable(const char *path)
 {

@@ -36,7 +36,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct error damage = ERROR_INIT;
 	struct share_view view;
 
-	/* Ignore errors, so that a host can leave even if its connection file is corrupt. */
+	/*
+	 * Ignore errors from share_describe(), so that the user can disconnect from the shared
+	 * database even if the connection file is corrupt.
+	 */
 	if (share_describe(home, &view, &damage) == 0 && !view.is_shared)
 		return error_raisef(err, ERR_SHARE,
 		    "There is no shared simulated account at %s. To delete a local simulated "

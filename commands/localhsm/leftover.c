@@ -13,7 +13,8 @@ struct leftovers {
 	struct estate *estate;
 	const struct config *config;
 	struct bytes unfinished, unknown; /* Lists of cluster IDs, with a space before each ID. */
-	bool has_only_unknown; /* True if none of the clusters is in the configuration. */
+	/* True if the client configuration lists none of the existing clusters. */
+	bool has_only_unknown;
 };
 
 static bool is_unfinished(const struct cluster_view *cluster)

@@ -1,4 +1,4 @@
-/* Reports clusters that are unfinished or are missing from the client configuration. */
+/* Reports clusters that were never activated or are missing from the client configuration. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_LEFTOVER_H
 #define LOCALHSM_COMMANDS_LOCALHSM_LEFTOVER_H
 
@@ -8,8 +8,9 @@ struct command_context;
 struct estate;
 
 /*
- * Prints hints about unfinished or unconfigured clusters in the current Region, which a killed
- * command can leave behind. Loads the client configuration if 'app' doesn't have it open.
+ * Prints hints about clusters in the current Region that were never activated or are missing from
+ * the client configuration. An interrupted command can leave such clusters behind. Loads the client
+ * configuration if 'app' doesn't have it open.
  *
  * If 'screen' is not NULL, the hints are appended to it instead of being written to standard error.
  */

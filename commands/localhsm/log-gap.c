@@ -1,4 +1,4 @@
-/* Reports omitted log entries for the audit-log and api-log commands. */
+/* Tells users of the audit-log and api-log commands when a log is incomplete. */
 #include "commands/localhsm/log-gap.h"
 
 #include "base/bytes.h"

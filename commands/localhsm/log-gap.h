@@ -1,4 +1,7 @@
-/* Tells the user when 'localhsm set logs changes' has caused log entries to be omitted. */
+/*
+ * Tells the user when a log is incomplete. The command 'localhsm set logs changes' turns off the
+ * logging of session keys and read-only API calls.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_LOG_GAP_H
 #define LOCALHSM_COMMANDS_LOCALHSM_LOG_GAP_H
 
@@ -6,8 +9,9 @@
 #include "localhsm/logs.h"
 
 /*
- * If log entries were omitted, prints a hint after the output. Also adds the "logs" and
- * "logs-until" fields to 'reply', unless it is NULL. 'left_out' describes the omitted entries.
+ * If reduced logging has left a gap in the log, prints a hint after the output. If 'reply' is not
+ * NULL, also describes the gap in its "logs" and "logs-until" fields. 'left_out' names the events
+ * that weren't logged, such as "Session keys".
  */
 void log_gap_reply(struct command_context *context, struct reply *reply, const struct log_gap *gap,
     const char *left_out);

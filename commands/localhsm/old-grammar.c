@@ -1,4 +1,7 @@
-/* Runs the Client SDK 3 command parsers, and converts their results to the translator's types. */
+/*
+ * Parses Client SDK 3 commands for 'localhsm translate' by calling the parsers of key_mgmt_util and
+ * cloudhsm_mgmt_util.
+ */
 #include "commands/localhsm/old-grammar.h"
 
 #include "cli/args.h"

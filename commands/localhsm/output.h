@@ -17,7 +17,10 @@ enum output_format {
 
 extern const char *const output_text_aliases[];
 
-/* Each command supports either FORMATS_BASIC or FORMATS_PAGE, and may add other formats. */
+/*
+ * The values of the --output option. Each command accepts the formats in either FORMATS_BASIC or
+ * FORMATS_PAGE, and may accept others as well.
+ */
 #define FORMATS_BASIC                                                                              \
 	{"text", "Plain text for reading in a terminal", output_text_aliases},                     \
 	{                                                                                          \
@@ -66,8 +69,8 @@ struct output {
 enum output_format output_format(const struct args *args);
 /*
  * Call output_begin() before writing a command's output, and output_end() afterward. Write JSON to
- * reply_members(), and all other formats to output.text. Text for a terminal may contain the
- * formatting marks that screen_fit() interprets.
+ * reply_members(), and all other formats to output.text. Text for a terminal may contain formatting
+ * codes, which screen_fit() interprets.
  */
 struct output output_begin(const struct args *args, struct reply *reply);
 void output_end(struct output *output, struct reply *reply);

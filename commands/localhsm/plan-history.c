@@ -40,8 +40,8 @@ static bool log_has_change(const char *directory, const char *name)
 }
 
 /*
- * Returns true if the logs in the directory show that migrate.sh changed something. A results file
- * without any log also counts, because the user might have moved the logs.
+ * Returns true if the logs in 'directory' show that migrate.sh changed a cluster. Also returns true
+ * if there is a results file but no logs, because the user might have moved the logs.
  */
 static bool has_run_made_changes(const char *directory)
 {
@@ -67,8 +67,9 @@ static bool has_run_made_changes(const char *directory)
 }
 
 /*
- * Detects an in-place migration that was started without migrate.sh, for example in the AWS
- * console.
+ * Returns true if the earlier plan was to change the cluster's HSM type in place, and the type has
+ * since changed. This detects a migration that left no migrate.sh logs, such as one started in the
+ * AWS console.
  */
 static bool was_migrated_in_place(const struct bytes *earlier_plan, const struct plan *new_plan)
 {

@@ -1,6 +1,6 @@
 /*
- * Saves an earlier plan.json before it is overwritten. That file may be the only record of the
- * source's keys and users before the migration.
+ * Backs up an existing migration plan (plan.json) before it is overwritten. That file may be the
+ * only record of the keys and users that the source cluster had before the migration.
  */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_HISTORY_H
 #define LOCALHSM_COMMANDS_LOCALHSM_PLAN_HISTORY_H
@@ -12,8 +12,9 @@ struct file_owner;
 struct plan;
 
 /*
- * Copies plan.json to plan-DATE.json if a migration has already changed a cluster. DATE is the time
- * when plan.json was written. Call this function before 'new_plan' replaces the file.
+ * Backs up plan.json as plan-DATE.json if the migration that it describes has already started. DATE
+ * is the time when plan.json was written. Call this function before overwriting the file with
+ * 'new_plan'.
  *
  * If a copy is created, '*saved' is set to its path, which the caller must free. Returns 0,
  * ERR_FILE_READ, ERR_FILE_WRITE, or ERR_MEMORY.

@@ -1,4 +1,7 @@
-/* Creates a plan from an inventory by building a temporary replica (twin) of its clusters. */
+/*
+ * Creates a migration plan from a saved listing (inventory) of real clusters. To do so, it builds a
+ * temporary local replica of those clusters.
+ */
 #include "commands/localhsm/plan-lists.h"
 
 #include "base/bytes.h"
@@ -15,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The replica's users need a password, but nobody ever logs in with it. */
+/* The password for the users of the temporary simulated cluster. Nobody logs in with it. */
 #define PASSWORD "Thrown-away-1"
 
 int plan_check_clusters(const char *source, const char *destination, struct error *err)
@@ -29,15 +32,18 @@ int plan_check_clusters(const char *source, const char *destination, struct erro
 }
 
 /*
- * Returns true if the inventory has the cluster's users or keys. The describe-clusters output also
- * includes other clusters in the Region, whose contents weren't collected.
+ * Returns true if the cluster's users or keys were collected. The saved describe-clusters output
+ * lists every cluster in the Region, including clusters whose users and keys weren't collected.
  */
 static bool is_collected(const struct listed_cluster *cluster)
 {
 	return (cluster->shown & SHOWN_USERS) || cluster->n_keys + cluster->n_omitted > 0;
 }
 
-/* Sets the default source, which is the only collected cluster other than the destination. */
+/*
+ * Chooses the migration's source cluster when the user didn't specify one. Apart from the
+ * destination, exactly one cluster must have had its users or keys collected.
+ */
 static int choose_source(const struct lists *lists, struct plan_request *request, struct error *err)
 {
 	const char *destination = request->destination_id;
@@ -71,8 +77,8 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 }
 
 /*
- * Reads the inventory, and resolves the cluster names in 'request' to IDs. The IDs are stored in
- * 'choices', which must remain valid as long as 'request' is used.
+ * Reads the saved listing of real clusters, and resolves the cluster names in 'request' to IDs. The
+ * IDs are stored in 'choices', which must remain valid as long as 'request' is used.
  */
 static int read_lists(const char *directory, struct plan_request *request,
     struct cluster_choice choices[2], struct lists *lists, struct error *err)
@@ -100,8 +106,8 @@ static int make_twin(
 	int rc = host_choose(host, workspace_path(scratch, "estate", path), err);
 
 	/*
-	 * Planning never restores a backup or uses key material. Skip creating the backups and
-	 * generating real RSA keys, because those are the slowest steps.
+	 * Creating backups and generating RSA keys are the slowest steps. Skip both, because
+	 * planning a migration needs neither backups nor key material.
 	 */
 	lists->uses_placeholder_keys = true;
 	for (size_t i = 0; i < lists->n_clusters; i++)
@@ -139,7 +145,8 @@ int plan_from_lists(const char *directory, const struct plan_request *request, s
 	if (rc != 0)
 		return rc;
 	/*
-	 * Ignore the replica's generated client configuration, which may differ from the real one.
+	 * Plan without a client configuration. The only one available is generated for the
+	 * temporary simulated cluster, and may differ from the user's real configuration.
 	 */
 	ours.config = NULL;
 	ours.lists = lists;

@@ -1,6 +1,6 @@
 /*
- * Implements 'plan --inventory', which plans a migration of real clusters from their saved
- * inventory.
+ * Implements 'localhsm plan --inventory', which plans a migration from a saved listing of real
+ * clusters and their users and keys.
  */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
@@ -14,13 +14,13 @@ struct ports;
 struct lists;
 
 /*
- * Reads the inventory in 'directory', builds a temporary replica of its clusters, and creates a
- * plan from the replica. After the inventory is read, Ctrl-C is reported through 'ports', so that
- * the replica can be deleted.
+ * Creates a migration plan from the saved listing of real clusters in 'directory'. The plan is
+ * computed on a temporary local replica of those clusters. Ctrl-C is deferred until the replica has
+ * been deleted.
  *
  * The plan points into 'lists'. The caller must free both, even on failure. Returns ERR_USAGE if
- * the source cluster is ambiguous, or an error from lists_read(), twin_write(), workspace_make(),
- * or plan_make().
+ * the source cluster is ambiguous. Can also return an error from lists_read(), twin_write(),
+ * workspace_make(), or plan_make().
  */
 MUST_CHECK int plan_from_lists(const char *directory, const struct plan_request *request,
     struct ports *ports, struct lists *lists, struct plan *plan, struct error *err);

@@ -1,4 +1,7 @@
-/* Writes plan.json, the collect script, and migrate.sh with the Python modules that it needs. */
+/*
+ * Writes the files for a migration: the plan (plan.json), the migration script (migrate.sh) with
+ * its Python modules, and the 'collect' script, which lists a cluster's users and keys.
+ */
 #include "commands/localhsm/plan-runbook.h"
 
 #include "base/bytes.h"
@@ -16,7 +19,8 @@
 
 #define SCRIPT_MODE 0777
 #define DATA_MODE 0666
-#define SCRIPT_MAX (4 << 20) /* Maximum script size, in bytes. No released script is larger. */
+/* Maximum size of a script to read, in bytes. No version of localhsm writes a larger one. */
+#define SCRIPT_MAX (4 << 20)
 
 /* The build generates this string from scripts/collect. */
 extern const char collect_sh[];
@@ -25,7 +29,7 @@ struct runbook {
 	const char *directory;
 	const char *route;
 	const struct file_owner *owner;
-	/* Paths of the module directory, migrate.sh, and plan.json. */
+	/* Paths of the Python package directory, migrate.sh, and plan.json. */
 	char *package, *launcher, *plan;
 	struct runbook_file collect;
 };
@@ -57,7 +61,10 @@ static enum file_state inspect(const char *path, const struct runbook_file *want
 	if (lstat(path, &status) != 0)
 		return FILE_ABSENT;
 	if (file_read_regular(path, SCRIPT_MAX, &text, &ignored) == 0) {
-		/* Never replace a symbolic link, because it might point to an installed file. */
+		/*
+		 * Only a regular file may be replaced. A symbolic link might point to a file in the
+		 * localhsm installation.
+		 */
 		if (wanted && text.len == wanted->size &&
 		    memcmp(text.data, wanted->text, text.len) == 0)
 			state = FILE_CURRENT;
@@ -79,7 +86,8 @@ static int apply_to_file(const struct runbook *runbook, const struct runbook_fil
 }
 
 /*
- * Calls 'action' for the collect script, and then for each file that this type of migration needs.
+ * Calls 'action' for each script to write: first the 'collect' script, and then the files that this
+ * type of migration needs.
  */
 static int each_wanted_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
@@ -105,9 +113,9 @@ static bool is_wanted_module(const struct runbook *runbook, const char *name)
 }
 
 /*
- * Calls 'action' for each file in the module directory that this type of migration doesn't need.
- * Skips hidden files, because an interrupted file_write() can leave one behind. The next call to
- * file_write() removes that file.
+ * Calls 'action' for each file in the Python package directory that the new plan doesn't need.
+ * Hidden files are skipped, because file_write() uses them as temporary files and cleans them up
+ * itself.
  */
 static int each_obsolete_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
@@ -173,8 +181,8 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 static int make_directory(const char *path, const struct file_owner *owner, struct error *err)
 {
 	/*
-	 * Replace ERR_HOME_UNUSABLE with ERR_PLAN, because its hint refers to localhsm's state
-	 * directory instead of this one.
+	 * Convert ERR_HOME_UNUSABLE to ERR_PLAN. The hint for ERR_HOME_UNUSABLE is about localhsm's
+	 * state directory, so it would be misleading for an output directory.
 	 */
 	struct error cause = ERROR_INIT;
 	int rc = directory_make(path, owner, &cause);
@@ -207,8 +215,8 @@ static int remove_file(const struct runbook *runbook UNUSED, const char *path,
 }
 
 /*
- * Writes all files. plan.json is replaced last, so that an interrupted command can safely be run
- * again.
+ * Writes the scripts and plan.json. The plan is replaced last, so that an interrupted command can
+ * safely be run again.
  */
 static int write_all(
     const struct runbook *runbook, const struct plan *plan, char **saved_plan, struct error *err)

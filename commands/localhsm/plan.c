@@ -296,7 +296,7 @@ static void conclude(
 
 	if (fails || plan_needs_warning(plan))
 		context_warn_after(context, plan->summary);
-	else /* Repeat the summary, because the top of the plan has scrolled off the screen. */
+	else /* Repeat the summary, because a long plan scrolls it off the screen. */
 		context_hint_after(context, plan->summary);
 	warn_of_gaps(context, plan);
 	if (args_has(args, OPT_RUNBOOK))
@@ -326,8 +326,9 @@ static int plan_in_estate(
 	request.config = host->config;
 	host_judge_leniencies(host);
 	/*
-	 * Always plan with the default assumptions about AWS, which are the ones that the plan
-	 * prints. Ignore any alternative that 'localhsm run --guess' selected.
+	 * Where AWS's behavior is unconfirmed, 'localhsm run --guess' can select an alternative
+	 * behavior. Ignore that selection, because the migration plan always states the default
+	 * assumptions.
 	 */
 	guess_choose(GUESS_COUNT);
 	return plan_make(host->estate, &request, plan, err);

@@ -80,9 +80,8 @@ static int list_known(
 }
 
 /*
- * Collects the IDs of the clusters to remove from the configuration. The list is empty if the
- * configuration or the database can't be opened. Returns false if clusters are configured but
- * couldn't be looked up.
+ * Collects the IDs of the clusters to remove from the client configuration. On failure, the list is
+ * left empty. Returns false if clusters are configured but couldn't be looked up in the database.
  */
 static bool list_configured(struct app *app, struct ids *ids)
 {
@@ -118,8 +117,8 @@ static int remove_from_config(struct app *app, const struct ids *ids, struct err
 }
 
 /*
- * A failure to update the configuration is only a warning, because the removal has already
- * succeeded.
+ * Removes the clusters from the client configuration. A failure causes only a warning, because the
+ * main work of 'localhsm destroy' or 'localhsm leave' has already succeeded.
  */
 static void clean_config(struct command_context *context, struct ids *ids)
 {
@@ -146,8 +145,8 @@ static void show_kept_key(void *context, const char *path)
 }
 
 /*
- * Lists the signing keys that remain on disk. They are kept on purpose, because their users may
- * still exist in a snapshot or on another host.
+ * Lists the users' MFA and quorum signing keys that remain on disk. These keys aren't deleted,
+ * because the users may still exist in a snapshot or on another host.
  */
 static void show_kept_keys(struct command_context *context, const char *home, struct reply *reply)
 {

@@ -14,14 +14,15 @@ struct share_view;
 extern const struct reply_node removal_answer;
 
 /*
- * Rewrites the advice in an ERR_ESTATE_MISSING error. The default advice is to create a cluster,
- * which is unhelpful for a user who is deleting resources.
+ * Replaces the hint in the error for a missing simulated account (ERR_ESTATE_MISSING). The default
+ * hint suggests creating a cluster, which doesn't help a user who is deleting resources.
  */
 void removal_explain_missing(struct error *err);
 
 /*
- * Closes the database, calls 'remove', removes the clusters from the client configuration, and
- * fills in 'reply'. 'view' describes how the database was shared before the removal.
+ * Performs the steps that 'localhsm destroy' and 'localhsm leave' share. Closes the database, calls
+ * the 'remove' callback, removes the clusters from the client configuration, and fills in 'reply'.
+ * 'view' describes whether and how the database was shared.
  */
 MUST_CHECK int removal_run(struct command_context *context,
     int (*remove)(const struct host *host, struct error *err), const struct share_view *view,

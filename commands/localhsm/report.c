@@ -17,7 +17,10 @@
 #include <math.h>
 #include <string.h>
 
-/* Assume one command per second on AWS, because each command must first connect and log in. */
+/*
+ * The default rate for estimating how long a migration takes on AWS. It is low because each
+ * cloudhsm-cli command must first connect and log in.
+ */
 #define CALLS_A_SECOND 1
 #define CALLS_A_SECOND_MAX 10000
 

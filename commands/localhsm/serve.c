@@ -81,7 +81,7 @@ static const struct example examples[] = {
 	"serve --print-env --port 8080"},
 };
 
-/* Options */
+/* The following functions validate the command-line options. */
 
 static int read_addresses(
     const struct args *args, struct server_addresses *addresses, struct error *err)
@@ -128,7 +128,7 @@ static int check(const struct args *args, struct error *err)
 	return check_hosts(args, err);
 }
 
-/* Secret access key */
+/* The following functions load the secret access key that authenticates requests. */
 
 /*
  * Returns the secret access key from the environment. Returns NULL if the variable is unset or
@@ -187,7 +187,7 @@ static int require_loopback(const struct server_addresses *addresses, struct err
 	return 0;
 }
 
-/* Client settings */
+/* The following functions print the settings that clients need to use the endpoint. */
 
 /*
  * Appends a shell expression that expands to the secret access key, so that the key itself is never
@@ -261,7 +261,7 @@ static void print_environment(struct command_context *context, const struct args
 	    "use 'localhsm run'");
 }
 
-/* Serving */
+/* The following functions start and run the server. */
 
 static int prepare_estate(struct command_context *context, const char *plan, struct error *err)
 {

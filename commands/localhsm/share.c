@@ -64,8 +64,8 @@ static int check(const struct args *args, struct error *err)
 }
 
 /*
- * Determines the database connection string. An account that is already shared keeps its saved
- * connection string, regardless of the environment.
+ * Determines the database connection string. If the simulated account is already in a shared
+ * database, the connection string in the environment is ignored in favor of the saved one.
  */
 static int find_database(struct share_request *request, struct secret *storage, struct error *err)
 {

@@ -28,11 +28,12 @@ struct reply;
 void sharing_reply_fill(struct reply *reply, const struct share_view *view);
 
 /*
- * Returns ERR_USAGE if --database is empty, or if another argument looks like a connection string.
+ * Returns ERR_USAGE if the value of --database is empty, or if a database connection string was
+ * passed in another argument by mistake.
  */
 MUST_CHECK int sharing_check(const struct args *args, const char *invitation, struct error *err);
 
-/* Builds a request from the app's directories and the --database option. */
+/* Builds a request to share or join a database, using the app's directories and --database. */
 struct share_request sharing_request(
     const struct app *app, const struct args *args, const char *invitation);
 /*

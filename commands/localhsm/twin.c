@@ -1,4 +1,7 @@
-/* Implements 'localhsm twin', which creates local replicas of real clusters from an inventory. */
+/*
+ * Implements 'localhsm twin', which creates local replicas of real clusters from a saved listing of
+ * their users and keys.
+ */
 #include "lab/twin.h"
 
 #include "base/error.h"
@@ -328,7 +331,8 @@ const struct command command_twin = {
     .is_text = output_is_text,
     .progress = "Reading the inventory",
     /*
-     * No 'needs' flags are set, so that the inventory is validated before any database is opened.
+     * The .needs field is deliberately omitted, so that the framework doesn't open the database.
+     * The command validates its input files first, and then opens the database itself.
      */
     .run = run,
 };

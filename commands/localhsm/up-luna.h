@@ -7,7 +7,10 @@
 #define UP_LUNA_DOMAIN "localhsm"
 
 bool up_is_luna(const struct args *args);
-/* Rejects cluster options if the HSM type is "luna", and rejects Luna options otherwise. */
+/*
+ * Rejects options that don't apply to the selected HSM type. Some options are only for clusters,
+ * and others are only for Luna (CloudHSM Classic) appliances.
+ */
 int up_luna_check(const struct args *args, struct error *err);
 /* Creates the Luna appliances that 'args' specifies, and describes them in 'reply'. */
 MUST_CHECK int up_luna(struct command_context *context, const struct args *args,

@@ -13,14 +13,15 @@ struct lab_user;
 struct up_users {
 	struct lab_user *at;
 	size_t count;
-	unsigned admins; /* The value of --admins. Crypto users can't use the admins' names. */
+	/* The number of admins (--admins). A crypto user can't have the same name as an admin. */
+	unsigned admins;
 };
 
 /*
- * Parses and validates the option's values. Errors identify a value by its position, because any
- * part of the value may be a password.
+ * Parses and validates the values of --crypto-user. Error messages refer to a value by its position
+ * instead of quoting it, because any part of the value may be a password.
  *
- * The caller must set users->admins and zero the other fields, and must call up_users_done() even
+ * The caller must set users->admins and zero the other fields. Call up_users_done() afterward, even
  * after a failure.
  */
 MUST_CHECK int up_users_read(

@@ -1,4 +1,7 @@
-/* Implements 'localhsm verify', which checks a migration against its plan and a fresh inventory. */
+/*
+ * Implements 'localhsm verify', which checks that a migration succeeded. It compares the migration
+ * plan with a new listing of the clusters' users and keys.
+ */
 #include "lab/verify.h"
 
 #include "commands/localhsm/commands.h"

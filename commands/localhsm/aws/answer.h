@@ -8,9 +8,9 @@ struct json;
 struct reply;
 
 /*
- * Adds 'value' to the output as the field 'name'. Object fields are written in the order of the
- * schema 'node', and absent fields are skipped. A number that the schema declares as a string is
- * formatted as a timestamp.
+ * Adds 'value' to the output as the field 'name'. 'node' is the value's schema, which determines
+ * the order of object fields. Absent fields are skipped. If the schema expects a string but the
+ * value is a number, the value is formatted as a timestamp.
  */
 void aws_answer_fill(
     struct reply *reply, const struct reply_node *node, const char *name, const struct json *value);
@@ -18,8 +18,9 @@ void aws_answer_fill(
 /* A schema that accepts any JSON, for operations whose response has no declared schema. */
 extern const struct reply_node aws_any_answer;
 /*
- * Converts the timestamps in a response without a schema to strings. Any number with a fractional
- * part is treated as a timestamp. Returns false if memory runs out.
+ * Converts the numeric timestamps in an API response to strings. Use this function if the response
+ * has no schema. It treats any number with a fractional part as a timestamp. Returns false if
+ * memory runs out.
  */
 MUST_CHECK bool aws_answer_convert_times(struct json *answer);
 

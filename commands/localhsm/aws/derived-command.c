@@ -127,8 +127,8 @@ static option_complete_fn *completion_of(
 }
 
 /*
- * Adds the option for a request parameter. Its choices are used only for help and completion. As
- * with the AWS CLI, the service rejects invalid values, not the parser.
+ * Adds the option for a request parameter. The option's allowed values are used only for help and
+ * tab completion. Like the AWS CLI, the parser leaves it to the service to reject other values.
  */
 static void add_option(struct derived *derived, const struct api_member *member, bool is_negation)
 {
@@ -287,8 +287,8 @@ struct command *derived_command_new(
 	if (!derived)
 		return NULL;
 	/*
-	 * The AWS CLI converts operation names and parameter names to hyphenated lowercase in the
-	 * same way.
+	 * Convert the operation name to a command name, such as CreateCluster to create-cluster.
+	 * The AWS CLI uses the same conversion for option names.
 	 */
 	aws_name_option("", &(const struct api_member){.name = operation->name}, flag);
 	(void)snprintf(

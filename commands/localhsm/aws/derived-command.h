@@ -14,13 +14,14 @@ struct member_completion {
 struct derived_service {
 	const struct api_service *service;
 	const struct command_group *group;
-	/* The description for operations that have no help of their own. */
+	/* The default help text, for API operations that have no description of their own. */
 	const char *description;
 	const char *region_help;
 	/* Tab completion callbacks for parameters. May be NULL. */
 	const struct member_completion *completions;
 	/*
-	 * The only operation that may create the simulated account, or NULL if any operation may.
+	 * The simulated AWS account is created on first use. If this field is not NULL, only the
+	 * API operation with this name creates the account.
 	 */
 	const char *creates_estate;
 	/*

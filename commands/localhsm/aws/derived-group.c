@@ -69,8 +69,8 @@ static const struct command_group cloudhsm = {
 };
 
 /*
- * Only the first service, cloudhsmv2, has a man page for each command. Its commands are always
- * generated.
+ * The first service in 'services' (cloudhsmv2) is the only one that has a man page for each
+ * command. The other services' commands are generated only when they are needed.
  */
 #define SERVICES_WITH_PAGES 1
 static const struct derived_service services[] = {
@@ -102,8 +102,9 @@ static bool begins_command(const struct program *program, const char *word)
 }
 
 /*
- * Returns true if the commands of all services must be generated. That includes the case where
- * 'argv' names no command, because help, completion, and suggestions list every service.
+ * Returns true if the commands of every AWS service must be generated. They are needed if 'argv'
+ * names the kms or cloudhsm service. They are also needed if 'argv' names no command, because help,
+ * tab completion, and spelling suggestions list every service.
  */
 static bool needs_all_services(const struct program *program, int argc, char *const *argv)
 {

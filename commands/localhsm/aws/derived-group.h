@@ -8,8 +8,8 @@
 struct program;
 
 /*
- * Returns a copy of 'program' that includes the cloudhsmv2 commands, for the tests in tests/table.
- * Call it only once. Returns NULL if memory runs out.
+ * Returns a copy of 'program' with the cloudhsmv2 commands added, or NULL if memory runs out. This
+ * function is used by the tests in tests/table, and must be called only once.
  */
 const struct program *derive_with_pages(const struct program *program);
 /*

@@ -8,7 +8,7 @@
 #include <ctype.h>
 #include <string.h>
 
-/* Recursion is bounded by the JSON parser's nesting limit. */
+/* Recursion is safe here, because the JSON parser limits how deeply values can be nested. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 #define SHOWN_MAX 300 /* The maximum number of bytes of a value to print. */

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Recursion is bounded by DEPTH_MAX. */
+/* Recursion is safe here, because input nested more than DEPTH_MAX levels deep is rejected. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 #define DEPTH_MAX 50
@@ -24,7 +24,7 @@
 
 struct scan {
 	const char *flag, *text, *at;
-	/* True after "@=", where a file:// URL is replaced by the file's contents. */
+	/* True if the value follows "@=", which means that file:// URLs must be loaded. */
 	bool takes_files;
 	unsigned depth;
 	struct error *err;
@@ -33,7 +33,10 @@ struct scan {
 static void append_blanks(const char *from, const char *to, struct bytes *out)
 {
 	for (; from < to; from++) {
-		/* Add one space for each character, so skip UTF-8 continuation bytes. */
+		/*
+		 * Append one space per character, not per byte, by skipping UTF-8 continuation
+		 * bytes.
+		 */
 		if (((unsigned char)*from & 0xc0U) != 0x80U)
 			bytes_append_char(out, ' ');
 	}
@@ -110,8 +113,8 @@ static int expect_between_blanks(struct scan *scan, char wanted)
 }
 
 /*
- * The characters that end an unquoted value. The set differs between the first character and later
- * characters.
+ * The characters that end an unquoted value. 'not_first' applies at the start of the value, and
+ * 'not_after' applies everywhere else.
  */
 struct plain {
 	const char *not_first, *not_after;
@@ -147,8 +150,8 @@ static void read_plain(struct scan *scan, const struct plain *plain, struct byte
 }
 
 /*
- * Returns the quote that ends a quoted value, or NULL. If there is no unescaped quote, the last
- * escaped quote ends the value.
+ * Returns a pointer to the closing quote, which is the first unescaped quote. If all quotes are
+ * escaped, returns the last one. Returns NULL if there are no quotes.
  */
 static const char *closing_quote(const char *at, char quote)
 {
@@ -208,8 +211,8 @@ static int append_value(const struct scan *scan, const struct bytes *value, stru
 }
 
 /*
- * Reads a scalar, and appends it as a JSON string. If 'is_required' is true, an empty value must be
- * quoted.
+ * Reads a quoted or unquoted value, and appends it to 'out' as a JSON string. If 'is_required' is
+ * true, a missing value is a syntax error.
  */
 static int read_scalar(
     struct scan *scan, const struct plain *plain, bool is_required, struct bytes *out)

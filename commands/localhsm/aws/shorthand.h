@@ -14,9 +14,9 @@ struct bytes;
 struct error;
 
 /*
- * Converts shorthand syntax to a JSON object, and appends it to 'out'. If 'lists' is true, every
- * value is a list, so a=b means a=[b]. For a syntax error, returns ERR_USAGE with the AWS CLI's
- * message, which names the option 'flag'.
+ * Converts AWS CLI shorthand syntax to a JSON object, and appends the object to 'out'. If 'lists'
+ * is true, every value is a list, so a=b means a=[b]. For a syntax error, returns ERR_USAGE with
+ * the AWS CLI's message. 'flag' is the option name to show in that message.
  */
 MUST_CHECK int shorthand_read(
     const char *flag, const char *text, bool lists, struct bytes *out, struct error *err);

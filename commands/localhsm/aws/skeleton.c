@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* Recursion is bounded by the depth of the API model. */
+/* Recursion is safe here, because the types in the API model have a fixed nesting depth. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 const struct option_choice aws_skeletons[AWS_SKELETONS] = {

@@ -13,15 +13,14 @@
 #define FAILED "Parameter validation failed:"
 #define SHORT_VALUE_SIZE 64
 
-/* Recursion is bounded by the depth of the API model. */
+/* Recursion is safe here, because the types in the API model have a fixed nesting depth. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 /* Collects the validation errors, one per line. */
 
 struct errors {
 	struct bytes text;
-	bool
-	    truncates; /* True if values must be truncated so that all errors fit in the message. */
+	bool truncates; /* True to shorten long values, so that every error fits in the message. */
 };
 
 static void append_text(const char *value, const struct errors *errors, struct bytes *out)

@@ -45,7 +45,7 @@ static void pad(struct bytes *text, size_t pads)
  * does. Returns false if the text is invalid.
  *
  * Depending on its Python version, the AWS CLI ignores, decodes, or rejects data after the padding.
- * We reject it, so that input that works here works with every version.
+ * This function rejects such data, so any input that it accepts works with every version.
  */
 static bool keep_base64(const char *text, struct bytes *kept)
 {

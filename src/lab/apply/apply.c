@@ -1,12 +1,13 @@
 /*
- * Applies a plan, which is the parsed form of a 'localhsm apply' document. There are three phases:
+ * Creates the resources that a 'localhsm apply' file declares. The parsed file is called a plan.
+ * There are three phases:
  *
- * 1. The read*.c files parse and validate the document.
+ * 1. The read*.c files parse and validate the file.
  * 2. apply_find() records which resources already exist, and rejects impossible changes.
- * 3. apply_make() and apply_make_kms() create or update the remaining resources.
+ * 3. apply_make() and apply_make_kms() create or update the resources.
  *
- * No resource is changed before the third phase. During that phase, each declared resource is added
- * to the report exactly once.
+ * No resource is changed before the third phase. That phase also builds a report for the user,
+ * which has exactly one item for each declared resource.
  */
 #include "lab/apply/make.h"
 
@@ -41,8 +42,8 @@ static size_t count_items(const struct lab_plan *plan)
 }
 
 /*
- * Allocates the report's arrays and fills in the cluster names. The cluster IDs point into the
- * plan, where they are set later.
+ * Allocates the report's arrays, and fills in the cluster names. Each cluster ID in the report
+ * points to a buffer in the plan, which is filled in when the cluster is found or created.
  */
 static int begin_report(const struct apply_job *job, struct error *err)
 {

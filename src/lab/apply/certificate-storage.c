@@ -5,7 +5,10 @@
 
 #include <string.h>
 
-/* Does nothing if the configuration doesn't list the cluster, or if the option is already set. */
+/*
+ * Sets the cluster's enable_certificate_storage option, and saves the configuration. Does nothing
+ * if the cluster isn't configured or the option already has the declared value.
+ */
 static int update_config(const struct lab *lab, struct config *config,
     const struct declared_cluster *cluster, bool *is_changed, struct error *err)
 {
@@ -40,12 +43,13 @@ int apply_set_certificate_storage(const struct lab *lab, const struct declared_c
 	if (cluster->certificate_storage == FLAG_UNDECLARED)
 		return 0;
 	/*
-	 * The PKCS #11 library uses cloudhsm-cli's configuration until it has its own. Creating one
-	 * here would hide later clusters from the library.
+	 * If the PKCS #11 library has no configuration file, it reads cloudhsm-cli's file, so
+	 * update that file. Don't create a separate file, because the library would then miss
+	 * clusters that are added later.
 	 */
 	if (!config_exists_for(CONFIG_PKCS11, client_dir))
 		return update_config(lab, lab->config, cluster, is_changed, err);
-	/* lab->config holds the lock for every configuration file of this client host. */
+	/* No extra locking is needed, because the lock in lab->config covers this file too. */
 	rc = config_load_for(CONFIG_PKCS11, client_dir, &library, err);
 	if (rc == 0)
 		rc = update_config(lab, library, cluster, is_changed, err);

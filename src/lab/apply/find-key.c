@@ -115,8 +115,8 @@ static const struct key_sharee *find_shared_user(const struct key_view *view, co
 }
 
 /*
- * Marks the declared users that the key still has to be shared with. A share that is missing from
- * some HSMs is created again. Existing shares with other users are kept.
+ * Marks the declared users that the key still has to be shared with. A user is also marked if the
+ * key is shared with that user on only some HSMs. The key remains shared with any undeclared users.
  */
 static int find_missing_shares(
     struct declared_key *key, const struct key_view *view, struct error *err)
@@ -137,7 +137,10 @@ static int find_missing_shares(
 	    view->n_sharees + added, KEY_SHAREES_MAX);
 }
 
-/* Rejects changes to a key that is protected by a quorum, because we have no approvals. */
+/*
+ * Rejects changes to a key that requires quorum approval, because 'localhsm apply' can't obtain
+ * approvals.
+ */
 static int check_approval(const struct declared_key *key, const struct declared_half *half,
     const struct key_view *view, struct error *err)
 {

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Clusters */
+/* The following functions match the declared clusters with existing clusters. */
 
 static bool is_deleted(const struct cluster_view *view)
 {
@@ -68,9 +68,9 @@ static int find_unused_clone(
 }
 
 /*
- * Checks whether a cluster has never been usable, for example because a command was interrupted.
- * Such a cluster contains no data, so it is safe to delete. A cluster that is being initialized is
- * excluded, because its HSM can't be deleted.
+ * Checks whether a cluster's setup was never completed, for example because a command was
+ * interrupted. Such a cluster contains no data, so it is safe to delete. A cluster whose
+ * initialization is in progress doesn't count, because its HSM can't be deleted.
  */
 static int find_unfinished(
     struct estate *estate, const struct cluster_view *view, bool *is_unfinished, struct error *err)
@@ -128,8 +128,7 @@ static int match_cluster(void *context, const struct cluster_view *view, struct 
 	return rc;
 }
 
-/* Quorum values */
-
+/* Reads the cluster's current quorum values. */
 static int find_quorum(
     struct connection *connection, struct declared_cluster *cluster, struct error *err)
 {
@@ -141,7 +140,7 @@ static int find_quorum(
 	return rc;
 }
 
-/* Users */
+/* The following functions compare the declared users with the existing users. */
 
 static int match_user(const struct user_view *view, struct declared_user *user, struct error *err)
 {
@@ -190,8 +189,8 @@ static int test_password(
 	int rc;
 
 	/*
-	 * Don't test or reset a password that KMS manages. A failed login would count toward a
-	 * lockout, and a new password would prevent KMS from logging in.
+	 * If KMS manages the user's password, don't test or reset it. A failed login would count
+	 * toward a lockout, and a new password would prevent KMS from logging in.
 	 */
 	if (user->is_left_to_kms) {
 		user->is_untried = !user->is_there || user->has_other_password;
@@ -213,8 +212,8 @@ static int test_password(
 }
 
 /*
- * Rejects changes that need credentials we don't have: either quorum approvals, or the MFA key of a
- * new key's owner.
+ * Rejects changes that require credentials that localhsm doesn't have. These are changes that need
+ * quorum approval, and new keys for an owner whose MFA key is unavailable.
  */
 static int check_required_approvals(const struct declared_cluster *cluster, struct error *err)
 {
@@ -250,7 +249,7 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 	return 0;
 }
 
-/* Contents of a cluster */
+/* The following functions look up the users and keys in a cluster. */
 
 static int find_as_admin(const char *home, struct connection *connection,
     struct declared_cluster *cluster, struct error *err)
@@ -286,8 +285,7 @@ int apply_find_contents(
 	return rc == 0 ? check_required_approvals(cluster, err) : rc;
 }
 
-/* New clusters */
-
+/* Validates the declaration of a cluster that doesn't exist yet. */
 static int check_new_cluster(
     const struct lab_plan *plan, const struct declared_cluster *cluster, struct error *err)
 {
@@ -297,8 +295,9 @@ static int check_new_cluster(
 	unsigned admins = 1;
 
 	/*
-	 * Compare the passwords only if the source cluster is also new. The newest backup of an
-	 * existing cluster may contain an older password.
+	 * A clone inherits the admin password from its source cluster's backup. If the source
+	 * cluster is also new, the two declared passwords must match. Otherwise, they can differ,
+	 * because the backup may contain an older password.
 	 */
 	if (source && !source->is_there &&
 	    !secret_equal(&cluster->admin.password, &source->admin.password))
@@ -321,11 +320,11 @@ static int check_new_cluster(
 	return 0;
 }
 
-/* Quotas */
+/* The following functions check the service quotas. */
 
 /*
- * Adds a declared cluster's new resources to the quota usage. An unfinished cluster is replaced, so
- * its resources aren't counted twice.
+ * Adds a declared cluster's new resources to the quota usage. If the cluster replaces a partly
+ * created cluster, the resources of the old cluster aren't counted again.
  */
 static void add_quota_usage(const struct declared_cluster *cluster, struct estate_quotas *quotas)
 {
@@ -335,8 +334,9 @@ static void add_quota_usage(const struct declared_cluster *cluster, struct estat
 }
 
 /*
- * Checks one cluster against the quotas. 'used' counts the clusters up to and including this one.
- * 'needed' counts all clusters in the plan, and determines the quota that the error suggests.
+ * Checks that one declared cluster fits within the quotas. 'used' is the usage after this cluster
+ * and the preceding ones are created. 'needed' is the usage after all declared clusters are
+ * created. The error message suggests raising the quota to 'needed'.
  */
 static int check_quota(const struct declared_cluster *cluster, const char *region,
     const struct estate_quotas *used, const struct estate_quotas *needed, struct error *err)
@@ -380,7 +380,7 @@ static int check_quotas(const struct lab *lab, const struct lab_plan *plan, stru
 	return rc;
 }
 
-/* Client configuration */
+/* The following functions add existing clusters to the client configuration. */
 
 static int configure_existing_clusters(
     const struct lab *lab, struct lab_plan *plan, struct error *err)

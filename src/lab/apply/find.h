@@ -14,11 +14,12 @@ struct connection;
 
 /*
  * Looks up the declared clusters by their Name tag, and records their existing users, keys, and
- * settings in the plan. Returns ERR_LAB if a resource differs in a way that can't be changed.
+ * settings in the plan. Returns ERR_LAB if an existing resource can't be changed to match its
+ * declaration.
  *
- * No resource is modified, although the HSMs log and count the login attempts. If an existing
- * cluster is missing from the client configuration, this function adds the cluster in memory and
- * writes its CA certificate file.
+ * No resource is modified, but passwords are tested by logging in, and the HSMs record those
+ * attempts. If an existing cluster is missing from the client configuration, this function writes
+ * the cluster's CA certificate file and adds the cluster without saving the configuration.
  */
 MUST_CHECK int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err);
 

@@ -1,4 +1,6 @@
-/* Calls the KMS API, and attributes any error to a location in the document. */
+/*
+ * Calls the KMS API for 'localhsm apply'. Errors include the relevant location in the input file.
+ */
 #include "lab/apply/kms.h"
 
 #include "localhsm/api-model.h"

@@ -39,7 +39,7 @@ static struct kms_request key_request(
 	return (struct kms_request){operation, &key->place, member, .texts = {{"KeyId", key->id}}};
 }
 
-/* Finding and creating */
+/* The following functions find or create a KMS key. */
 
 /* Calls DescribeKey with an alias or key ID. Sets *response to NULL if the key doesn't exist. */
 static int describe(const struct key_job *job, const struct place *place, const char *name,
@@ -162,9 +162,9 @@ static int create_key(struct key_job *job, struct error *err)
 	if (!job->is_dry_run)
 		return create(job, "AWS_CLOUDHSM", store->id, err);
 	/*
-	 * During the dry run, the key store may not exist yet. KMS validates a request before it
-	 * looks up the key store, so send the request with a dummy key store ID. Then create an
-	 * ordinary key for the rest of the dry run.
+	 * During the dry run, the custom key store may not exist yet. Send the request with a dummy
+	 * key store ID, which works because KMS validates the other parameters first. Then create
+	 * an ordinary KMS key as a stand-in for the rest of the dry run.
 	 */
 	store->has_new_keys = true;
 	rc = create(job, "AWS_CLOUDHSM", "cks-none", err);
@@ -193,7 +193,7 @@ static int find_or_create(struct key_job *job, struct error *err)
 	return 0;
 }
 
-/* Aliases, description, and tags */
+/* The following functions update a KMS key's aliases, description, and tags. */
 
 static int ensure_aliases(struct key_job *job, struct error *err)
 {
@@ -272,7 +272,7 @@ static int ensure_tags(struct key_job *job, struct error *err)
 	return rc;
 }
 
-/* Key material */
+/* The following functions import key material. */
 
 static int import(const struct key_job *job, const struct json *parameters, struct error *err)
 {
@@ -298,8 +298,8 @@ static int import(const struct key_job *job, const struct json *parameters, stru
 }
 
 /*
- * Imports the declared key material if the key has none. A dry run always attempts the import, so
- * that KMS detects material that doesn't match the existing key.
+ * Imports the declared key material if the KMS key has none. A dry run attempts the import even if
+ * the key has material, so that KMS reports a mismatch.
  */
 static int ensure_material(struct key_job *job, struct error *err)
 {
@@ -334,7 +334,7 @@ static int ensure_material(struct key_job *job, struct error *err)
 	return rc;
 }
 
-/* Rotation and state */
+/* The following functions set whether a KMS key is enabled and whether it is rotated. */
 
 static int set_enabled(struct key_job *job, bool enabled, const char *member, struct error *err)
 {
@@ -403,13 +403,16 @@ static int ensure_state(struct key_job *job, struct error *err)
 		return set_enabled(job, metadata_is(job, "KeyState", "Enabled"), NULL, err);
 	if (!metadata_is(job, "KeyState", "Unavailable"))
 		return set_enabled(job, key->enabled == FLAG_TRUE, "enabled", err);
-	/* KMS doesn't report whether a key is enabled while its key store is disconnected. */
+	/*
+	 * KMS doesn't report whether a key is enabled while its key store is disconnected, so
+	 * report the key as unchecked instead of unchanged.
+	 */
 	if (key->action == LAB_UNCHANGED)
 		key->action = LAB_UNTRIED;
 	return 0;
 }
 
-/* Sets work->estate to a handle for the key's Region. */
+/* Sets job->estate to a handle that sends API calls to the key's Region. */
 static int select_region(struct estate *estate, struct key_job *job, struct error *err)
 {
 	const struct declared_kms_key *key = job->key;

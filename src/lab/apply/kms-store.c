@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-/* Finding */
+/* The following functions look up existing key stores. */
 
 static int record_store(struct declared_store *store, const struct json *found, struct error *err)
 {
@@ -20,8 +20,8 @@ static int record_store(struct declared_store *store, const struct json *found, 
 }
 
 /*
- * Looks up a declared key store by name. If the key store is new, increments *count, which is the
- * number of key stores that the Region will have.
+ * Looks up a declared key store by name. If it doesn't exist yet, increments *count and checks the
+ * limit on key stores per Region.
  */
 static int find_store(
     struct declared_store *store, const struct json *all, size_t *count, struct error *err)
@@ -53,7 +53,7 @@ int apply_find_stores(struct estate *estate, struct declared_kms *kms, struct er
 	return rc;
 }
 
-/* Calls */
+/* The following functions wrap the KMS operations on key stores. */
 
 static int call_store(struct estate *estate, const struct declared_store *store,
     const char *operation, struct json **response, struct error *err)
@@ -116,7 +116,7 @@ static bool must_connect(const struct declared_store *store)
 	return !store->is_connected && (store->connected || store->has_new_keys);
 }
 
-/* Dry run */
+/* The following functions perform a dry run, which detects errors before anything is changed. */
 
 static int dry_run_new_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err)
@@ -128,7 +128,8 @@ static int dry_run_new_store(struct estate *estate, const struct lab_plan *plan,
 	int rc = apply_call_kms(estate, &check_name, NULL, err);
 
 	/*
-	 * If the cluster is a clone that doesn't exist yet, test with its source cluster instead.
+	 * If the cluster is a clone that doesn't exist yet, try to create the key store on the
+	 * source cluster instead.
 	 */
 	while (!cluster->is_there && cluster->source != PLAN_NONE)
 		cluster = &plan->clusters[cluster->source];
@@ -148,16 +149,22 @@ int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
 		return dry_run_new_store(estate, plan, store, err);
 	if (must_connect(store)) {
 		rc = try_connect(estate, store, NULL, failure, err);
-		/* Disconnect again, so that the HSM login doesn't outlive the transaction. */
+		/*
+		 * Disconnect the key store, so that KMS isn't left logged in to the HSMs after the
+		 * dry run is rolled back.
+		 */
 		if (rc == 0)
 			rc = apply_disconnect_store(estate, store, err);
 	}
-	/* Reset the kmsuser password only if KMS needs to connect and the connection fails. */
+	/*
+	 * If the test connection failed, the kmsuser password will be reset. Otherwise, KMS
+	 * continues to manage that password.
+	 */
 	store->user->is_left_to_kms = failure[0] == '\0';
 	return rc;
 }
 
-/* Creating and connecting */
+/* The following functions create and connect a key store. */
 
 static int connect_store(struct estate *estate, struct declared_store *store, struct error *err)
 {

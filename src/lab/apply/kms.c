@@ -1,4 +1,4 @@
-/* Processes the declared key stores and KMS keys in order, and adds the results to the report. */
+/* Creates or updates the KMS key stores and keys that a 'localhsm apply' file declares. */
 #include "lab/apply/kms.h"
 
 #include "base/error.h"
@@ -8,13 +8,14 @@
 #include <string.h>
 
 /*
- * The dry run uses a separate transaction for each key, so that other writers aren't blocked for
- * long.
+ * The following functions check for errors with a dry run that is rolled back. Each key has its own
+ * transaction, so that other processes aren't blocked for long.
  */
 
 /*
- * Rejects two entries that resolve to the same key. ARNs are compared because a replica has the
- * same ID as its primary key. Both entries must have completed their dry run.
+ * Fails if two declarations refer to the same KMS key. Compares ARNs instead of IDs, because a
+ * multi-Region replica has the same ID as its primary key. Call this after the dry run of both
+ * keys, which sets their ARNs.
  */
 static int check_distinct(
     const struct declared_kms_key *key, const struct declared_kms_key *other, struct error *err)
@@ -28,8 +29,8 @@ static int check_distinct(
 }
 
 /*
- * Repeats the dry run of the first earlier entry with the same key ID. A replica can be created
- * only while its primary key exists, and the primary key's own dry run was rolled back.
+ * Re-creates the primary key for the dry run of a multi-Region replica, because the primary key's
+ * own dry run was rolled back. The primary key is the first declared key with the replica's key ID.
  */
 static int dry_run_primary(const struct lab *lab, const struct declared_kms *kms,
     const struct declared_kms_key *key, struct error *err)
@@ -64,7 +65,7 @@ static int dry_run_key(const struct lab *lab, const struct declared_kms *kms,
 int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *err)
 {
 	struct declared_kms *kms = plan->kms;
-	/* Roll back even these read-only calls, so that they don't appear in the API log. */
+	/* These calls are read-only, but roll them back anyway to keep them out of the API log. */
 	int rc = estate_bundle_begin(lab->estate, err);
 
 	if (rc != 0)
@@ -83,7 +84,7 @@ int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *e
 	return rc;
 }
 
-/* Creating and updating */
+/* The following functions create or update the key stores and KMS keys. */
 
 static int open_store(const struct apply_job *job, struct declared_store *store, struct error *err)
 {
@@ -121,8 +122,9 @@ static int ensure_key(const struct apply_job *job, struct declared_kms_key *key,
 }
 
 /*
- * Disconnects the processed key stores that are declared as disconnected. This also runs after a
- * failure, in which case the earlier error in 'rc' is returned.
+ * Disconnects each key store that has been set up but is declared with "connected": false. This
+ * function also runs after a failure. In that case, 'rc' is the earlier error, and is returned
+ * unchanged.
  */
 static int close_stores(const struct apply_job *job, int rc, struct error *err)
 {

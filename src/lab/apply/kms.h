@@ -1,5 +1,6 @@
 /*
- * Applies the "kms" field of a document by calling the simulated KMS API, as a client would.
+ * Creates the resources in the "kms" field of a 'localhsm apply' file. It calls the simulated KMS
+ * API, as a client would.
  *
  * To detect errors before anything is changed, the calls are first made as a dry run, in
  * transactions that are rolled back.
@@ -62,8 +63,8 @@ void declared_kms_free(struct declared_kms *kms); /* Does nothing if 'kms' is NU
 
 /* kms.c */
 /*
- * Looks up the existing keys and key stores, and uses a dry run to reject invalid declarations. The
- * clusters must already have been looked up.
+ * Looks up the existing KMS keys and key stores, and validates the declared ones with a dry run.
+ * The declared clusters must already have been matched with the existing clusters.
  */
 MUST_CHECK int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *err);
 /* Creates or updates the key stores and KMS keys. The clusters and users must already exist. */
@@ -74,14 +75,14 @@ MUST_CHECK int apply_make_kms(const struct apply_job *job, struct error *err);
 MUST_CHECK int apply_find_stores(
     struct estate *estate, struct declared_kms *kms, struct error *err);
 /*
- * Checks that a key store can be created or connected. Call this after the dry run of the keys, in
- * a transaction that will be rolled back.
+ * Checks that a key store can be created or connected. Call this in a transaction that will be
+ * rolled back. The dry run of the KMS keys must come first, because it sets store->has_new_keys.
  */
 MUST_CHECK int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err);
 /*
- * Creates the key store if it is missing. Connects the key store if the document asks for that, or
- * if a new key will be created in it.
+ * Creates the key store if it doesn't exist. Then connects the key store if it is declared as
+ * connected or will receive a new key.
  */
 MUST_CHECK int apply_open_store(
     struct estate *estate, struct declared_store *store, struct error *err);
@@ -100,13 +101,13 @@ MUST_CHECK int apply_ensure_kms_key(
 /* Describes one KMS API request. */
 struct kms_request {
 	const char *operation;
-	const struct place *place; /* The location in the document that errors refer to. */
-	const char *member;        /* The field at that location that errors refer to, or NULL. */
+	const struct place *place; /* The object in the input file to cite in error messages. */
+	const char *member;        /* The field to cite in error messages, or NULL. */
 	struct {
 		/* A string parameter, which is omitted if its value is NULL. */
 		const char *name, *value;
 	} texts[4];
-	/* The name of an additional parameter that isn't a string, or NULL. */
+	/* The name of one additional parameter, or NULL. Use it for a non-string value. */
 	const char *extra_name;
 	struct json *extra; /* The value of the additional parameter. apply_call_kms() frees it. */
 	int ignored_error;  /* An error code to treat as success with no response, or 0. */

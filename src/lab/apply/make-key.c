@@ -10,9 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Copying */
+/* The following functions replicate keys from a source cluster to its clone. */
 
-/* Returns the source cluster's key that has the same label, owner, and type, or NULL. */
+/*
+ * Searches the source cluster of a clone for a key with the same label, owner, and type as 'key'.
+ * Returns NULL if there is none.
+ */
 static const struct declared_key *find_in_source(
     const struct target *target, const struct declared_key *key)
 {
@@ -46,8 +49,8 @@ static int copy_half(
 }
 
 /*
- * Replicates both keys of a pair in one transaction, because a later run rejects an incomplete
- * pair.
+ * Replicates a key or a key pair. A pair is replicated in one transaction, because the next
+ * 'localhsm apply' would fail if only one of its keys existed.
  */
 static int copy_key(const struct target *target, const struct declared_key *key,
     const struct declared_key *source, struct error *err)
@@ -92,16 +95,22 @@ int apply_copy_keys(const struct target *target, struct error *err)
 		if (rc != 0)
 			return place_blame(&key->place, NULL, err);
 		key->is_copied = true;
-		/* Count the key now, in case a later step fails before the key is reported. */
+		/*
+		 * Count the key as created now, so that the totals are correct even if a later step
+		 * fails.
+		 */
 		target->job->report->created++;
 		has_copied = true;
 	}
 	return rc == 0 && has_copied ? find_again(target, err) : rc;
 }
 
-/* Creating */
+/* The following functions generate or import new keys. */
 
-/* The templates for a new key or key pair. The first template points to 'sharees'. */
+/*
+ * The templates for a new key or key pair. 'sharees' lists the users to share the key with, and is
+ * referenced by the first template.
+ */
 struct key_request {
 	struct key_template templates[2];
 	const char **sharees;
@@ -167,7 +176,9 @@ static int import_half(struct connection *connection, const struct declared_key 
 	return 0;
 }
 
-/* Imports both keys of a pair in one transaction, because a later run rejects an incomplete pair.
+/*
+ * Imports a key or a key pair. A pair is imported in one transaction, because the next 'localhsm
+ * apply' would fail if only one of its keys existed.
  */
 static int import_key(const struct target *target, struct declared_key *key,
     const struct key_request *key_request, struct error *err)
@@ -198,7 +209,7 @@ static int create_key(const struct target *target, struct declared_key *key, str
 	return rc;
 }
 
-/* Changing */
+/* The following functions update existing keys. */
 
 static bool needs_update(const struct declared_key *key)
 {
@@ -285,7 +296,7 @@ static int ensure_key(const struct target *target, struct declared_key *key, str
 	    key->n_halves == 2 ? LAB_KEY_PAIR : LAB_KEY, key->halves[0].label, action, err);
 }
 
-/* By owner */
+/* The following functions process the keys one owner at a time. */
 
 static bool has_work(const struct declared_cluster *cluster, size_t owner)
 {

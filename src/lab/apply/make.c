@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Clusters */
+/* The following functions create clusters and add HSMs. */
 
-/* Finds the source cluster's newest backup that is in the READY state. */
+/* Finds the ID of the newest READY backup of the cluster 'source'. */
 static int find_backup(const struct lab *lab, const struct declared_cluster *source,
     char backup_id[RESOURCE_ID_MAX + 1], struct error *err)
 {
@@ -66,7 +66,7 @@ static int create_cluster(
 
 /*
  * Saves the client configuration if apply_find() added existing clusters to it. Those clusters are
- * counted as changed immediately, in case a later step fails before they are reported.
+ * counted as changed right away, so that the totals are correct even if a later step fails.
  */
 static int save_added_clusters(const struct apply_job *job, struct error *err)
 {
@@ -84,7 +84,10 @@ static int save_added_clusters(const struct apply_job *job, struct error *err)
 	return rc;
 }
 
-/* Deletes the unfinished clusters. This runs before any cluster is created, to free up quota. */
+/*
+ * Deletes the partly created clusters that will be replaced. This runs before any cluster is
+ * created, to free up quota.
+ */
 static int remove_unfinished(const struct apply_job *job, struct error *err)
 {
 	for (size_t i = 0; i < job->plan->n_clusters; i++) {
@@ -118,7 +121,10 @@ static int ensure_cluster(
 		return place_blame(&cluster->place, NULL, err);
 	rc = apply_set_certificate_storage(job->lab, cluster, &is_reconfigured, err);
 	if (rc != 0) {
-		/* The error message must count a cluster that was just created or extended. */
+		/*
+		 * The cluster may have just been created or given more HSMs. Count that change,
+		 * because the error message says how many resources were changed.
+		 */
 		job->report->created += !cluster->is_there;
 		job->report->changed += action == LAB_CHANGED && !cluster->ca_file;
 		return place_blame(&cluster->place, "certificate-storage", err);
@@ -129,7 +135,7 @@ static int ensure_cluster(
 	return apply_report_item(job, cluster, LAB_CLUSTER, cluster->name, action, err);
 }
 
-/* Users */
+/* The following functions create and update users. */
 
 static int login_admin(const struct apply_job *job, struct connection *connection,
     const struct declared_cluster *cluster, struct error *err)
@@ -141,8 +147,8 @@ static int login_admin(const struct apply_job *job, struct connection *connectio
 }
 
 /*
- * Returns true if the user must register a signing key for quorum approval or MFA. Changing the
- * password of a user with MFA removes the user's quorum registration.
+ * Returns true if the user must register a signing key for quorum approval or MFA. A user with MFA
+ * must register again if the password changes, because that change removes the quorum signing key.
  */
 static bool needs_signing_key(
     const struct declared_cluster *cluster, const struct declared_user *user)
@@ -177,8 +183,8 @@ static int register_key(
 }
 
 /*
- * Returns true if the source cluster declares an identical user, who can then be replicated along
- * with the password hash.
+ * Returns true if the cluster is a clone and its source cluster declares an identical user. Such a
+ * user can be replicated from the source cluster, including the password hash.
  */
 static bool source_has_user(const struct target *target, const struct declared_user *user)
 {
@@ -228,8 +234,8 @@ static int ensure_user(
 }
 
 /*
- * Sets one quorum value. Call this after creating the users and keys, because later changes would
- * require approval.
+ * Sets one quorum value. Create the users and keys first, because setting a quorum value can make
+ * those operations require approval.
  */
 
 static int ensure_quorum_value(
@@ -253,7 +259,7 @@ static int ensure_quorum_value(
 	return apply_report_item(target->job, cluster, LAB_QUORUM_VALUE, name, action, err);
 }
 
-/* Contents of a cluster */
+/* The following functions log in to a cluster and set up its users, keys, and quorum values. */
 
 static int connect_to(struct client *client, const struct declared_cluster *cluster,
     struct connection **connection, struct error *err)
@@ -281,8 +287,8 @@ static int run_admin_steps(const struct target *target, struct error *err)
 	int rc = login_admin(target->job, target->connection, target->cluster, err);
 
 	/*
-	 * The first admin is reported as an item only if "admin-mfa" is set. Otherwise, registering
-	 * the admin's key counts as part of setting a quorum value.
+	 * The output lists the built-in admin only if the "admin-mfa" field is set. Otherwise, the
+	 * admin's signing key is registered silently if a quorum value requires it.
 	 */
 	if (rc == 0 && admin->mfa)
 		rc = ensure_user(target, admin, err);
@@ -304,8 +310,8 @@ static int set_quorum(const struct target *target, struct error *err)
 	int rc = login_admin(target->job, target->connection, target->cluster, err);
 
 	/*
-	 * Set the value for the 'quorum' service last, because it makes every later change to a
-	 * quorum value require approval.
+	 * Set the value for the 'quorum' service last. Once it is set, changing any quorum value
+	 * requires approval.
 	 */
 	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
 		if (i != QUORUM_QUORUM)
@@ -320,7 +326,10 @@ static int ensure_contents(const struct apply_job *job, struct client *client,
     struct declared_cluster *cluster, struct error *err)
 {
 	struct target target = {.job = job, .cluster = cluster};
-	/* A new cluster may already contain users and keys from its backup. */
+	/*
+	 * Look up the users and keys of a new cluster, because it may have been restored from a
+	 * backup.
+	 */
 	int rc = cluster->is_there ? 0 : apply_find_contents(job->lab->home, client, cluster, err);
 
 	if (rc == 0)

@@ -15,8 +15,8 @@ struct apply_job {
 };
 
 /*
- * Adds an item to the report and updates the progress indicator. Returns ERR_INTERRUPTED if the
- * user has interrupted the command.
+ * Records whether a resource was created, changed, or unchanged, and updates the progress
+ * indicator. Returns ERR_INTERRUPTED if the user has interrupted the command.
  */
 MUST_CHECK int apply_report_item(const struct apply_job *job,
     const struct declared_cluster *cluster, enum lab_kind kind, const char *name,
@@ -42,8 +42,8 @@ struct target {
 
 /* make-key.c */
 /*
- * Replicates the missing keys that the source cluster also declares. An admin must be logged in to
- * both clusters.
+ * Replicates keys from a source cluster to its clone. A key is replicated if it is declared for
+ * both clusters but is missing from the clone. An admin must be logged in to both clusters.
  */
 MUST_CHECK int apply_copy_keys(const struct target *target, struct error *err);
 /*

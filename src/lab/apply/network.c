@@ -1,4 +1,7 @@
-/* Creates the declared networks, first as a dry run that is rolled back, and then permanently. */
+/*
+ * Creates the VPCs, subnets, and security groups that a 'localhsm apply' file declares. A dry run
+ * detects conflicts before anything is changed.
+ */
 #include "lab/apply/network.h"
 
 #include "base/error.h"

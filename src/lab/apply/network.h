@@ -1,4 +1,7 @@
-/* Applies the "networks" field of a document, which declares VPCs, subnets, and security groups. */
+/*
+ * Creates the VPCs, subnets, and security groups in the "networks" field of a 'localhsm apply'
+ * file.
+ */
 #ifndef LOCALHSM_LAB_APPLY_NETWORK_H
 #define LOCALHSM_LAB_APPLY_NETWORK_H
 
@@ -10,7 +13,8 @@
 
 struct declared_network {
 	struct place place, subnets_place;
-	const char *vpc_id, *group; /* Both strings point into the document. 'group' may be NULL. */
+	/* 'group' is the security group ID, or NULL. The parsed JSON owns both strings. */
+	const char *vpc_id, *group;
 	char region[REGION_MAX + 1];
 	struct planned_subnet {
 		struct place place;
@@ -32,8 +36,8 @@ MUST_CHECK int apply_read_networks(
  */
 const char *apply_cluster_vpc(const struct lab *lab, const struct lab_plan *plan);
 /*
- * Checks that the declared networks don't conflict with existing ones. The clusters must already
- * have been looked up.
+ * Checks that the declared networks don't conflict with existing ones. The declared clusters must
+ * already have been matched with the existing clusters.
  */
 MUST_CHECK int apply_find_networks(const struct lab *lab, struct lab_plan *plan, struct error *err);
 /* Creates the networks in one transaction, and adds them to the report. */

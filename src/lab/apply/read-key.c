@@ -29,7 +29,7 @@ static bool take_curve(const struct json *value, void *place)
 	return key_curve_from_name(json_string(value), place);
 }
 
-/* These messages are used both for malformed numbers and for sizes that the HSM doesn't support. */
+/* Error messages for an invalid key size or public exponent. */
 #define AES_REASON "the value must be " AES_BYTES_TEXT
 #define SECRET_REASON "the value must be a whole number from " GENERIC_SECRET_BYTES_TEXT
 #define RSA_REASON "the value must be " RSA_BITS_TEXT
@@ -153,7 +153,10 @@ static int check_curve(
 	    cluster_mode_name(cluster->mode));
 }
 
-/* Rejects a size or an exponent, whether it was declared or comes from the key material. */
+/*
+ * Reports an unsupported key size or public exponent. If the number was derived from imported key
+ * material, the error points to the field that supplied the material.
+ */
 static int reject_number(const struct declared_key *key, const char *member, uint64_t number,
     const char *reason, struct error *err)
 {
@@ -181,7 +184,7 @@ static int check_size(
 	return 0;
 }
 
-/* Key material */
+/* The following functions parse the key material to import. */
 
 const char *declared_size_member(const struct declared_key *key)
 {
@@ -190,7 +193,10 @@ const char *declared_size_member(const struct declared_key *key)
 	return key->type == KEY_RSA ? "modulus-size-bits" : "key-length-bytes";
 }
 
-/* The size, curve, and exponent are optional with known material, but they must agree with it. */
+/*
+ * Copies the size, curve, and exponent of the imported key material to 'key'. If the file also
+ * declares any of these values, they must match.
+ */
 static int adopt_spec(const struct json *object, const struct key_spec *spec,
     struct declared_key *key, struct error *err)
 {
@@ -237,7 +243,7 @@ static int read_material(const struct lab_plan *plan, const struct json *object,
 	return adopt_spec(object, &spec, key, err);
 }
 
-/* Attributes */
+/* The following functions parse key attributes. */
 
 static bool is_hex_id(const char *text)
 {
@@ -353,7 +359,7 @@ static int read_halves(
 	return rc;
 }
 
-/* Owners and shared users */
+/* The following functions parse a key's owner and the users that the key is shared with. */
 
 static int find_crypto_user(const struct declared_cluster *cluster, const struct place *place,
     const char *name, size_t *index, struct error *err)

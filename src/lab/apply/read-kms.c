@@ -1,4 +1,6 @@
-/* Parses the "kms" field of a document. Most values are validated later by KMS itself. */
+/*
+ * Parses the "kms" field of a 'localhsm apply' file. Most values are validated later by KMS itself.
+ */
 #include "lab/apply/kms.h"
 
 #include "base/error.h"
@@ -18,7 +20,7 @@ void declared_kms_free(struct declared_kms *kms)
 	free(kms);
 }
 
-/* Key stores */
+/* The following functions parse custom key stores. */
 
 struct store_members {
 	const char *name, *cluster, *password[2];
@@ -121,8 +123,7 @@ static int read_store(struct lab_plan *plan, const struct json *value, struct er
 	return rc == 0 ? add_user(plan, store, members.password, err) : rc;
 }
 
-/* Key material origin */
-
+/* Determines whether a KMS key has imported key material or is in a custom key store. */
 static int read_origin(const struct lab_plan *plan, const struct json *object,
     struct declared_kms_key *key, struct error *err)
 {
@@ -142,7 +143,7 @@ static int read_origin(const struct lab_plan *plan, const struct json *object,
 				"the file doesn't declare a key store named %s", store);
 }
 
-/* Keys */
+/* The following functions parse and validate KMS keys. */
 
 /* Returns true if the same alias appears earlier in the document for the same Region. */
 static bool is_repeated(
@@ -178,8 +179,8 @@ static int check_aliases(
 			return place_refuse(
 			    &place, err, "an alias must be a string that begins with alias/");
 		/*
-		 * DescribeKey would resolve such an alias to an AWS managed key, and might create
-		 * that key.
+		 * Reject reserved aliases now. DescribeKey would resolve such an alias to an AWS
+		 * managed key, and might create that key as a side effect.
 		 */
 		if (strncmp(name, "alias/aws/", strlen("alias/aws/")) == 0)
 			return place_refuse(
@@ -230,7 +231,8 @@ static int check_settings(const struct declared_kms_key *key, struct error *err)
 		return place_refuse_member(&key->place, "rotation-period-in-days", err,
 		    "to use this field, you must also set 'rotation' to true");
 	/*
-	 * The dry run can't detect this error, because the key store's cluster may not exist yet.
+	 * Reject rotation in a custom key store here. The dry run of the KMS calls can't detect
+	 * this error, because the key store's cluster may not exist yet.
 	 */
 	if (key->store && key->rotation == FLAG_TRUE)
 		return place_refuse_member(
@@ -295,8 +297,7 @@ static int read_key(struct lab_plan *plan, const struct json *object, struct err
 	return rc == 0 ? check_settings(key, err) : rc;
 }
 
-/* The top-level "kms" object */
-
+/* The fields of the top-level "kms" object. */
 struct kms_members {
 	const struct json *stores, *keys;
 };

@@ -1,4 +1,7 @@
-/* Reads the known material of an HSM key or a KMS key from the document, a variable, or a file. */
+/*
+ * Reads the key material to import into an HSM key or a KMS key. The material can be in the
+ * 'localhsm apply' file, in an environment variable, or in a separate file.
+ */
 #include "lab/apply/plan.h"
 
 #include "base/error.h"
@@ -13,9 +16,9 @@ enum material_source { FROM_TEXT, FROM_VARIABLE, FROM_FILE, SOURCES };
 static const char *const sources[SOURCES] = {"material", "material-env", "material-file"};
 
 /*
- * Test vectors are usually published in hexadecimal, which is also valid base64 and would silently
- * become a different key. Real base64 of this length almost never looks like hexadecimal, except
- * that zero bytes are encoded as "A".
+ * Returns true if the text appears to be hexadecimal instead of base64. Test vectors are usually
+ * published in hexadecimal, which would silently decode as base64 and produce the wrong key. The
+ * text must contain a decimal digit, because the base64 encoding of an all-zero key is "AAAA...".
  */
 static bool looks_hexadecimal(const char *text)
 {

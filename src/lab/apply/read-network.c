@@ -1,4 +1,4 @@
-/* Parses and validates the "networks" field of a document. */
+/* Parses and validates the "networks" field of a 'localhsm apply' file. */
 #include "base/error.h"
 #include "lab/apply/network.h"
 #include "localhsm/hsm-rules.h"

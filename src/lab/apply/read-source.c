@@ -1,6 +1,7 @@
 /*
- * Validates the keys that are declared for both a clone and its source cluster. These keys are
- * replicated, so the two declarations can differ only in properties that can be changed later.
+ * Validates the keys that are declared for both a cloned cluster and its source cluster. The clone
+ * gets a copy of each such key, so the two declarations can differ only in properties that can be
+ * changed after the key is copied.
  */
 #include "lab/apply/plan.h"
 
@@ -11,8 +12,8 @@
 #include <string.h>
 
 /*
- * A key that is declared for the clone ('key'), and a source cluster key to compare it with
- * ('source_key').
+ * Two keys to compare: 'key' is declared for a cloned cluster, and 'source_key' is declared for the
+ * cluster that it is cloned from.
  */
 struct key_match {
 	const struct declared_cluster *cluster, *source;
@@ -36,7 +37,10 @@ static bool is_replicated(const struct key_match *match)
 	return strcmp(owner, source_owner) == 0 && (is_copy(match, 0) || is_copy(match, 1));
 }
 
-/* Type, size, and key material */
+/*
+ * The following functions compare a replicated key's type, size, and material with the source
+ * key's.
+ */
 
 static int check_size(const struct key_match *match, struct error *err)
 {
@@ -90,7 +94,10 @@ static int check_type_and_labels(const struct key_match *match, struct error *er
 	return check_size(match, err);
 }
 
-/* Quorum values and shared users */
+/*
+ * The following functions compare a replicated key's quorum values and shared users with the source
+ * key's.
+ */
 
 static int check_quorum(const struct key_match *match, struct error *err)
 {
@@ -115,8 +122,8 @@ static bool is_shared_with(const struct declared_key *key, const char *username)
 }
 
 /*
- * A replicated key keeps its shares, so the clone must have every user that the source key is
- * shared with.
+ * A replicated key stays shared with the same users, so the destination cluster must declare all of
+ * those users.
  */
 static int check_shared_users(const struct key_match *match, struct error *err)
 {
@@ -158,7 +165,7 @@ static int check_share_limit(const struct key_match *match, struct error *err)
 	    match->source->name, count, KEY_SHAREES_MAX);
 }
 
-/* Attributes */
+/* The following functions compare a replicated key's attributes with the source key's. */
 
 static const struct attribute_value *find_value(
     const struct declared_half *half, enum key_attribute attribute)

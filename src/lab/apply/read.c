@@ -238,7 +238,10 @@ static int read_name(const struct lab_plan *plan, const char *name,
 	return 0;
 }
 
-/* Reads and validates the HSM type and the cluster mode. A clone defaults to its source's mode. */
+/*
+ * Reads and validates the HSM type and the cluster mode. For a cloned cluster, the default mode is
+ * the mode of the source cluster.
+ */
 static int read_type_and_mode(const struct lab_plan *plan, const struct cluster_members *members,
     struct declared_cluster *cluster, struct error *err)
 {

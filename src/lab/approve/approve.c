@@ -32,12 +32,18 @@ struct approval_job {
 	struct error *err;
 	struct token_file file;
 	struct partition hsm; /* The first HSM that stores the quorum token. */
-	/* The key that the token applies to. Its reference is 0 if there is no such key. */
+	/*
+	 * The key whose use or management requires approval. If no key is involved, the key
+	 * reference is 0.
+	 */
 	struct key_object key;
 	/* For a quorum token, the users of 'hsm'. For other tokens, the users of all HSMs. */
 	struct user_row *users;
 	size_t n_users;
-	/* The private key from --key, or the saved key that was loaded most recently. */
+	/*
+	 * The private key to sign with. It comes from --key, or else from the signing keys that
+	 * localhsm saved for its users.
+	 */
 	struct secret material;
 	struct bytes spki; /* The public key that corresponds to --key. */
 };
@@ -92,8 +98,9 @@ static int look_for_token(
 }
 
 /*
- * Collects the possible signers. HSMs don't store registration or MFA tokens, so the signer of such
- * a token may belong to any cluster.
+ * Collects the users who might sign the token. For a quorum token, these are the users of the HSM
+ * that stores the token. HSMs don't store MFA or key registration tokens, so the signer of those
+ * tokens may be in any cluster.
  */
 static int read_hsms(struct approval_job *job, struct store *store)
 {
@@ -153,8 +160,8 @@ static bool find_key(struct approval_job *job, const struct user_row *user)
 }
 
 /*
- * Returns the reason why the user can't sign. If the user can sign, returns NULL and leaves the
- * user's private key in job->material.
+ * Returns a message that explains why the user can't sign the token. If the user can sign, returns
+ * NULL and leaves the user's private key in job->material.
  */
 static const char *reason_cannot_sign(struct approval_job *job, const struct user_row *user)
 {
@@ -179,8 +186,10 @@ static const char *reason_cannot_sign(struct approval_job *job, const struct use
 }
 
 /*
- * Selects a user by name if one is given, or else by the key given with --key, or else by having
- * MFA enabled. On success, *found can be NULL only if --key was specified.
+ * Finds the user who should sign the token. Uses the first of these rules that applies:
+ * 1. If 'name' is not NULL, selects the user with that name.
+ * 2. If --key was specified, selects the user who registered that key, or NULL if nobody did.
+ * 3. Otherwise, selects the user who has MFA enabled.
  */
 static int find_user(struct approval_job *job, const char *name, const struct user_row **found)
 {
@@ -205,7 +214,10 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 	}
 	if (rc == 0 && name && !*found)
 		return FAIL(job, "There is no user %s. See 'cloudhsm-cli user list'", wanted);
-	/* Never guess which key to use, because a wrong signature counts as a failed login. */
+	/*
+	 * Fail if the signer is ambiguous, because the HSM counts a signature from the wrong key as
+	 * a failed login.
+	 */
 	if (rc == 0 && !has_key_option && (is_ambiguous || !*found))
 		return FAIL(job,
 		    "The token file doesn't say which %s it belongs to. Specify %s or "
@@ -215,8 +227,9 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 }
 
 /*
- * Signs a digest and stores the signature in 'object'. RSA PKCS #1 signatures are deterministic, so
- * a signature that equals 'old' is not counted as new.
+ * Signs a digest, and stores the signature in 'object'. 'old' is the existing signature, or NULL.
+ * The signature is counted as new only if it differs from 'old'. This comparison works because RSA
+ * PKCS #1 v1.5 signatures are deterministic.
  */
 static int sign(struct approval_job *job, const unsigned char *digest, const struct bytes *old,
     struct json *object)
@@ -236,8 +249,9 @@ static int sign(struct approval_job *job, const unsigned char *digest, const str
 }
 
 /*
- * Adds a user's signature to a quorum token, unless the user has already signed. A user who can't
- * sign is skipped, or causes an error if 'is_named' is true.
+ * Adds a user's signature to a quorum token, unless the user has already signed. 'is_named' is true
+ * if the user was selected with --as or --key. It is an error if such a user can't sign. Other
+ * users who can't sign are skipped.
  */
 static int sign_as(struct approval_job *job, const struct user_row *user, bool is_named)
 {
@@ -316,8 +330,8 @@ static int sign_quorum_token(struct approval_job *job)
 }
 
 /*
- * Signs a registration or MFA token. The key given with --key doesn't have to be registered,
- * because the user may be about to register it.
+ * Signs an MFA token or a token for registering a signing key. The key given with --key doesn't
+ * have to be registered, because the user may be about to register it.
  */
 static int sign_proofs(struct approval_job *job)
 {

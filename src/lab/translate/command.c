@@ -30,8 +30,8 @@ void translate_note(struct translation *translation, const char *format, ...)
 }
 
 /*
- * Returns the value of an option, and marks the option as used. 'reference' begins with the
- * option's name, or with the index of a positional argument.
+ * Returns the value of an option, and marks the option as used. 'reference' points into a
+ * translation rule, at either an option name or the index of a positional argument.
  */
 static struct operand use_option(struct expansion *expansion, const char *reference)
 {

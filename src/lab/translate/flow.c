@@ -1,7 +1,8 @@
 /*
- * Traces a command's output to the nearest enclosing pipe, substitution, or file redirection. The
- * output of a function is traced through each of its callers. A file is assumed to be read if the
- * script mentions it for any purpose other than writing.
+ * Determines whether a shell script reads a command's output. The output is traced to the nearest
+ * enclosing pipe, command substitution, or file redirection. If the command is in a function, the
+ * trace continues at each call to that function. A file counts as read if the script mentions it
+ * for any purpose other than writing.
  */
 #include "lab/translate/flow.h"
 
@@ -13,7 +14,10 @@
 #define MENTION_COST 256
 #define CALLERS_MAX 1024
 
-/* A work list of the commands to trace. Traced commands stay in the list, to prevent cycles. */
+/*
+ * The commands whose output must be traced. A command stays in the list after it is processed, so
+ * that recursive shell functions can't cause an infinite loop.
+ */
 struct work_list {
 	size_t commands[CALLERS_MAX];
 	size_t count;
@@ -111,7 +115,10 @@ static bool may_read(struct flow *flow, const char *at)
 	return !is_in_comment(flow, at);
 }
 
-/* Returns true if another occurrence of 'name' in the script might read the file. */
+/*
+ * Returns true if the script mentions the file name or variable 'name' elsewhere, in a command that
+ * might read the file.
+ */
 static bool is_name_read(struct flow *flow, struct span name)
 {
 	const bool is_variable = follows(flow, name.at, "${");
@@ -125,8 +132,8 @@ static bool is_name_read(struct flow *flow, struct span name)
 }
 
 /*
- * Returns true if the script might read the file. If 'path' is a variable, also checks the paths
- * that are assigned to the variable.
+ * Returns true if the script might read the file 'path'. If 'path' is a shell variable, the file
+ * names that the script assigns to the variable are checked too.
  */
 static bool is_file_read(struct flow *flow, struct span path)
 {

@@ -8,14 +8,20 @@ struct flow {
 	const char *text, *end;
 	struct outline outline;
 	bool is_too_complex; /* True if the script is too complex to analyze. */
-	size_t budget;       /* Number of bytes that may still be searched before giving up. */
-	/* Caches whether the script redirects its own standard output and then reads it. */
+	size_t budget; /* Limits the analysis time. This is the number of bytes left to search. */
+	/*
+	 * The cached result of is_script_read(), which checks whether the script reads its own
+	 * redirected output. The result is valid only if 'is_script_checked' is true.
+	 */
 	bool is_script_checked, is_script_read;
 };
 
 enum flow_result {
 	FLOW_UNREAD,
-	FLOW_READ,    /* The output is read through a pipe, a substitution, or a file. */
+	/*
+	 * The script reads the command's output through a pipe, a command substitution, or a file.
+	 */
+	FLOW_READ,
 	FLOW_UNKNOWN, /* The script is too long or too deeply nested to analyze. */
 };
 

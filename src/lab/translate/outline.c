@@ -16,11 +16,12 @@ enum role { ARGUMENT, OUTPUT, ERRORS, DELIMITER, IGNORED };
 /* The parser state for one nesting level: the whole script, a block, or a substitution. */
 struct level {
 	char closer;
-	size_t owner;     /* Index of the parent of the commands at this level. */
+	size_t owner;     /* Index of the command that encloses this nesting level. */
 	size_t command;   /* Index of the current command, or 0 between commands. */
-	size_t function;  /* Index of the function whose body comes next, or 0. */
+	size_t function;  /* Index of the shell function whose body is parsed next, or 0. */
 	const char *word; /* Start of the current word, or NULL between words. */
-	enum role role;   /* How to interpret the current or next word. */
+	/* The role of the current or next word, such as an argument or a redirection target. */
+	enum role role;
 	bool is_quoted;
 };
 

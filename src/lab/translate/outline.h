@@ -41,7 +41,9 @@ struct outline {
  * must free outline->pool, even after a failure.
  */
 bool outline_read(const char *text, struct outline *outline);
-/* Returns the index of the last command that starts at or before 'at'. */
+/*
+ * Returns the index of the last command that starts at or before the position 'at' in the script.
+ */
 size_t outline_find(const struct outline *outline, const char *at);
 
 #endif

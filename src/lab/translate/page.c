@@ -1,4 +1,7 @@
-/* Generates the output of 'localhsm translate --table' by translating each rule's example. */
+/*
+ * Generates the reference tables that 'localhsm translate --table' prints. Each row shows an
+ * example Client SDK 3 command and its cloudhsm-cli translation.
+ */
 #include "lab/translate.h"
 
 #include "lab/translate/rule.h"

@@ -14,11 +14,14 @@
  */
 struct rule {
 	unsigned tools;
-	/* An example command line. Its first word is the command that the rule applies to. */
+	/*
+	 * An example Client SDK 3 command line. Its first word also determines which command this
+	 * rule translates.
+	 */
 	const char *example;
 	/*
-	 * Space-separated conditions, all of which must match. For example, "sess" requires the
-	 * -sess option, and "t=21|31" requires -t to be 21 or 31.
+	 * Space-separated conditions, all of which must hold for the rule to apply. For example,
+	 * "sess" requires the -sess option, and "t=21|31" requires -t to be 21 or 31.
 	 */
 	const char *when;
 	/*
@@ -45,15 +48,22 @@ struct value_table {
 /* Each of these arrays ends with an all-zero entry. */
 extern const struct rule translate_rules[];
 extern const struct value_table translate_value_tables[];
-/* The rule that translates the login in a singlecmd call into environment variables. */
+/*
+ * Translates the login arguments of 'key_mgmt_util singlecmd' into the environment variables from
+ * which cloudhsm-cli reads its credentials.
+ */
 extern const struct rule translate_singlecmd_login;
 
 /* The state of the command that is being translated. */
 struct rule_step {
 	struct translation *translation;
 	enum old_tool tool;
-	bool expands;        /* True if a shell will expand $NAME and $(command) in the result. */
-	const char *program; /* The program to invoke, or NULL in an interactive session. */
+	/* True if a shell will expand $NAME and $(command) in the translated command. */
+	bool expands;
+	/*
+	 * The program name to put before the translated command, or NULL in an interactive session.
+	 */
+	const char *program;
 	struct bytes text;
 	bool needs_manual_work, has_command;
 };
@@ -61,8 +71,8 @@ struct rule_step {
 /* Adds a warning for the user, prefixed with the current line number. */
 void translate_note(struct translation *translation, const char *format, ...) PRINTF_LIKE(2, 3);
 /*
- * Translates a command and appends the result to the struct rule_step that 'to' points to. If the
- * command can't be translated, returns ERR_USAGE with the reason.
+ * Translates a Client SDK 3 command. The 'to' argument must point to a struct rule_step, to which
+ * the result is appended. If the command can't be translated, returns ERR_USAGE with the reason.
  */
 old_command_fn translate_command;
 

@@ -59,7 +59,10 @@ static const char mfa_registration[] =
 const struct rule translate_singlecmd_login = {
     KMU, "loginHSM", "", "CLOUDHSM_ROLE={u:role} CLOUDHSM_PIN={s}:{p} [{hpswd:}]"};
 
-/* The notes avoid apostrophes, because page.c turns each single quote into a Markdown backquote. */
+/*
+ * Don't use apostrophes in a rule's 'note' text. page.c converts every single quote to a Markdown
+ * backquote.
+ */
 const struct rule translate_rules[] = {
     {KMU, "loginHSM -u CU -s alice -p Passw0rd", "",
 	"login --username {s} --role {u:role}[ --password {p}][{hpswd:}]"},

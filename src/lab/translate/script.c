@@ -1,9 +1,9 @@
 /*
  * Translates a script line by line, replacing Client SDK 3 commands and copying all other text.
  *
- * The translator is in one of two modes. In shell mode, it searches each line for calls to the
- * Client SDK 3 tools. In session mode, each line is an interactive command. A here-document that is
- * passed to one of the tools switches to session mode until its delimiter.
+ * The translator has two modes. In shell mode, it searches each line for calls to key_mgmt_util and
+ * cloudhsm_mgmt_util. In session mode, it treats each line as a command typed at the prompt of one
+ * of those tools. Session mode also applies inside a here-document that is passed to either tool.
  */
 #include "lab/translate.h"
 
@@ -18,13 +18,21 @@ struct script {
 	struct translation *translation;
 	const char *at, *end; /* The start and end of the current line. */
 	const char *heredoc;  /* The first "<<" in the current line, or NULL. */
-	/* Bit mask of the tools that the session may belong to, or 0 in shell mode. */
+	/*
+	 * Bit mask of the Client SDK 3 tools whose interactive commands are being translated. It is
+	 * 0 while shell code is being translated.
+	 */
 	unsigned tools;
 	char delimiter[64]; /* The delimiter of the current here-document, or an empty string. */
 	bool expands;       /* True if the shell expands variables in the here-document. */
-	enum old_tool last_tool; /* The tool to assume for a command that exists in both tools. */
+	/* The tool to assume if a command exists in both key_mgmt_util and cloudhsm_mgmt_util. */
+	enum old_tool last_tool;
 	size_t n_replaced;
-	size_t passwords; /* Number of upcoming lines that are passwords for the -hpswd prompt. */
+	/*
+	 * Number of upcoming lines that answer a password prompt. The -hpswd option causes such a
+	 * prompt.
+	 */
+	size_t passwords;
 	struct flow flow;
 };
 
@@ -120,8 +128,9 @@ static bool has_command(const struct old_grammar *grammar, enum old_tool tool, c
 }
 
 /*
- * Determines which tool a command belongs to. If both tools have the command, a first argument that
- * begins with a dash indicates key_mgmt_util.
+ * Determines whether a command belongs to key_mgmt_util (KMU) or cloudhsm_mgmt_util (CMU). If both
+ * tools have the command, returns KMU if the first argument begins with a dash, and CMU if it
+ * doesn't. If such a command has no arguments, returns both.
  */
 static unsigned tools_of(const struct old_grammar *grammar, const struct script_words *words)
 {
@@ -172,8 +181,9 @@ static bool mentions(const struct script *script, const char *text)
 }
 
 /*
- * Returns how many of the following lines are passwords for the -hpswd prompt. Later versions of
- * the tools prompt twice for a new password.
+ * Returns the number of lines after the current command that contain passwords (0, 1, or 2). The
+ * -hpswd option makes a Client SDK 3 tool prompt for the password, and newer versions prompt twice
+ * for a new password.
  */
 static size_t count_passwords(const struct script *script)
 {
@@ -311,8 +321,9 @@ static bool is_read(const char *end)
 }
 
 /*
- * Warns if the script reads the command's output. The current line is checked separately, because
- * flow_follow() doesn't look inside here-documents.
+ * Warns if the script reads the command's output, because cloudhsm-cli's output has a different
+ * format. flow_follow() doesn't look inside here-documents, so first check whether the current line
+ * captures the output.
  */
 static void check_readers(struct script *script, const char *start, const char *end)
 {
@@ -336,7 +347,7 @@ static bool mentions_any(const struct script *script, const char *const *texts)
 	return *texts != NULL;
 }
 
-/* Returns true if the line searches for text that only the Client SDK 3 tools print. */
+/* Returns true if the line uses a command such as grep to search for Client SDK 3 output text. */
 static bool searches_for_old_output(const struct script *script)
 {
 	static const char *const searches[] = {
@@ -351,7 +362,8 @@ static bool searches_for_old_output(const struct script *script)
 }
 
 /*
- * Warns if a translated crontab line contains a printf format, because cron treats % as a newline.
+ * Warns if a translated line looks like a crontab entry and calls printf. Cron would treat the % in
+ * the format string as a newline.
  */
 static void check_crontab(struct script *script, size_t from)
 {

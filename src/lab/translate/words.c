@@ -61,7 +61,10 @@ static const char *advance(struct script_nesting *nesting, const char *at)
 
 static bool ends_word(const char *at, enum context context)
 {
-	/* A backquote ends the command unless a matching backquote follows on the same line. */
+	/*
+	 * An opening backquote is part of the current word if its closing backquote is on the same
+	 * line.
+	 */
 	if (*at == '`' && context != IN_BACKQUOTES && at[1 + strcspn(at + 1, "`\n")] == '`')
 		return false;
 	return continuation(at) > 0 ||
@@ -124,8 +127,8 @@ void script_words_done(struct script_words *words)
 }
 
 /*
- * Returns true if a command can follow this word. "*" is included because it usually ends the
- * schedule in a crontab line.
+ * Returns true if the next word can be a command name, as it can after "if" or "sudo". The list
+ * includes "*", which is usually the last schedule field in a crontab line.
  */
 static bool precedes_command(const char *word, size_t len)
 {

@@ -11,7 +11,7 @@
 struct script_words {
 	char *at[SCRIPT_WORDS_MAX];
 	size_t count;
-	const char *end; /* Points just past the last word in the script. */
+	const char *end; /* The position in the script where the last of these words ends. */
 	bool is_cut;     /* True if there were too many words, or if memory ran out. */
 };
 

@@ -165,8 +165,10 @@ static bool has_address(
 }
 
 /*
- * Sets job->ca_file. Prefers a file that the user configured, and then an existing file that
- * contains the cluster's CA. If neither exists, writes a new file and returns its path in *written.
+ * Sets job->ca_file to the cluster's CA certificate file. Uses the first of the following:
+ * 1. A file that the user configured.
+ * 2. An existing file that contains the cluster's CA certificate.
+ * 3. A newly written file, whose path is also stored in *written.
  */
 static int ensure_ca_file(struct cluster_job *job, size_t index, char **written, struct error *err)
 {

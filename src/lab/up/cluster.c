@@ -280,8 +280,8 @@ static int report_unconfigured(const struct cluster_job *job, struct error *err)
 }
 
 /*
- * Builds the cluster in a single transaction, without simulated delays. The client configuration is
- * installed after the transaction commits.
+ * Builds the cluster in a single transaction, without simulated delays. The client configuration
+ * file is replaced only after the transaction commits.
  */
 static int build_atomically(
     struct cluster_job *job, struct cluster_view *cluster, struct error *err)
@@ -301,8 +301,8 @@ static int build_atomically(
 		if (job->ca_file)
 			(void)unlink(job->ca_file);
 		/*
-		 * Keep the admins' signing keys if the outcome of the commit is unknown. The
-		 * cluster may exist, and it couldn't be administered without those keys.
+		 * Delete the admins' quorum signing keys, unless the commit might have succeeded.
+		 * In that case, the cluster may exist, and its admins would need those keys.
 		 */
 		if (job->request->admins > 0 && job->cluster_id[0] && rc != ERR_ESTATE_DOUBT)
 			kept_keys_remove(job->lab->home, job->cluster_id, NULL);

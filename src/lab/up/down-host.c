@@ -141,8 +141,8 @@ static int remove_ca_file(
 }
 
 /*
- * Deletes the cluster's CA files. The default CA file is kept if the user supplied it, or if
- * another cluster has the same CA.
+ * Deletes the cluster's CA certificate files. The default file (customerCA.crt) is kept if the user
+ * supplied it, or if another cluster has the same CA.
  */
 static int remove_ca_files(
     const struct host_change *change, struct down_report *report, struct error *err)

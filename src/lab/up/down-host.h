@@ -9,8 +9,8 @@
 #include "lab/up/tools.h"
 
 /*
- * The pending changes to the client files. The caller sets 'lab' and 'cluster_id', and initializes
- * the other fields to zero.
+ * The pending changes that remove a cluster from the client configuration files. The caller sets
+ * 'lab' and 'cluster_id', and initializes the other fields to zero.
  */
 struct host_change {
 	const struct lab *lab;
@@ -23,11 +23,14 @@ struct host_change {
 };
 
 /*
- * Writes the new configurations to temporary files. Call this before deleting the cluster's HSMs,
- * because some entries are identified by their IP addresses.
+ * Writes the updated client configurations to temporary files. Call this before deleting the
+ * cluster's HSMs, because some configurations identify the cluster only by an HSM's IP address.
  */
 MUST_CHECK int host_change_draft(struct host_change *change, struct error *err);
-/* Renames the temporary files into place, and deletes the CA files that are no longer needed. */
+/*
+ * Replaces the client configuration files with the temporary files from host_change_draft(). Then
+ * deletes the CA certificate files that are no longer needed.
+ */
 MUST_CHECK int host_change_install(
     struct host_change *change, struct down_report *report, struct error *err);
 void host_change_done(struct host_change *change);

@@ -50,8 +50,8 @@ static int check_state(const struct cluster_view *cluster, struct error *err)
 }
 
 /*
- * Records the cluster's HSMs and key store in the report. Fails if the cluster is changing its HSM
- * type or is connected to a key store.
+ * Checks that the cluster can be deleted, and records its HSMs and KMS key store in 'report'.
+ * Deletion isn't allowed while the HSM type is being changed or a key store is connected.
  */
 static int check_deletable(
     const struct cluster_job *job, struct down_report *report, struct error *err)
@@ -124,8 +124,8 @@ static int list_backups(const struct cluster_job *job, struct bytes *ids, struct
 }
 
 /*
- * Deletes the cluster, and writes the new configurations to temporary files. The caller must have
- * started a transaction.
+ * Deletes the cluster, and writes the updated client configurations to temporary files. The caller
+ * must have started a transaction.
  */
 static int delete_and_draft(const struct cluster_job *job, struct host_change *change,
     struct down_report *report, struct error *err)

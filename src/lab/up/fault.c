@@ -1,4 +1,4 @@
-/* Injects and clears faults, on either a Luna appliance or an HSM in a cluster. */
+/* Injects and clears simulated failures in CloudHSM Classic (Luna) appliances and cluster HSMs. */
 #include "lab/luna.h"
 
 #include "base/error.h"

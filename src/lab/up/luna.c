@@ -17,7 +17,8 @@
 #define ZONES 3
 
 /*
- * Calls the CloudHSM Classic API, and copies the response field 'member' to 'value'. Frees 'input'.
+ * Calls a CloudHSM Classic API operation, and appends one field of the response to 'value'.
+ * 'member' is the name of that field. Frees 'input'.
  */
 static int call_classic_api(struct estate *estate, const char *operation, struct bytes *input,
     const char *member, struct bytes *value, struct error *err)
@@ -40,8 +41,8 @@ static int call_classic_api(struct estate *estate, const char *operation, struct
 }
 
 /*
- * Creates one appliance, assigning Availability Zones in round-robin order. The SSH key is a
- * placeholder, because nobody connects to a simulated appliance over SSH.
+ * Creates one Luna appliance. Appliances are assigned to Availability Zones in round-robin order.
+ * The SSH key is a placeholder, because nobody connects to a simulated appliance over SSH.
  */
 static int create_appliance(
     struct estate *estate, size_t index, uint64_t *serial, struct error *err)

@@ -33,14 +33,14 @@ MUST_CHECK int job_describe(
 /* Writes the cluster's CA certificate file, and stores its path in job->ca_file. */
 MUST_CHECK int job_write_ca_file(struct cluster_job *job, struct error *err);
 /*
- * Adds the cluster to 'config' without saving it. If 'only' is true, the cluster replaces the
- * existing entry.
+ * Adds the cluster to 'config' without saving the file. If 'only' is true, the cluster replaces the
+ * currently configured cluster.
  */
 MUST_CHECK int job_configure(
     const struct cluster_job *job, struct config *config, bool only, struct error *err);
 /*
- * Appends the configure-cli command that adds the cluster. The command is escaped for display
- * inside single quotes.
+ * Appends the configure-cli command that adds the cluster to the client configuration. The command
+ * is escaped so that a message can show it inside single quotes.
  */
 void job_append_configure_command(const struct cluster_job *job, struct bytes *command);
 /*
@@ -51,8 +51,8 @@ MUST_CHECK int lab_forget_cluster(const struct lab *lab, const char *cluster_id,
 
 /* remove.c */
 /*
- * Deletes the cluster's HSMs and then the cluster. The caller must have started a transaction and
- * called estate_skip_lag().
+ * Deletes the cluster's HSMs and then the cluster. The caller must have started a transaction, and
+ * must have turned off the simulated delays with estate_skip_lag().
  */
 MUST_CHECK int job_delete_cluster(const struct cluster_job *job, struct error *err);
 

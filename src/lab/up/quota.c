@@ -6,8 +6,8 @@
 #include <inttypes.h>
 
 /*
- * Reports an exceeded quota. The hint is there because clusters left behind by an interrupted
- * command also count toward the quota.
+ * Reports an exceeded quota. The error suggests looking for clusters that an interrupted command
+ * left behind, because they also count toward the quota.
  */
 static int quota_exceeded(
     const char *what, uint64_t limit, const char *quota, uint64_t needed, struct error *err)

@@ -17,8 +17,8 @@
 #include <string.h>
 
 /*
- * The following functions detect stale configurations. If a lookup fails, the configuration is
- * assumed not to be stale.
+ * The following functions detect stale client configurations, which list only clusters that no
+ * longer exist. If a lookup fails, the configuration is assumed to be current.
  */
 
 static bool is_gone(const struct lab *lab, const struct config *config, size_t cluster)
@@ -41,8 +41,9 @@ static bool is_cluster_stale(const struct lab *lab, const struct renewal *renewa
 	if (!config_has_standard_ca_file(config, cluster))
 		return false;
 	/*
-	 * The entry may identify its cluster only by IP address. In that case, a CA that is still
-	 * in use means that only the HSM was deleted, and not the cluster.
+	 * If the entry has only an IP address, deleting that one HSM makes the whole cluster appear
+	 * to be gone. In that case, also check whether any cluster still uses the entry's CA
+	 * certificate.
 	 */
 	if (is_gone(lab, config, cluster))
 		return lab_is_ca_stale(has_id ? NULL : lab->estate, ca_file);
@@ -60,7 +61,7 @@ static bool is_config_stale(
 	return true;
 }
 
-/* Returns true if the tool has a Client SDK 3 configuration file that lists no cluster. */
+/* Returns true if 'tool' is a Client SDK 3 tool whose configuration file lists no cluster. */
 static bool is_sdk3_template(const struct lab *lab, const struct tool *tool)
 {
 	return tool->sdk3_file && config_sdk3_is_template(config_client_dir(lab->config),
@@ -82,8 +83,8 @@ static bool has_unknown_cluster(const struct lab *lab)
 }
 
 /*
- * Renames a stale default CA file. The file isn't deleted, because it may be needed to restore a
- * backup of the deleted cluster.
+ * Renames the default CA certificate file if no cluster uses that CA anymore. The file isn't
+ * deleted, because it may be needed to restore a backup of a deleted cluster.
  */
 static int retire_ca_file(const struct lab *lab, struct error *err)
 {
@@ -104,13 +105,14 @@ static int retire_ca_file(const struct lab *lab, struct error *err)
 int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err)
 {
 	/*
-	 * Keep unknown clusters after loading a snapshot, because another snapshot may restore
-	 * them.
+	 * The client configuration may list clusters that this simulated account doesn't know. Keep
+	 * those entries after loading a snapshot, because another snapshot may restore the
+	 * clusters.
 	 */
 	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
 	/*
-	 * Keep the entry of a cluster that was deleted through the API. A script written for AWS
-	 * would remove that entry itself, and would expect it to exist.
+	 * If a cluster was deleted through the API, keep it in the client configuration. A script
+	 * written for AWS expects to remove that entry itself.
 	 */
 	bool may_drop = has_unknown_cluster(lab) ? drops_unknown : !is_gone(lab, lab->config, 0);
 	int rc = 0;
@@ -133,13 +135,14 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 }
 
 /*
- * The following functions copy the new clusters from the cloudhsm-cli configuration to the stale
- * configurations.
+ * The following functions update out-of-date client configurations by copying the new clusters from
+ * the cloudhsm-cli configuration.
  */
 
 /*
- * Finds the cluster in the cloudhsm-cli configuration 'cli' that has the same ID or address as a
- * stale entry. If there is none, sets *index to 0 and returns false.
+ * Searches the cloudhsm-cli configuration ('cli') for the cluster that entry number 'cluster' of
+ * 'config' refers to. Stores the position of the match in *index. If there is no match, sets *index
+ * to 0 and returns false.
  */
 static bool find_replacement(const struct lab *lab, const struct config *config, size_t cluster,
     const struct config *cli, size_t *index)
@@ -220,8 +223,8 @@ int renewal_finish(const struct lab *lab, const struct renewal *renewal, struct 
 	int rc = 0;
 
 	/*
-	 * Reload the saved file. After a failure, lab->config may list clusters that were never
-	 * created.
+	 * Read the cloudhsm-cli configuration from disk instead of using lab->config. After a
+	 * failure, lab->config may list clusters that were never created.
 	 */
 	if (renewal->stale == 0 || config_load(config_client_dir(lab->config), &cli, &ignored) != 0)
 		return 0;

@@ -4,7 +4,10 @@
 
 #include "lab/up.h"
 
-/* Describes a client other than cloudhsm-cli. Exactly one of 'library' and 'sdk3_file' is set. */
+/*
+ * Describes a client library or a Client SDK 3 tool. Exactly one of 'library' and 'sdk3_file' is
+ * set.
+ */
 struct tool {
 	const char *library, *sdk3_file;
 	bool has_all_servers;
@@ -13,14 +16,14 @@ struct tool {
 extern const struct tool lab_tools[LAB_TOOLS];
 
 /*
- * Loads the tool's configuration, which the caller must free. Returns NULL if the tool doesn't have
- * a valid configuration file of its own.
+ * Loads the configuration of a client library or a Client SDK 3 tool. The caller must free the
+ * result. Returns NULL if that client has no valid configuration file of its own.
  */
 struct config *lab_tool_load(const struct lab *lab, const struct tool *tool);
 
 /*
- * Returns true if the CA file is missing, or if it contains a CA that localhsm generated and that
- * no cluster uses. If 'estate' is NULL, every generated CA counts as unused.
+ * Returns true if the CA certificate file is missing or obsolete. A file is obsolete if localhsm
+ * generated the CA and no cluster uses it. If 'estate' is NULL, assumes that no clusters exist.
  */
 bool lab_is_ca_stale(struct estate *estate, const char *path);
 
