@@ -44,8 +44,9 @@ enum lab_action {
 	LAB_UNCHANGED,
 	LAB_CREATED,
 	LAB_CHANGED,
-	LAB_REMADE,  /* An unfinished cluster was deleted and created again. */
-	LAB_UNTRIED, /* Nothing changed, but a password or a KMS key's state couldn't be checked. */
+	LAB_REMADE, /* A partially created cluster was deleted and created again. */
+	/* Nothing changed, but a user's password or a KMS key's state couldn't be verified. */
+	LAB_UNTRIED,
 };
 enum lab_kind {
 	LAB_CLUSTER,
@@ -67,7 +68,7 @@ struct lab_report {
 	struct pool pool;
 	/* LAB_REMADE items count as created, and LAB_UNTRIED items count as unchanged. */
 	size_t created, changed, unchanged;
-	size_t removed; /* Number of unfinished clusters that were deleted. */
+	size_t removed; /* Number of partially created clusters that were deleted. */
 	struct lab_item {
 		/*
 		 * The cluster name. NULL for networks and for KMS keys that aren't in a key store.

@@ -22,12 +22,12 @@ struct estate;
 struct json_writer;
 
 /*
- * The types of difference. Differences are reported in the order in which their commands can be
- * run:
+ * The types of difference between two clusters. Differences are reported in the order in which they
+ * can be fixed:
  * 1. Quorum values that must be lowered.
- * 2. Users of the source.
+ * 2. Users that exist on the source cluster.
  * 3. Keys.
- * 4. Users that exist only on the destination.
+ * 4. Users that exist only on the destination cluster.
  * 5. Quorum values that must be raised.
  */
 enum difference_kind {
@@ -40,11 +40,11 @@ enum difference_kind {
 	DIFFERENCE_LOCKED,
 	DIFFERENCE_PASSWORD, /* Password hashes are salted, so they are compared only for clones. */
 	DIFFERENCE_MFA,
-	DIFFERENCE_QUORUM, /* The registered signing keys differ. */
+	DIFFERENCE_QUORUM, /* The user's registered quorum signing key differs. */
 
 	/*
 	 * For differences between keys, 'name' is the key reference and 'label' is the key's label.
-	 * Both values come from the source if the source has the key.
+	 * If both clusters have the key, the values come from the source cluster.
 	 */
 	DIFFERENCE_KEY,
 	DIFFERENCE_MATERIAL,
@@ -56,7 +56,8 @@ enum difference_kind {
 	DIFFERENCE_KEY_COVERAGE,
 
 	/*
-	 * 'name' is the certificate reference, from the source if the source has the trust anchor.
+	 * 'name' is the trust anchor's certificate reference. If both clusters have the trust
+	 * anchor, the source cluster's reference is used.
 	 */
 	DIFFERENCE_TRUST_ANCHOR,
 	DIFFERENCE_MTLS, /* 'name' is always "enforcement". */
@@ -71,17 +72,18 @@ enum difference_kind {
 const char *difference_kind_name(enum difference_kind kind);
 
 /*
- * The command that fixes a difference, or that starts to fix it. Later commands never undo earlier
- * ones, so repeatedly comparing the clusters and running the commands always terminates.
+ * The command that fixes a difference, or the first of several such commands. A suggested command
+ * never undoes an earlier one, so the user can safely repeat the comparison and run the commands
+ * until none are left.
  */
 enum fix {
-	FIX_NONE, /* No command can fix the difference yet. */
+	FIX_NONE, /* No command can fix the difference in the clusters' current state. */
 	FIX_SET_QUORUM_VALUE,
 	FIX_USER_CREATE,
 	FIX_USER_REPLICATE,
 	FIX_USER_DELETE,
 	FIX_CHANGE_PASSWORD,
-	FIX_DEREGISTER_MFA, /* The three deregistration commands also change the user's password. */
+	FIX_DEREGISTER_MFA, /* Deregistering a signing key also changes the user's password. */
 	FIX_DEREGISTER_QUORUM,
 	FIX_DEREGISTER_BOTH,
 	FIX_KEY_REPLICATE,
@@ -100,14 +102,14 @@ struct difference {
 	const char *source, *destination;
 	enum fix fix;
 	/*
-	 * The key's reference on the destination if keys are matched by key material, or else NULL.
-	 * The suggested command selects the key by this reference.
+	 * The key's reference on the destination cluster, which the suggested command uses to
+	 * select the key. NULL unless keys are matched by key material.
 	 */
 	const char *destination_reference;
 	/* The key owner who must run the command, or NULL if an admin runs it. */
 	const char *owner;
 	const char *reason; /* Why no command is suggested, or NULL if there is a command. */
-	/* True if the command changes the source instead of the destination. */
+	/* True if the command changes the source cluster instead of the destination cluster. */
 	bool changes_source;
 	enum user_role role; /* The user's role, for commands that manage a user. */
 };
@@ -121,8 +123,8 @@ struct comparison {
 	bool by_material;   /* True if keys are matched by key material, not by reference. */
 	size_t paired_keys; /* Number of keys that exist on both clusters. */
 	/*
-	 * True if either cluster is a twin (a local replica of a real cluster). Only values that
-	 * were collected from the real cluster are then compared.
+	 * True if either cluster is a local replica of a real cluster. In that case, the comparison
+	 * uses only the values that were collected from the real cluster.
 	 */
 	bool by_lists;
 	bool has_passwords; /* True if password hashes were compared. */
@@ -130,8 +132,8 @@ struct comparison {
 void comparison_done(struct comparison *comparison);
 size_t compare_count_unknown(const struct comparison *comparison);
 /*
- * The headline of the output, which states the result and the number of keys that exist only on the
- * source.
+ * The headline of the output. It says whether the clusters match, and how many keys exist only on
+ * the source cluster.
  */
 struct compare_summary {
 	char text[256];
@@ -145,7 +147,7 @@ struct compare_request {
 	 * are in the same estate. No commands are suggested for clusters in different estates.
 	 */
 	struct estate *source_estate;
-	/* If true, also suggest deleting a key when that would destroy the last copy. */
+	/* If true, a suggested command may delete the only remaining copy of a key. */
 	bool deletes_last_copies;
 	/* True if the cluster's clients are configured to use keys that exist on only one HSM. */
 	bool source_takes_one_hsm, destination_takes_one_hsm;
@@ -163,16 +165,17 @@ MUST_CHECK int compare_request_configure(struct estate *estate, struct compare_r
  * cluster doesn't exist, isn't ACTIVE, has no HSMs, or is compared with itself.
  *
  * A command is suggested only if the HSMs would accept it after the preceding commands have run.
- * Logins and quorum approvals are not checked. A user or key is deleted for replacement only if the
- * HSMs would accept the replacement.
+ * Logins and quorum approvals are not checked. Some fixes delete a user or key and then re-create
+ * it. The deletion is suggested only if the second step would succeed.
  *
- * Keys of clones are matched by key reference. Keys of other clusters are matched by key material.
+ * If the clusters are clones, keys are matched by key reference. Otherwise, they are matched by key
+ * material.
  *
- * A twin is a local replica of a cluster, with dummy keys. If the source is the twin's original in
- * another estate (simulated account), keys are matched by reference, and key material, passwords,
- * and signing keys are not compared. Otherwise, a twin represents a real cluster. Values that
- * weren't collected from the real cluster are reported as DIFFERENCE_UNKNOWN, and no command
- * depends on those values.
+ * A cluster can be a local replica of another cluster, with dummy keys. There are two cases:
+ * - The source cluster is the replica's original, in another simulated account. Keys are matched by
+ *   reference. Key material, passwords, and signing keys are not compared.
+ * - The replica represents a real cluster. Values that weren't collected from the real cluster are
+ *   reported as DIFFERENCE_UNKNOWN, and no suggested command depends on them.
  */
 MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_request *request,
     struct comparison *comparison, struct error *err);

@@ -44,22 +44,29 @@ const char *key_fact_name(unsigned fact);
 	| (ATTRIBUTE_##kind == ATTRIBUTE_BOOL ? FACT(constant) : 0)
 #define FLAG_FACTS (0 EACH_KEY_ATTRIBUTE(FLAG_FACT))
 /*
- * Settings that an exact copy of a key must share with the original. The type, class, key material,
- * label, and owner are compared separately.
+ * The settings that must be equal for a key to count as an exact copy of another key. The type,
+ * class, key material, label, and owner are compared separately.
  */
 #define SETTING_FACTS                                                                              \
 	((FLAG_FACTS & ~ORIGIN_FACTS) | FACT(ATTR_ID) | FACT(FACT_SHAREES) | QUORUM_FACTS)
 
-/* Where a key came from, which determines whether its values can be trusted. */
+/* The origin of a key, which determines which of its values are known. */
 enum key_provenance {
 	/* The key was created or imported in the simulator, so all its values are known. */
 	PROVENANCE_OWN,
-	/* The key is a real key from a saved inventory, or the dummy key that represents one. */
+	/*
+	 * The key belongs to a real cluster. It was read from a saved inventory, or it is the dummy
+	 * key that represents the real key in a local replica of the cluster.
+	 */
 	PROVENANCE_LISTED,
-	/* The key is a copy of a dummy key, created during a practice migration. */
+	/*
+	 * The key is a copy of a dummy key (a stand-in for a real cluster's key). The copy was
+	 * created during a practice migration.
+	 */
 	PROVENANCE_COPY,
 	/*
-	 * The origin is unknown, because an older release built the cluster without recording it.
+	 * The key's origin is unknown. It is in a local replica of a real cluster, and the older
+	 * localhsm release that built the replica didn't record the real keys.
 	 */
 	PROVENANCE_UNRECORDED,
 };
@@ -74,7 +81,10 @@ enum key_provenance {
 struct key_record {
 	uint64_t reference; /* Must be the first field, for compare_references(). */
 	uint64_t known;
-	/* Attributes that the saved inventory omits, so default values are assumed. */
+	/*
+	 * Bit mask of the attributes that have assumed default values because the saved inventory
+	 * omits them.
+	 */
 	uint64_t presumed;
 	/* Attributes that the saved inventory reports as inconsistent across HSMs. */
 	uint64_t disputed;
@@ -89,8 +99,8 @@ struct key_record {
 	enum key_provenance provenance;
 	const char *label, *owner;
 	/*
-	 * The key's label. If the label is empty, this is the key reference as text, because a
-	 * migration uses the reference as the new label.
+	 * The key's label, or its key reference as a string if the label is empty. A migration
+	 * labels an unlabeled key with its reference, so the key and its copy have the same name.
 	 */
 	const char *name;
 	/* Sorted, NULL-terminated names of the users that the key is shared with. */
@@ -100,7 +110,10 @@ struct key_record {
 	bool is_generated;
 	bool is_inconsistent; /* True if the key differs between the cluster's HSMs. */
 	bool has_conflict;    /* True if the saved inventory files disagree about the key. */
-	/* True if the key is in the saved inventory but couldn't be added to the local replica. */
+	/*
+	 * True if the key exists on the real cluster, but couldn't be added to the cluster's local
+	 * replica.
+	 */
 	bool is_omitted;
 	/*
 	 * A MAC of the simulated key material, independent of the key's type and class. It is all
@@ -108,8 +121,8 @@ struct key_record {
 	 */
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
 	/*
-	 * For a dummy key or a copy of one, the real key in the saved inventory that it represents.
-	 * NULL for all other keys.
+	 * A local replica of a real cluster contains dummy keys. If this key is such a dummy key or
+	 * a copy of one, the field points to the real key's record. Otherwise, it is NULL.
 	 */
 	const struct key_record *listed;
 	/* These fields are private. Read them with key_value() and key_evidence(). */
@@ -155,9 +168,9 @@ const char *key_value(const struct key_record *key, unsigned fact);
  */
 uint64_t key_differences(const struct key_record *a, const struct key_record *b, uint64_t facts);
 /*
- * Returns the attributes in which a copy has more protection against export, change, or deletion
- * than the original. Applications can still use such a copy. The result also includes operations
- * that 'localhsm check' advises turning off on a wrapping key.
+ * Returns a mask of the attributes that make 'copy' harder to export, change, or delete than
+ * 'original'. Applications can still use such a copy. The mask also includes operations that were
+ * turned off on a wrapping key as 'localhsm check' recommends.
  */
 uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy);
 /*
@@ -210,33 +223,45 @@ enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
 /*
  * Determines whether two keys have the same class and key material.
  *
- * Simulated keys are compared by fingerprint. Keys from a saved inventory match if their RSA moduli
- * or EC points are equal. A key check value has only 24 bits, so the key names or references must
- * also be equal. Two generic secrets from saved inventories can never be proved equal.
+ * Simulated keys are compared by fingerprint. Keys from a saved inventory of a real cluster match
+ * if their RSA moduli or EC points are equal. Equal key check values aren't enough, because they
+ * have only 24 bits, so the keys must also have the same name or reference. An inventory never has
+ * enough data to prove that two generic secret keys are equal.
  *
- * If the result is MATCH_UNKNOWN and 'reason' isn't NULL, *reason is set to a static explanation
- * that has no final period.
+ * If the result is MATCH_UNKNOWN and 'reason' isn't NULL, *reason is set to a static string that
+ * explains why. The string has no final period.
  */
 enum key_match key_same_material(
     const struct key_record *a, const struct key_record *b, const char **reason);
 
-/* How closely the material of two keys must match in a search. */
+/* The tests that a search can use to compare the key material of two keys. */
 
 enum material_test {
 	POSSIBLE_MATERIAL, /* key_same_material() doesn't return MATCH_DIFFERENT. */
-	/* The keys may be the same, and their public keys or key check values are equal. */
+	/*
+	 * The public keys or key check values are equal, and nothing proves that the keys differ.
+	 */
 	EQUAL_EVIDENCE,
 	SAME_MATERIAL, /* key_same_material() returns MATCH_SAME. */
-	/* The simulated key material is identical, even if it is only dummy material. */
+	/*
+	 * The key material in the simulator is identical. It may be dummy material that stands in
+	 * for a real key.
+	 */
 	EQUAL_FINGERPRINT,
 	ANY_MATERIAL,
 };
 
-/* Extra bits for key_round.facts that require equal key names or equal key references. */
+/*
+ * Extra bits for key_round.facts. BY_NAME requires matching keys to have the same name, and
+ * BY_REFERENCE requires them to have the same key reference.
+ */
 #define BY_NAME FACT(KEY_FACTS)
 #define BY_REFERENCE FACT(KEY_FACTS + 1)
 
-/* The criteria that two keys must meet to match in one round of pairing. */
+/*
+ * Keys are paired with their copies in several rounds. This struct contains the matching criteria
+ * for one round.
+ */
 struct key_round {
 	uint64_t facts; /* Properties that must be equal, or unknown for both keys. */
 	enum material_test material;
@@ -251,7 +276,8 @@ struct key_index {
 	struct key_round round;
 	struct key_entry *entries;
 	size_t count;
-	unsigned groups; /* Bit mask of the internal groups that contain entries. */
+	/* The index sorts keys into groups. This mask has a bit set for each nonempty group. */
+	unsigned groups;
 	bool needs_sort; /* True if keys were added after the last key_index_sort(). */
 };
 /* Adds a key to the index. Call key_index_sort() after adding keys and before searching. */
@@ -267,7 +293,7 @@ const struct key_record *key_index_find(const struct key_index *index, const str
 /* Links a key to its counterpart in the other cluster, once the two keys are paired. */
 
 struct key_slot {
-	const struct key_record *key; /* NULL excludes this slot from pairing. */
+	const struct key_record *key; /* If NULL, the slot is never paired. */
 	struct key_slot *partner;
 };
 
@@ -279,8 +305,9 @@ struct key_pairing {
 	struct key_slot *originals, *copies;
 	size_t n_originals, n_copies;
 	/*
-	 * Optional callbacks that restrict the pairing. offers() returns false to exclude a copy
-	 * from a round, and accepts() returns false to reject a proposed pair.
+	 * Optional callbacks that restrict which keys are paired. If offers() returns false, the
+	 * copy is skipped in this round. If accepts() returns false, the original isn't paired with
+	 * that copy.
 	 */
 	bool (*offers)(void *context, const struct key_round *round, size_t copy);
 	bool (*accepts)(void *context, const struct key_round *round, size_t original, size_t copy);

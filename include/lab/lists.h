@@ -1,13 +1,14 @@
 /*
  * Reads a saved inventory of real CloudHSM clusters. An inventory is a directory of output from
- * cloudhsm-cli and the AWS CLI, saved by scripts/collect or by hand. Identifiers call it "lists".
+ * cloudhsm-cli and the AWS CLI, saved by scripts/collect or by hand. In identifiers, an inventory
+ * is called "lists".
  *
  * Initialize a struct lists with LISTS_INIT, fill it with lists_read(), and free it with
- * lists_done(). Malformed or missing input is not an error: the reader records each problem as a
- * note. A note that makes the inventory incomplete is called a gap.
+ * lists_done(). Malformed or missing input is not an error. Instead, the reader records each
+ * problem as a note. A problem that makes the inventory incomplete is called a gap.
  *
- * The result can be checked directly, or used to build a twin, which is a local replica of the
- * cluster with dummy keys.
+ * The result can be checked for problems, or used to build a twin (a local replica of a cluster,
+ * with dummy keys).
  */
 #ifndef LOCALHSM_LAB_LISTS_H
 #define LOCALHSM_LAB_LISTS_H
@@ -48,16 +49,25 @@ struct listed_user {
 	bool is_inconsistent; /* True if the user's settings differ between HSMs. */
 	bool is_partial;      /* True if the user is missing from some HSMs. */
 	bool mfa_differs, quorum_differs;
-	/* True if the user's role, lock state, or signing key registration had to be assumed. */
+	/*
+	 * True if the inventory doesn't establish the user's role, lock state, or signing key
+	 * registration, so a value was assumed.
+	 */
 	bool is_presumed;
 	bool is_unlisted; /* True if the inventory has no complete key list for the user. */
 	/*
 	 * True if the user registered a signing key for MFA or for quorum approval, respectively.
 	 */
 	bool mfa, quorum;
-	/* 1-based index of the user's dummy signing key, or 0 if the user has none. */
+	/*
+	 * The local replica of the cluster gives the user a dummy signing key. This is that key's
+	 * 1-based index, or 0 if the user has no signing key.
+	 */
 	size_t material;
-	/* Borrowed pointer, which is NULL until twin_assign_passwords() sets it. */
+	/*
+	 * The user's password, which this struct doesn't own. It is NULL until
+	 * twin_assign_passwords() sets it.
+	 */
 	const struct secret *password;
 };
 
@@ -79,16 +89,23 @@ struct listed_key {
 	bool has_quorum_values;
 	bool is_inconsistent; /* True if the key differs between HSMs. */
 	bool has_conflict;    /* True if the inventory files disagree about the key. */
-	bool is_omitted;      /* True if the key is left out of the local replica. */
-	/* Fingerprint of the dummy key material. It is all zeros until the key is stored. */
-	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
-	/* The remaining fields are temporary. They aren't stored with the local replica. */
+	bool is_omitted;      /* True if the cluster's local replica omits this key. */
 	/*
-	 * 1-based index of the key's dummy material. Copies of a key share an index, and so do the
-	 * public and private keys of a pair.
+	 * Fingerprint of the dummy key that represents this key in the cluster's local replica. It
+	 * is all zeros until the dummy key is stored.
+	 */
+	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
+	/* The remaining fields are temporary, and aren't saved in the database. */
+	/*
+	 * The 1-based index of the dummy key material that replaces the real material in the
+	 * cluster's local replica. All copies of a key have the same index, and so do both keys of
+	 * a key pair.
 	 */
 	size_t material;
-	/* Why the key can't be added to the local replica, or NULL if it can. */
+	/*
+	 * The reason why the key can't be added to the cluster's local replica, or NULL if it can
+	 * be added.
+	 */
 	const char *refusal;
 	/* True if the saved output wrapped the EC point in a DER OCTET STRING. */
 	bool has_der_point;
@@ -103,10 +120,11 @@ struct listed_key_store {
 	char error[48]; /* Error code of a failed connection, such as "USER_LOCKED_OUT". */
 };
 
-/* A KMS custom key store whose cluster is not among the clusters of the inventory. */
+/* A KMS custom key store that refers to a cluster that isn't in the saved inventory. */
 struct unmatched_key_store {
 	char id[64], cluster_id[RESOURCE_ID_MAX + 1];
-	bool is_orphaned; /* The inventory proves that the cluster no longer exists. */
+	/* True if the saved inventory proves that the cluster no longer exists. */
+	bool is_orphaned;
 };
 
 /*
@@ -127,7 +145,10 @@ enum shown_fact {
 	SHOWN_ANCHORS = 1U << 10,
 	SHOWN_MTLS = 1U << 11,
 	SHOWN_KEY_STORES = 1U << 12,
-	/* Set unless the cluster is assumed to be a clone only because it has matching keys. */
+	/*
+	 * Clusters that have matching keys are assumed to be clones of each other. This flag is
+	 * cleared if that assumption was made for the cluster.
+	 */
 	SHOWN_CLONES = 1U << 13,
 	SHOWN_NETWORK_TYPE = 1U << 14,
 };
@@ -135,7 +156,7 @@ enum shown_fact {
 struct listed_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	char zone[32], eni_id[32], ip[16];
-	/* State of the real HSM. Its simulated counterpart is always ACTIVE. */
+	/* State of the real HSM. In a local replica of the cluster, every HSM is ACTIVE. */
 	enum hsm_state state;
 	const char *state_message; /* May be NULL. */
 };
@@ -170,7 +191,8 @@ struct listed_cluster {
 	size_t n_keys;
 	size_t n_refused; /* Number of keys that the simulated HSMs rejected. */
 	/*
-	 * Token keys whose data is too incomplete to create dummy keys, sorted by key reference.
+	 * Token keys that the cluster's local replica omits because too little is known about them.
+	 * They are sorted by key reference.
 	 */
 	struct listed_key *omitted;
 	size_t n_omitted;
@@ -190,7 +212,11 @@ struct listed_cluster {
 	/* The cluster certificate as PEM with whitespace removed, or NULL if unknown. */
 	const char *certificate;
 	int64_t listed_at; /* When the inventory was collected, or 0 if unknown. */
-	unsigned shown; /* Bit mask of enum shown_fact. It is set after all files have been read. */
+	/*
+	 * Bit mask (enum shown_fact) of the cluster properties that the inventory contains. It is
+	 * set after all files have been read.
+	 */
+	unsigned shown;
 	size_t lineage; /* Clusters that are clones of each other have the same lineage number. */
 	/* Internal parser state, defined in lab/lists/evidence.h. */
 	struct lists_evidence *evidence;
@@ -199,13 +225,13 @@ struct listed_cluster {
 /* The reason why data is missing from a saved inventory. */
 enum gap_cause {
 	GAP_DAMAGED,     /* A file is empty, truncated, or contradictory, or a command failed. */
-	GAP_UNCOLLECTED, /* A user's keys were never requested. */
+	GAP_UNCOLLECTED, /* No command was run to list a user's keys. */
 	GAP_PRESUMED,    /* A missing value was replaced with an assumed one. */
 };
 
 /*
- * A message about inventory data that was missing, skipped, or assumed, or that the local replica
- * can't reproduce.
+ * A message that reports missing, skipped, or assumed data in a saved inventory. It can also report
+ * something that a local replica of the cluster can't reproduce.
  */
 struct lists_note {
 	/* Empty if the note isn't about a specific cluster. */
@@ -216,8 +242,9 @@ struct lists_note {
 	enum gap_cause cause;
 	bool is_about_backups; /* True if the note concerns only backups. */
 	/*
-	 * If the only missing data is one crypto user's keys, this is that user's name in
-	 * lowercase. Otherwise it is empty. It corresponds to the "keys-of" field in gaps.json.
+	 * If this note only reports that one crypto user's keys are missing, this is the user's
+	 * name in lowercase. Otherwise, it is empty. The value corresponds to the "keys-of" field
+	 * in gaps.json.
 	 *
 	 * Callers use this field to tolerate missing kmsuser keys, which can't be listed while a
 	 * KMS key store is connected.
@@ -232,8 +259,8 @@ struct lists {
 	struct lists_note *notes;
 	size_t n_notes;
 	/*
-	 * True if the dummy keys will never be used, so twin_write() can skip slow prime
-	 * generation.
+	 * True if the dummy keys in the local replicas will never be used for cryptography.
+	 * twin_write() can then skip generating primes, which is slow.
 	 */
 	bool uses_placeholder_keys;
 	/* True if the inventory shows which backups exist, even if there are none. */
@@ -266,13 +293,13 @@ void lists_gap(struct lists *lists, const struct listed_cluster *cluster, const 
 /* Returns the cluster with the given ID, or NULL if the inventory doesn't contain it. */
 struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id);
 /*
- * Returns true if the inventory has the cluster's users or keys. It may have neither, because
- * describe-clusters also lists clusters that weren't collected.
+ * Returns true if the inventory contains the cluster's users or keys. Both can be missing, because
+ * describe-clusters also lists clusters that the user didn't collect data from.
  */
 bool listed_cluster_has_contents(const struct listed_cluster *cluster);
 /*
- * Counts the missing-data notes that apply to a cluster, including the notes that name no cluster.
- * If 'cluster' is NULL, counts the missing-data notes of all clusters.
+ * Counts the notes that report missing data for a cluster. Notes that aren't about a specific
+ * cluster are included. If 'cluster' is NULL, the count covers all clusters.
  */
 size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster);
 

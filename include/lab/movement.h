@@ -1,11 +1,11 @@
 /*
  * Determines where token keys were copied during a practice migration, and which security settings
- * were weakened. The analysis covers everything since the journal (command history) was started. It
- * identifies keys by their key material, so any program can perform the migration.
+ * were weakened. The analysis covers everything that happened since command recording was started.
+ * Keys are identified by their key material, so it doesn't matter which program migrated them.
  *
- * A cluster is a source if a key was copied from it, or if one of its backups was restored. A
- * source's keys are those that it had when the journal was started and those that it created later,
- * except for temporary wrapping keys (transport keys).
+ * A cluster counts as a source if a key was copied from it, or if one of its backups was restored.
+ * The analysis includes the keys that a source had when recording started, and the keys that were
+ * created on it later. Temporary wrapping keys don't count as keys of the source.
  */
 #ifndef LOCALHSM_LAB_MOVEMENT_H
 #define LOCALHSM_LAB_MOVEMENT_H
@@ -22,11 +22,14 @@
 
 enum movement_outcome {
 	OUTCOME_DELETED, /* No cluster or KMS key has the key material anymore. */
-	OUTCOME_LEFT,    /* The key wasn't copied to any destination. */
+	OUTCOME_LEFT,    /* The key wasn't copied from its source cluster to any destination. */
 	OUTCOME_MOVED,
 	OUTCOME_ARRIVED,   /* The key was imported from outside the simulated account. */
 	OUTCOME_LEFT_OVER, /* The key is a temporary wrapping key that wasn't deleted. */
-	/* The collected data doesn't show whether the real destination already has the key. */
+	/*
+	 * The saved inventory doesn't show whether the real destination cluster already has the
+	 * key.
+	 */
 	OUTCOME_UNKNOWN,
 	OUTCOMES
 };
@@ -38,7 +41,7 @@ enum movement_route {
 	MOVED_BY_WRAP,
 	MOVED_BY_IMPORT, /* A public key was exported and imported as a PEM file. */
 	MOVED_TO_KMS,
-	MOVED_EARLIER,  /* The destination had the key before the rehearsal started. */
+	MOVED_EARLIER,  /* The destination cluster already had the key before the migration. */
 	MOVED_UNTRACED, /* The key was copied while command recording was turned off. */
 	MOVEMENT_ROUTES
 };
@@ -54,16 +57,19 @@ struct rollback {
 	bool can_roll_back;
 	size_t n_gone; /* Number of keys that were deleted from the cluster. */
 	/*
-	 * Number of deleted keys that are still in backups, and number of backups needed to recover
-	 * them.
+	 * The number of deleted keys that can still be recovered from backups, and the number of
+	 * backups that must be restored to recover them.
 	 */
 	size_t n_in_backups, n_backups;
-	/* ID of the backup that expires first, among those needed to recover the deleted keys. */
+	/*
+	 * Recovering the deleted keys can require several backups. This is the ID of the one that
+	 * expires first.
+	 */
 	char backup_id[RESOURCE_ID_MAX + 1];
 	int64_t backup_until; /* When backup 'backup_id' expires, or 0 if it never expires. */
 	/*
-	 * True if the backup's contents or retention period are assumed, because the real cluster's
-	 * inventory doesn't show them.
+	 * True if the backup's contents or its retention period, respectively, had to be assumed.
+	 * That happens if the saved inventory of the real cluster doesn't show them.
 	 */
 	bool presumes_contents, presumes_retention;
 };
@@ -98,7 +104,8 @@ struct movement_site {
 	bool is_twin;
 	unsigned presumed; /* A bit mask of the assumed values, indexed by enum presumption. */
 	size_t gaps;       /* Number of items that are missing from the real cluster's inventory. */
-	size_t n_keys;     /* Number of keys that originated here, including deleted keys. */
+	/* Number of keys that originated in this cluster, including deleted keys. */
+	size_t n_keys;
 	struct rollback rollback;
 };
 
@@ -106,8 +113,8 @@ struct movement_key {
 	enum movement_outcome outcome;
 	const struct movement_site
 	    /*
-	     * The key's source. For an imported key or a leftover wrapping key, this is the key's
-	     * current location.
+	     * The cluster that the key is migrated from. For an imported key or a leftover wrapping
+	     * key, this is the key's current location instead.
 	     */
 	    *site;
 	uint64_t reference;
@@ -120,7 +127,8 @@ struct movement_key {
 	 */
 	char backup_id[RESOURCE_ID_MAX + 1];
 	bool is_backup_presumed;
-	const struct movement_copy *copies; /* A migrated key has one copy for each destination. */
+	/* The key's copies, one for each location that the key was migrated to. */
+	const struct movement_copy *copies;
 	size_t n_copies;
 };
 
@@ -133,8 +141,10 @@ struct movement_copy {
 
 /* A flow counts the keys that have the same source, destination, outcome, and migration method. */
 struct movement_flow {
-	const struct movement_site *from; /* NULL for keys that were imported from outside. */
-	const struct movement_site *to;   /* NULL if the keys have no known destination. */
+	/* NULL if the keys were imported from outside the simulated account. */
+	const struct movement_site *from;
+	/* NULL if the keys aren't known to have been copied anywhere. */
+	const struct movement_site *to;
 	enum movement_outcome outcome;
 	enum movement_route route; /* The migration method. Valid only if 'to' is not NULL. */
 	size_t count;
@@ -166,7 +176,8 @@ enum downgrade_kind { EACH_DOWNGRADE(KEY_ROW_CONSTANT) DOWNGRADE_KINDS };
 
 struct downgrade {
 	enum downgrade_kind kind;
-	const struct movement_site *site; /* The location where security was weakened. */
+	/* The cluster or KMS Region in which security was weakened. */
+	const struct movement_site *site;
 	/*
 	 * Number of affected keys for DOWNGRADE_FIPS and DOWNGRADE_KMS. Always 1 for other
 	 * downgrades.
@@ -179,8 +190,9 @@ struct downgrade {
 };
 
 /*
- * A user, key, or setting that a backup or a new HSM is missing, because it was copied from an HSM
- * that was out of sync. Such losses are simulated only in strict mode.
+ * A user, key, or setting that is missing from a backup or a new HSM. This happens when the backup
+ * or HSM is copied from an HSM that is out of sync. localhsm simulates such losses only in strict
+ * mode.
  */
 struct movement_loss {
 	enum copy_kind copy;
@@ -189,20 +201,23 @@ struct movement_loss {
 	char hsm_id[RESOURCE_ID_MAX + 1]; /* The HSM whose contents were copied. */
 	struct lack lack;
 	/*
-	 * True if the loss makes the migration fail. That applies to losses in a completed in-place
-	 * migration or in a clone. Keys missing from a clone are excluded, because they are
-	 * reported as not migrated.
+	 * True if this loss makes the migration count as failed. The flag is set for losses in a
+	 * cloned cluster and in a completed in-place migration. It isn't set for a key that is
+	 * missing from a clone, because that key is already reported as not migrated.
 	 */
 	bool affects_verdict;
 };
 
 enum movement_verdict {
-	VERDICT_UNKNOWN, /* The journal was started by an older version that didn't record keys. */
+	/*
+	 * The command history was started by an older localhsm version, which didn't record keys.
+	 */
+	VERDICT_UNKNOWN,
 	VERDICT_NO_MIGRATION,
 	VERDICT_ROLLED_BACK,
 	VERDICT_RUNNING,
 	VERDICT_ALL_MOVED,
-	/* Some keys have an unknown outcome, and all other keys were migrated. */
+	/* The outcome is unknown for some keys, but all the other keys were migrated. */
 	VERDICT_KEYS_UNKNOWN,
 	VERDICT_KEYS_LEFT,
 	VERDICT_KEYS_DELETED,
@@ -217,31 +232,46 @@ struct movement {
 	 * the result is incomplete.
 	 */
 	size_t gaps;
-	unsigned presumed; /* The union of the 'presumed' masks of the clusters involved. */
+	/*
+	 * The values that had to be assumed for any cluster in the migration, as a bit mask of enum
+	 * presumption.
+	 */
+	unsigned presumed;
 	size_t counts[OUTCOMES];
 	/* Number of keys that were created and deleted without being migrated. */
 	size_t n_temporary;
 	size_t n_deleted_copies; /* Number of migrated copies that were later deleted. */
-	/* Number of keys with OUTCOME_LEFT that were deleted from their source. */
+	/*
+	 * Number of keys that weren't migrated (OUTCOME_LEFT) and have been deleted from their
+	 * source cluster.
+	 */
 	size_t n_deleted_from_source;
-	/* True if the rehearsal used dummy signing keys. Set by movement_find_twin_signatures(). */
+	/*
+	 * True if a command signed with a dummy key that stands in for a real user's signing key.
+	 * Set by movement_find_twin_signatures().
+	 */
 	bool signed_with_twin_keys;
 	struct movement_site *sites;
 	size_t n_sites;
-	struct movement_key *keys; /* Sorted by outcome, site, and label. */
+	struct movement_key *keys; /* Sorted by outcome, location, and label. */
 	size_t n_keys;
 	struct movement_flow *flows; /* Sorted by source. */
 	size_t n_flows;
-	struct downgrade *downgrades; /* Sorted by type, site, detail, and label. */
+	struct downgrade *downgrades; /* Sorted by type, location, detail, and label. */
 	size_t n_downgrades;
-	struct movement_loss *losses; /* Sorted by type of copy, cluster, type of loss, and name. */
-	size_t n_losses, n_lost; /* 'n_lost' counts the losses that have 'affects_verdict' set. */
-	struct survey *survey;   /* Private working state, which owns the strings in the results. */
+	/* Sorted by the type of copy (backup or HSM), then by cluster, type of loss, and name. */
+	struct movement_loss *losses;
+	/*
+	 * 'n_losses' is the length of the array. 'n_lost' counts only the losses that make the
+	 * migration fail.
+	 */
+	size_t n_losses, n_lost;
+	struct survey *survey; /* Private working state, which owns the strings in the results. */
 };
 
 /*
- * Analyzes how keys were migrated. 'began' is the start time from struct journal_report. The caller
- * must call movement_done(), even after a failure.
+ * Analyzes how keys were migrated. 'began' is the time when command recording started, taken from
+ * struct journal_report. The caller must call movement_done(), even after a failure.
  */
 MUST_CHECK int movement_read(
     struct estate *estate, int64_t began, struct movement *movement, struct error *err);
@@ -249,8 +279,9 @@ void movement_done(struct movement *movement);
 
 struct journal_report;
 /*
- * Sets 'signed_with_twin_keys' if a recorded command used a dummy signing key to approve an
- * operation, to register, or to log in.
+ * In a local replica of a real cluster, dummy keys stand in for the users' signing keys. This
+ * function sets 'signed_with_twin_keys' if a recorded command used such a key for a quorum
+ * approval, a key registration, or a login.
  */
 void movement_find_twin_signatures(struct movement *movement, const struct journal_report *journal);
 

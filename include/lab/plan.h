@@ -69,31 +69,38 @@ enum route {
 	ROUTE_TRUSTED_WRAP,
 	ROUTE_PEM,
 	ROUTE_KMS,
-	ROUTE_CREATE, /* The user is re-created on the destination. */
-	ROUTE_EXISTS, /* The user already exists on the destination. */
-	/* Keys and users with the following routes are not migrated. */
+	ROUTE_CREATE, /* The user is re-created on the destination cluster. */
+	ROUTE_EXISTS, /* The user already exists on the destination cluster. */
+	/* The remaining values mean that the key or user is not migrated. */
 	ROUTE_ROTATE,
 	ROUTE_STAYS,
-	ROUTE_UNDECIDED, /* The operator must first fix a problem or choose an option. */
+	/*
+	 * No migration method can be chosen until the operator fixes a problem or specifies an
+	 * option.
+	 */
+	ROUTE_UNDECIDED,
 	ROUTES
 };
 const char *route_name(enum route route); /* Returns a name such as "trusted-wrap". */
-/* Returns true if a key or user with this route will be migrated. */
+/* Returns true if 'route' means that the key or user will be migrated. */
 bool route_moves(enum route route);
 
-/* The reason why a migration counts as complete even though it omits a key or a user. */
+/*
+ * The reasons why a key or user can be left out of a migration without making the migration
+ * incomplete.
+ */
 enum waiver {
 	WAIVER_NONE,
 	WAIVER_FILTER,
 	WAIVER_USER,  /* Excluded by --leave-key, --leave-user, or verify --allow-new-keys. */
-	WAIVER_FINAL, /* Migration to this destination is impossible. */
+	WAIVER_FINAL, /* The key or user can't be migrated to the chosen destination. */
 	WAIVERS
 };
 /* Returns a name such as "filter", or NULL for WAIVER_NONE. */
 const char *waiver_name(enum waiver waiver);
 
 enum destination_kind {
-	DESTINATION_CLONE,   /* An existing clone of the source. */
+	DESTINATION_CLONE,   /* An existing clone of the source cluster. */
 	DESTINATION_CLUSTER, /* An existing cluster that is not a clone of the source. */
 	DESTINATION_NEW_CLONE,
 	DESTINATION_NEW_CLUSTER,
@@ -109,8 +116,8 @@ struct plan_request {
 	const char *source_id;
 	const char *destination_id; /* NULL if the destination is a new cluster or KMS. */
 	/*
-	 * The Region of the new cluster or the KMS keys. NULL selects the source's Region, and also
-	 * allows an in-place migration.
+	 * The Region to migrate to, for a new cluster or for KMS. If this is NULL, the source
+	 * cluster's Region is used, and the planner may choose to migrate the cluster in place.
 	 */
 	const char *region;
 	const struct key_filter *filter;
@@ -130,9 +137,12 @@ struct plan_request {
 	bool is_unrelated; /* If true, create an empty cluster even if a clone is possible. */
 
 	bool to_kms;
-	const char *key_usage; /* The KMS key usage for keys that allow several usages, or NULL. */
+	/*
+	 * The KeyUsage to choose if KMS could import a key with more than one usage. May be NULL.
+	 */
+	const char *key_usage;
 	enum hash_function hmac_hash;
-	bool has_hmac_hash; /* If false, the planner assumes a hash function for HMAC keys. */
+	bool has_hmac_hash; /* If false, the planner picks a default hash function for HMAC keys. */
 };
 
 /* A migration method and the reason for choosing it. Many keys can share one decision. */
@@ -145,10 +155,10 @@ struct plan_decision {
 	 */
 	const char *guess;
 	size_t n_keys;
-	bool is_exclusion; /* True if the user excluded these keys with --leave-key. */
+	bool is_exclusion; /* True if --leave-key excludes these keys from the migration. */
 };
 
-/* The result that the migration will have for a key on the source cluster. */
+/* What the migration will do with a key of the source cluster. */
 enum key_outcome {
 	OUTCOME_MIGRATED,
 	OUTCOME_IMPOSSIBLE,
@@ -161,41 +171,63 @@ enum key_outcome {
 struct plan_user {
 	char name[USERNAME_MAX + 1];
 	enum user_role role;
-	bool mfa, quorum; /* Whether the user has MFA, and a signing key for quorum approvals. */
-	size_t decision;  /* Index into the plan's 'decisions' array. */
 	/*
-	 * These flags are true if the migration needs the user to export keys, to approve an
-	 * export, or to provide a password, respectively.
+	 * Whether the user has MFA enabled, and whether the user has registered a signing key for
+	 * quorum approvals.
+	 */
+	bool mfa, quorum;
+	size_t decision; /* Index into the plan's 'decisions' array. */
+	/*
+	 * 'logs_in' is true if the user must log in to export keys. 'approves' is true if the user
+	 * must approve an export. 'needs_password' is true if the migration needs the user's
+	 * password.
 	 */
 	bool logs_in, approves, needs_password;
 	bool is_excluded, is_locked;
 	bool is_unlisted; /* True if the inventory has no complete list of this user's keys. */
 };
 
-/* The maximum number of label conflicts that are recorded for one key. */
+/*
+ * A key's label may already be in use on the destination cluster. This is the maximum number of
+ * such conflicts that are recorded for one key.
+ */
 #define PLAN_TAKEN_MAX 10
 
 struct plan_key {
 	const struct key_record *record;
-	uint64_t copy; /* The reference of the key's existing copy on the destination, or 0. */
 	/*
-	 * The reference of a key in the other cluster that might be a copy of this key, or 0. The
-	 * inventory doesn't have enough data to confirm the match.
+	 * If the destination cluster already has a copy of this key, this is the copy's key
+	 * reference. Otherwise, it is 0.
+	 */
+	uint64_t copy;
+	/*
+	 * The reference of a key in the other cluster that might be a copy of this key, or 0 if
+	 * there is none. The match is uncertain because the saved inventory is missing data.
 	 */
 	uint64_t possible_copy;
 	enum waiver waiver; /* Whether --filter or --leave-key excludes the key. */
 
-	/* The remaining fields are set only for keys that match the filter. */
-	size_t decision;        /* Index into the plan's 'decisions' array. */
-	unsigned approvals;     /* Number of quorum approvals that are needed to export the key. */
-	bool needs_label;       /* True if the key has no label, but its copy requires one. */
+	/* The remaining fields are set only for keys that match the --filter option. */
+	size_t decision;    /* Index into the plan's 'decisions' array. */
+	unsigned approvals; /* Number of quorum approvals that are needed to export the key. */
+	/* True if the key has no label, but must be given one when it is migrated. */
+	bool needs_label;
 	bool has_inexact_label; /* True if the key's label might not be valid UTF-8. */
-	/* True if another key on the destination will have the same label or ID, respectively. */
+	/*
+	 * True if another key on the destination cluster will have the same label or the same ID,
+	 * respectively.
+	 */
 	bool shares_label, shares_id;
 	const char *kms_spec, *kms_usage; /* The KMS key spec and key usage, or NULL. */
-	/* For a public key that is migrated to KMS, the reference of its private key, or 0. */
+	/*
+	 * If this is a public key that is migrated to KMS, the field contains the reference of the
+	 * matching private key. Otherwise, it is 0.
+	 */
 	uint64_t private_key;
-	/* The references of other keys on the destination that already use this key's label. */
+	/*
+	 * The references of other keys on the destination cluster that already use this key's
+	 * label.
+	 */
 	uint64_t *label_taken_by;
 	size_t n_label_taken_by; /* At most PLAN_TAKEN_MAX. */
 };
@@ -238,7 +270,11 @@ struct plan_note {
 struct plan_finding {
 	const char *rule, *title;
 	enum severity severity;
-	bool is_of_destination; /* False if the findings are about the source. */
+	/*
+	 * True if the findings are about the destination cluster, and false if they are about the
+	 * source cluster.
+	 */
+	bool is_of_destination;
 	size_t count;
 	/*
 	 * Names or counts the affected users or keys. Empty if the finding is about the whole
@@ -246,16 +282,22 @@ struct plan_finding {
 	 */
 	const char *subjects;
 	const char *details; /* Additional sentences, each preceded by a space. */
-	/* A bit mask of the destination types (enum destination_kind) that resolve the finding. */
+	/*
+	 * The types of migration destination that would resolve the finding, as a bit mask of enum
+	 * destination_kind.
+	 */
 	unsigned resolved_by;
-	const char *advice; /* Explains how to avoid the finding. Can be empty. */
+	const char *advice; /* Explains how to avoid the problem. Can be empty. */
 };
 
 /* Records whether the migration preserves one field of the DescribeClusters response. */
 struct plan_field {
 	const char *name; /* The field name, such as "NetworkType". */
 	enum field_fate { FATE_PRESERVED, FATE_CHANGED, FATE_UNKNOWN } fate;
-	/* Describes the change or the unknown setting. NULL if the field is preserved. */
+	/*
+	 * Explains how the field changes, or why its value is unknown. NULL if the migration
+	 * preserves the field.
+	 */
 	const char *what;
 };
 
@@ -267,10 +309,13 @@ struct plan_endpoint {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	bool is_dual_stack;
-	/* If false, the migration script looks up the source's network type when it runs. */
+	/*
+	 * False if the network type is unknown. The migration script then looks up the source
+	 * cluster's network type at run time.
+	 */
 	bool knows_network_type;
 	size_t n_hsms;
-	/* The quorum value of each service in an existing cluster. */
+	/* The quorum value of each service. Valid only if the cluster already exists. */
 	unsigned quorum[QUORUM_VALUES];
 	bool is_twin;
 	int64_t listed_at; /* The time when the inventory was collected, or 0 if unknown. */
@@ -290,35 +335,43 @@ struct plan {
 	int64_t date;
 	struct plan_endpoint source, destination;
 	enum destination_kind kind;
-	/* The simulated subnets in which a practice migration creates the new cluster. */
+	/*
+	 * The simulated subnets in which the new cluster is created when the migration is tested
+	 * locally.
+	 */
 	char subnets[PLAN_SUBNETS_MAX][32];
 	size_t n_subnets;
-	/* A new cluster inherits its backup retention period and tags from the source. */
+	/* A new cluster inherits its backup retention period and tags from the source cluster. */
 	unsigned retention_days; /* 0 if the retention period is unknown. */
 	struct tag *tags;
 	size_t n_tags;
 	/*
-	 * The Availability Zone of the temporary HSM that is added to the source to trigger a
-	 * backup. Empty if no backup is needed.
+	 * A migration can trigger a backup by adding a temporary HSM to the source cluster. This is
+	 * that HSM's Availability Zone, or an empty string if no backup is needed.
 	 */
 	char extra_hsm_zone[32];
 
-	size_t gaps; /* Number of items missing from the inventory. If 0, the plan is complete. */
-	/* Number of keys on the source, including keys that don't match the filter. */
+	/*
+	 * Number of items that are missing from the saved inventory. The plan is complete only if
+	 * this is 0.
+	 */
+	size_t gaps;
+	/* Number of keys on the source cluster, including keys that don't match --filter. */
 	size_t total_keys;
 	size_t by_route[ROUTES], n_moving, n_excluded;
-	/* Unlike 'by_route', these counts include keys that don't match the filter. */
+	/* Unlike 'by_route', these key counts include the keys that don't match --filter. */
 	size_t by_outcome[OUTCOMES], n_source_only;
 	size_t n_labels_taken;
-	bool needs_repair; /* True if inconsistent HSMs block an in-place migration. */
+	/* True if the cluster can't be migrated in place until its HSMs are consistent. */
+	bool needs_repair;
 
 	struct plan_key *keys; /* The keys that match the filter, sorted by reference. */
 	size_t n_keys;
 	struct plan_user *users; /* The source's users, sorted by name. */
 	size_t n_users;
-	/* The source's keys that don't match the filter, or that have incomplete data. */
+	/* The keys of the source cluster that don't match --filter or have incomplete data. */
 	struct plan_keys other_keys;
-	/* The keys and users that exist only on the destination. */
+	/* The keys and users that exist only on the destination cluster. */
 	struct plan_keys destination_keys;
 	struct plan_user *destination_users;
 	size_t n_destination_users;
@@ -351,13 +404,16 @@ bool plan_creates_cluster(const struct plan *plan);
 bool plan_uses_existing_cluster(const struct plan *plan);
 bool plan_changes_region(const struct plan *plan);
 /*
- * Returns true if the plan migrates every key that the user didn't exclude. Returns false if the
- * inventory is incomplete or the source must be repaired first.
+ * Returns true if the plan migrates every key that the user didn't exclude. Always returns false if
+ * the saved inventory is incomplete, or if the source cluster must be repaired before the
+ * migration.
  */
 bool plan_moves_all(const struct plan *plan);
 /*
- * Returns true if the inventory is incomplete, the source must be repaired first, or the filter
- * matches no keys. A filter without matches probably contains a typo.
+ * Returns true in any of these cases:
+ * - The saved inventory of the clusters is incomplete.
+ * - The source cluster must be repaired before the migration.
+ * - No key matches --filter, which probably means that the filter has a typo.
  */
 bool plan_needs_warning(const struct plan *plan);
 /* Returns true if 'localhsm plan --check' should succeed. */

@@ -37,7 +37,11 @@ struct rehearsal_options {
  */
 struct guess_usage {
 	const char *text;
-	/* NULL for a guess, or for a leniency that this version doesn't know. */
+	/*
+	 * If the commands relied on a request that localhsm accepts but AWS may reject, this
+	 * describes the request. It is NULL if they relied on an assumption about AWS instead, or
+	 * if this version of localhsm doesn't recognize the request.
+	 */
 	const struct leniency *leniency;
 	bool is_error_message; /* True if 'text' is an error message that AWS may word differently.
 				*/

@@ -21,8 +21,9 @@ struct repair_terms {
 };
 
 /*
- * Appends a repair command to 'text' for JSON or CSV output. An interactive command is prefixed
- * with "cloudhsm-cli", for compatibility with earlier releases.
+ * Appends a repair command to 'text' for JSON or CSV output. If the command must be entered in
+ * 'cloudhsm-cli interactive', it is prefixed with "cloudhsm-cli", for compatibility with earlier
+ * releases.
  */
 void steps_append_with_program(struct bytes *text, const char *line, bool needs_session);
 

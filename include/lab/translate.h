@@ -13,12 +13,15 @@ struct error;
 
 enum old_tool { OLD_KMU = 1U << 0, OLD_CMU = 1U << 1 };
 
-/* A Client SDK 3 command, as parsed by the tool that it belongs to. */
+/* A parsed key_mgmt_util or cloudhsm_mgmt_util command (Client SDK 3). */
 struct old_command {
 	const char *name;
-	/* True for the login that precedes the actual command in a singlecmd call. */
+	/* True if this is the login command that comes first on a 'singlecmd' command line. */
 	bool is_login;
-	/* Every option that the command supports, in the order of the command's option table. */
+	/*
+	 * One entry for each option that the command supports, in the order in which the options
+	 * are declared.
+	 */
 	struct old_option {
 		const char *name; /* NULL for a positional argument. */
 		/* The value as it was typed, or NULL if the option was omitted. */

@@ -55,17 +55,17 @@ MUST_CHECK int twin_assign_passwords(
     struct lists *twin, const struct twin_passwords *passwords, struct error *err);
 
 /*
- * Assigns each key an index into the dummy key material. The indexes are consecutive and start at
- * 1. twin_write() calls this function itself.
+ * Assigns each key a number that selects its dummy key material in the local replica. The numbers
+ * are consecutive and start at 1. twin_write() calls this function automatically.
  */
 MUST_CHECK int twin_number_materials(struct lists *lists, struct error *err);
 /*
- * Creates the replica clusters, and adds them to the client configuration. The users' signing keys
- * are saved as described in localhsm/kept-key.h. Each item that the simulated HSMs reject is added
- * to the notes in 'twin'.
+ * Creates local replicas of the real clusters in 'twin', and adds them to the client configuration.
+ * The users' signing keys are saved as described in localhsm/kept-key.h. If the simulated HSMs
+ * reject an item, a note about it is added to 'twin'.
  *
- * If creating any cluster fails, all changes are rolled back. If only the final replacement of the
- * configuration file fails, the clusters remain.
+ * If any cluster can't be created, all changes are rolled back. The last step replaces the
+ * configuration file. If only that step fails, the clusters are kept.
  */
 MUST_CHECK int twin_write(const struct lab *lab, struct lists *twin, struct error *err);
 /*
@@ -76,20 +76,20 @@ void twin_write_page(struct bytes *out, const struct lists *twin, const char *us
     const char *config, struct page_medium medium);
 
 /*
- * Records where a replica cluster differs from the real one, because the saved inventory was
- * incomplete or the real HSMs were inconsistent.
+ * Records how a local replica differs from the real cluster. Differences arise if the cluster's
+ * saved inventory was incomplete or its HSMs were inconsistent.
  */
 struct twin_gaps {
 	bool is_twin;
-	size_t count; /* Number of missing items, or 0 if the inventory was complete. */
+	size_t count; /* Number of items that were missing from the saved inventory. */
 	/* The remaining fields are private. Use the twin_gaps functions to query them. */
 	uint64_t *keys;
 	size_t n_keys;
 	char *users, *unlisted, *presumed;
 };
 /*
- * Stores which of the cluster's keys and users were inconsistent or incomplete in the inventory.
- * 'gaps' is the number of missing items.
+ * Saves a record of the keys and users that are inconsistent or incomplete in the real cluster's
+ * inventory. 'gaps' is the number of items that are missing from the inventory.
  */
 MUST_CHECK int twin_write_gaps(
     struct estate *estate, const struct listed_cluster *cluster, size_t gaps, struct error *err);
@@ -112,9 +112,9 @@ bool twin_gaps_user_is_presumed(const struct twin_gaps *gaps, const char *name);
 bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 
 /*
- * The types below hold the real values that a replica cluster was built from. The replica itself
- * mixes real values with defaults and dummy keys, so code that describes the real cluster must use
- * these records.
+ * The following types store the values of a real cluster that has a local replica. The replica
+ * itself mixes real values with defaults and dummy keys, so code that describes the real cluster
+ * must use these records instead.
  *
  * The records never change. They are kept after DeleteCluster, because backups and other clusters
  * may still contain the replica's keys.
@@ -123,13 +123,17 @@ bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 /* Size of a SHA-256 digest in hexadecimal, including the terminating NUL. */
 #define TWIN_SHA256_SIZE 65
 
-/* The real values that one replica cluster was built from. */
+/* The values of a real cluster, saved when its local replica was built. */
 struct twin_record {
 	char cluster_id[RESOURCE_ID_MAX + 1];
-	size_t gaps; /* Number of missing items, or 0 if the inventory was complete. */
-	/* False if an older release created the replica. The remaining fields are then zero. */
+	size_t gaps; /* Number of items that were missing from the saved inventory. */
+	/*
+	 * False if an older localhsm release built the replica and didn't save these values. The
+	 * remaining fields are then zero.
+	 */
 	bool has_facts;
-	unsigned shown; /* Bit mask of enum shown_fact. */
+	/* Bit mask (enum shown_fact) of the cluster properties that the inventory contained. */
+	unsigned shown;
 	/* When the inventory was collected, in microseconds since 1970, or 0 if unknown. */
 	int64_t listed_at;
 	/* Digest of the real cluster's certificate. Empty if unknown. */
@@ -137,24 +141,24 @@ struct twin_record {
 	/* Expiration time of the real cluster's certificate, or 0 if unknown. */
 	int64_t certificate_expires;
 	/*
-	 * The real cluster's mutual TLS enforcement level. The replica never enforces mutual TLS,
-	 * so that clients can connect without the real certificates.
+	 * The real cluster's mutual TLS enforcement level. The local replica never enforces mutual
+	 * TLS, because its clients don't have the real certificates.
 	 */
 	enum mtls_level mtls_level;
-	/* The real cluster's KMS custom key stores, which the replica doesn't reproduce. */
+	/* The real cluster's KMS custom key stores. They aren't re-created in the simulator. */
 	struct listed_key_store *key_stores;
 	size_t n_key_stores;
 	/*
-	 * Every token key in the inventory, sorted by key reference, including the keys that the
-	 * replica omits. EC points keep their original encoding.
+	 * Every token key in the real cluster's inventory, sorted by key reference. This includes
+	 * keys that couldn't be added to the local replica. EC points keep their original encoding.
 	 */
 	struct key_record *keys;
 	size_t n_keys;
 };
 
 /*
- * The records of all replica clusters in a simulated account. A zeroed struct means that there are
- * no replicas.
+ * The saved values of every real cluster that is replicated in the simulated account. If there are
+ * none, the struct is all zeros.
  */
 struct twin_facts {
 	struct twin_record *records;
@@ -164,22 +168,23 @@ struct twin_facts {
 	size_t n_fingerprints;
 };
 /*
- * Stores the real values of a cluster. Call it after the cluster's replica has been created,
- * because it also stores the fingerprints of the dummy keys.
+ * Saves the values of a real cluster. Call this after creating the cluster's local replica, because
+ * the fingerprints of the replica's dummy keys are saved too.
  */
 MUST_CHECK int twin_write_facts(
     struct estate *estate, const struct listed_cluster *cluster, struct error *err);
 /*
- * Reads the records of all replica clusters. Call it inside a transaction. The records are
- * allocated from 'pool'.
+ * Reads the saved values of all real clusters that have a local replica. Call this inside a
+ * transaction. The records are allocated from 'pool'.
  */
 MUST_CHECK int twin_facts_read(
     struct store *store, struct pool *pool, struct twin_facts *facts, struct error *err);
-/* Returns the cluster's record, or NULL if the cluster is not a replica. */
+/* Returns the cluster's record, or NULL if the cluster is not a local replica of a real cluster. */
 const struct twin_record *twin_record_of(const struct twin_facts *facts, const char *cluster_id);
 /*
- * Returns true if the inventory contained every property in 'shown', a mask of enum shown_fact.
- * Also returns true if 'record' is NULL, because an ordinary cluster has no assumed values.
+ * Returns true if the real cluster's inventory contained every property in 'shown', a mask of enum
+ * shown_fact. 'record' is NULL for a purely simulated cluster. The result is then true, because all
+ * of that cluster's values are known.
  */
 bool twin_record_shows(const struct twin_record *record, unsigned shown);
 /* Returns the real key with the given reference, or NULL if the inventory had no such key. */
@@ -192,9 +197,11 @@ MUST_CHECK int twin_certificate_sha256(
     const char *pem, char sha256[TWIN_SHA256_SIZE], struct error *err);
 
 /*
- * Determines whether a simulated key is a dummy for a real key, a copy of such a dummy, or an
- * ordinary key. The key's reference, class, and fingerprint must be set. Stores the result in
- * key->provenance, and the real key, if any, in key->listed.
+ * Determines whether a simulated key is a dummy that represents a real cluster's key, a copy of
+ * such a dummy, or an ordinary key. The result is stored in key->provenance. If there is a real
+ * key, key->listed is set to its record.
+ *
+ * The key's reference, class, and fingerprint must already be set.
  */
 void twin_find_origin(
     const struct twin_facts *facts, const char *cluster_id, struct key_record *key);

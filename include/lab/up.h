@@ -67,8 +67,8 @@ void lab_admin_name(unsigned number, char name[USERNAME_MAX + 1]);
 
 /*
  * Checks that another cluster can be added to the client configuration. Returns the same errors as
- * config_add_cluster(). lab_make_cluster() performs this check too, but a caller can use this
- * function to fail before it creates the simulated account.
+ * config_add_cluster(). lab_make_cluster() performs this check too. Call this function to detect
+ * the problem earlier, before the simulated account is created.
  */
 MUST_CHECK int lab_check_config(const struct config *config, struct error *err);
 

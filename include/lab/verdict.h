@@ -20,8 +20,9 @@ struct json_writer;
 	}
 
 /*
- * Writes the "passed" and "summary" fields. The sentences are joined with semicolons by rewriting
- * their periods, so they must not contain user-supplied text.
+ * Writes the "passed" and "summary" fields. To form the summary, the periods between the sentences
+ * are replaced with semicolons. The sentences must not contain user-supplied text, because that
+ * text could be altered.
  */
 void verdict_write_json(struct json_writer *out, bool has_passed, const char *sentences);
 

@@ -1,6 +1,7 @@
 /*
- * Verifies a migration against its plan and against an inventory of the clusters that was collected
- * afterward. This module only reads files, and doesn't use the simulator's state.
+ * Verifies a migration by comparing its plan with an inventory of the clusters. The inventory must
+ * be collected after the migration. This module only reads files, and doesn't use the simulator's
+ * state.
  */
 #ifndef LOCALHSM_LAB_VERIFY_H
 #define LOCALHSM_LAB_VERIFY_H

@@ -37,8 +37,10 @@ void junit_suite(struct junit *junit, const char *name);
 void junit_add(struct junit *junit, enum junit_result result);
 /*
  * Appends the XML document to 'out', and frees the buffers. Marks 'out' as failed if memory runs
- * out. Adds a test for the overall result if there are no tests, or if 'has_passed' is false but no
- * test failed.
+ * out.
+ *
+ * If the report has no tests, a test for the overall result is added. One is also added if
+ * 'has_passed' is false although no test failed.
  */
 void junit_end(struct junit *junit, bool has_passed, const char *summary, struct bytes *out);
 

@@ -1,7 +1,7 @@
 /*
- * Draws a diagram that shows where keys were migrated. In HTML, a band connects each source to each
- * outcome, and its thickness reflects the number of keys. Only the bands use SVG. The labels are
- * HTML, so that they wrap instead of shrinking on a narrow screen.
+ * Draws a diagram that shows where keys were migrated. In HTML, bands lead from each source cluster
+ * to the outcomes of its keys. The thickness of a band reflects the number of keys. Only the bands
+ * use SVG. The labels are HTML, so that they wrap instead of shrinking on a narrow screen.
  */
 #include "lab/document/page.h"
 
@@ -30,7 +30,7 @@ static void put_table(struct page *page, const struct page_flow_edge *edges, siz
 	page_end_table(page);
 }
 
-/* A group of edges that start at the same source. */
+/* The diagram's edges that start at the same box. */
 struct fan {
 	const struct page_flow_edge *edges;
 	size_t n, n_rows, n_keys;

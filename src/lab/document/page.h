@@ -152,8 +152,8 @@ struct page_flow_edge {
 	enum page_tone tone;
 	const char *from_note, *to_note; /* Optional captions, such as "hsm1.medium, FIPS". */
 	/*
-	 * The total number of keys in the source. If 0, the sum of the source's edges is used.
-	 * Set this field if a key can be counted in several edges.
+	 * The total number of keys in the 'from' box. If this is 0, the total is the sum of the
+	 * box's edges. Set this field if a key can be counted in several edges.
 	 */
 	size_t from_count;
 };

@@ -38,8 +38,8 @@ static void find_known_hsms(struct inventory *cluster, const struct config *conf
 }
 
 /*
- * Reads the client's certificate file into 'chain'. An unreadable file is only recorded, so the
- * function fails only if memory runs out.
+ * Reads the client's certificate file into 'chain'. If the file is unreadable, sets 'is_unreadable'
+ * and still succeeds. Fails only if memory runs out.
  */
 static int read_chain(
     struct inventory *cluster, const char *path, struct bytes *chain, struct error *err)

@@ -101,8 +101,8 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
  * for that user or key, newest first. Events with the same timestamp belong to one change.
  *
  * The latest change may have reached every HSM, so earlier changes are examined too. An HSM that
- * was created after a change is assumed to have inherited it, but HSMs that logged the change are
- * preferred.
+ * was created after a change is assumed to have inherited the change. If possible, the result is
+ * limited to HSMs that logged the change themselves.
  */
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)

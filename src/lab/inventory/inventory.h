@@ -2,18 +2,18 @@
  * A struct inventory describes one cluster: its HSMs, users, keys, and settings. It also records
  * which values are unknown.
  *
- * inventory_from_lists() fills it from the saved output of a real cluster. A simulated cluster is
- * read in steps, inside one transaction, so that each tool reads only what it needs. Call the steps
- * in this order. Only the first is required.
+ * For a real cluster, inventory_from_lists() fills the struct from saved CLI output. A simulated
+ * cluster is read in steps, inside one transaction, so that each tool reads only what it needs.
+ * Call the following functions in order. Only the first step is required.
  *
  * 1. inventory_open() or inventory_open_active()
  * 2. inventory_read_settings(), then optionally inventory_read_dependents()
  * 3. inventory_use_facts()
  * 4. inventory_read_keys(), then optionally inventory_read_history()
  *
- * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved output doesn't show which
- * HSM is inconsistent, so its masks use only the two bits of LISTED_HSMS. Times are in microseconds
- * since 1970.
+ * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved CLI output doesn't show
+ * which HSM is inconsistent, so the masks of a real cluster use only the two placeholder bits in
+ * LISTED_HSMS. Times are in microseconds since 1970.
  */
 #ifndef LOCALHSM_LAB_INVENTORY_INVENTORY_H
 #define LOCALHSM_LAB_INVENTORY_INVENTORY_H
@@ -35,8 +35,9 @@ struct cluster_row;
 	((void)snprintf((array), sizeof(array), "%.*s", (int)sizeof(array) - 1, (text)))
 
 /*
- * Saved output doesn't identify individual HSMs, so two placeholder bits represent them.
- * SOME_LISTED_HSMS means "some of the HSMs", and LISTED_HSMS means "all of the HSMs".
+ * Saved CLI output from a real cluster doesn't say which HSMs have a user or key. These placeholder
+ * masks are used instead: SOME_LISTED_HSMS means "some of the HSMs", and LISTED_HSMS means "all of
+ * the HSMs".
  */
 #define SOME_LISTED_HSMS (UINT64_C(1) << 62)
 #define LISTED_HSMS (UINT64_C(3) << 62)
@@ -45,7 +46,7 @@ struct inventory_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1], zone[32], address[16];
 	enum hsm_state state;
 	struct hsm_faults faults;
-	/* ID of the simulated HSM's storage, or 0 if the HSM has no contents yet. */
+	/* Database ID of the simulated HSM's storage, or 0 if it has no storage yet. */
 	int64_t partition;
 	int64_t created;                /* Creation time. Set only for simulated HSMs. */
 	const char *state_message;      /* May be NULL. */
@@ -71,11 +72,11 @@ struct spread {
 	bool differs; /* True if the copies on the HSMs are not identical. */
 	/* inventory_read_history() sets the next four fields if the HSMs are inconsistent. */
 	bool is_deleted; /* True if the last logged event for the user or key was its deletion. */
-	/* True if the HSMs in 'newest_on' also missed a change, so no HSM received every change. */
+	/* True if no HSM received every change to the user or key. */
 	bool has_diverged;
-	/* Number of changes that reached the HSMs in 'newest_on' but not all other HSMs. */
+	/* Number of changes that the most up-to-date HSMs received but some other HSM missed. */
 	unsigned n_missed;
-	uint64_t newest_on; /* The HSMs that are most up to date, or 0 if unknown. */
+	uint64_t newest_on; /* Mask of the most up-to-date HSMs, or 0 if unknown. */
 	/* Describes the differences if a key's copies differ. Otherwise NULL. */
 	const struct key_variance *variance;
 	/*
@@ -84,7 +85,10 @@ struct spread {
 	 */
 	struct repair_terms terms;
 	const char *command; /* The command that repairs the inconsistency, or NULL. */
-	/* Explains who must run the command and its prerequisites, or why there is no command. */
+	/*
+	 * Explains who must run the command and what it requires. If there is no command, explains
+	 * why.
+	 */
 	const char *advice;
 };
 
@@ -94,21 +98,26 @@ struct inventory_user {
 	bool is_locked;      /* True if any HSM has locked the user, which blocks every login. */
 	bool lock_differs;
 	/*
-	 * True if the same signing key is registered for that purpose on every HSM that has the
-	 * user.
+	 * True if the user has a signing key for MFA or for quorum approval, respectively. The same
+	 * key must be registered on every HSM that has the user.
 	 */
 	bool mfa, quorum;
-	bool is_inconsistent;  /* True if 'user list' would report the user as inconsistent. */
-	bool password_differs; /* True if only the password differs between HSMs. */
-	/* True if the user is inconsistent on the real cluster, according to the saved output. */
+	bool is_inconsistent; /* True if 'user list' would report the user as inconsistent. */
+	/* True if the password is the only thing about the user that differs between HSMs. */
+	bool password_differs;
+	/* True if the real cluster's saved CLI output reports the user as inconsistent. */
 	bool is_disputed;
-	/* True if the user's role, lock state, or signing key registration had to be assumed. */
+	/*
+	 * True if the saved inventory doesn't establish the user's role, lock state, or signing key
+	 * registration, so a value was assumed.
+	 */
 	bool is_presumed;
 	bool is_unlisted; /* True if no complete key list was saved for the user. */
 	uint64_t admin_on, crypto_user_on, locked_on, mfa_on, quorum_on;
 	/*
-	 * Element i is the mask of the HSMs that have the same password hash, or the same signing
-	 * key, as HSM i. A NULL array means that all HSMs agree.
+	 * same_password[i] is the mask of the HSMs that store the same password hash as HSM i.
+	 * same_key[i] is the equivalent mask for the user's signing key. A NULL array means that
+	 * all HSMs agree.
 	 */
 	uint64_t *same_password, *same_key;
 	struct spread spread;
@@ -127,10 +136,11 @@ struct inventory_kms_key {
 	const char *id;
 };
 
-/* The cluster's newest backup in each category. An empty backup ID means that there is none. */
+/* The backups that are relevant to a cluster. If a backup doesn't exist, its ID is empty. */
 struct inventory_backups {
 	/*
-	 * The newest READY backups in the cluster's Region and in any other Region, respectively.
+	 * 'own' is the newest READY backup in the cluster's Region. 'copy' is the newest READY
+	 * backup in any other Region.
 	 */
 	struct listed_backup own, copy;
 	/* The newest deleted backup in the cluster's Region that can still be restored. */
@@ -139,7 +149,8 @@ struct inventory_backups {
 	/* When the source backup expires, or 0 if it never expires or the time is unknown. */
 	int64_t source_expires;
 	bool has_unfinished;
-	bool has_undated; /* A saved inventory has a backup without a valid creation time. */
+	/* True if the saved inventory lists a backup without a valid creation time. */
+	bool has_undated;
 };
 
 /* The quotas that limit new HSMs. For a saved inventory, these are AWS's defaults. */
@@ -174,8 +185,8 @@ struct inventory_lists {
 	/* True if the user list should have been saved, but is missing or truncated. */
 	bool lacks_users;
 	/*
-	 * The parser's notes for all clusters in the saved inventory. Notes that name no cluster
-	 * are reported only for the cluster that has 'is_first_cluster' set.
+	 * The parser's notes for all clusters in the saved inventory. To avoid duplicates, a note
+	 * that isn't about a specific cluster is reported only if 'is_first_cluster' is true.
 	 */
 	const struct lists_note *notes;
 	size_t n_notes;
@@ -186,7 +197,10 @@ struct inventory_lists {
 
 /* The steps of reading a simulated cluster, in the order in which they must be called. */
 enum inventory_step {
-	INVENTORY_NOT_OPEN, /* Also the value for a saved inventory, which has no steps. */
+	/*
+	 * A real cluster's saved inventory always has this value, because it isn't read in steps.
+	 */
+	INVENTORY_NOT_OPEN,
 	INVENTORY_OPENED,
 	INVENTORY_SETTINGS_READ,
 	INVENTORY_FACTS_APPLIED,
@@ -204,15 +218,19 @@ struct inventory {
 	struct inventory_hsm *hsms;
 	size_t n_hsms;
 
-	/* The next fields show whether the cluster's values are real or assumed. */
+	/*
+	 * 'is_from_lists' is true if the data comes from a real cluster's saved CLI output.
+	 * 'is_twin' is true if the cluster is a local replica of a real cluster.
+	 */
 	bool is_from_lists, is_twin;
 	struct inventory_lists lists;
 	/*
-	 * The real values behind a replica cluster, set by inventory_use_facts(). NULL for an
-	 * ordinary cluster.
+	 * If the cluster is a local replica of a real cluster, this record contains the real
+	 * cluster's values. Otherwise, it is NULL. Set by inventory_use_facts().
 	 */
 	const struct twin_record *twin;
-	unsigned shown; /* Bit mask of enum shown_fact, for the fields that have known values. */
+	/* Bit mask (enum shown_fact) of the cluster properties whose values are known. */
+	unsigned shown;
 
 	bool has_contents;            /* True if the cluster's users and keys are available. */
 	uint64_t serving;             /* The HSMs from which the users and keys were read. */
@@ -223,7 +241,8 @@ struct inventory {
 	 * that exist on the real cluster but not on its local replica.
 	 */
 	struct key_record *keys;
-	struct spread *key_spreads; /* The HSM coverage of each key. NULL for a saved inventory. */
+	/* For each key, the HSMs that have it. NULL for a real cluster's saved inventory. */
+	struct spread *key_spreads;
 	size_t n_keys, n_omitted;
 	unsigned quorum[QUORUM_VALUES]; /* The highest quorum value of each service on any HSM. */
 	uint64_t quorum_lower_on[QUORUM_VALUES];
@@ -278,15 +297,16 @@ struct inventory {
 	 * transaction ends.
 	 */
 	struct store *store;
-	enum inventory_step step; /* The last step that was started. Used only in assertions. */
+	/* The most recently started step of reading the cluster. Used only in assertions. */
+	enum inventory_step step;
 	unsigned char lineage[16];
 	struct partition *partitions; /* The storage of each ACTIVE HSM. */
 	size_t *hsm_indexes; /* For each entry in 'partitions', the index of its HSM in 'hsms'. */
 	/* Key counts for each entry in 'partitions'. Set by inventory_open_active(). */
 	struct key_counts *key_counts;
 	size_t n_partitions;
-	struct merged_users merged_users; /* Has the same order as 'users'. */
-	struct merged_keys merged_keys;   /* Has the same order as 'keys'. */
+	struct merged_users merged_users; /* In the same order as 'users'. */
+	struct merged_keys merged_keys;   /* In the same order as 'keys'. */
 	/* The cluster that shares key records with this one. Set by inventory_share_keys(). */
 	const struct inventory *clone;
 	const struct twin_facts *facts;
@@ -348,17 +368,21 @@ MUST_CHECK int inventory_open_active(struct pool *pool, struct estate *estate, c
 MUST_CHECK int inventory_read_settings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err);
 /*
- * Makes the inventory of a local replica describe the real cluster. Assumed values are marked as
- * unknown, and the real cluster's inconsistencies are restored. For any cluster, it also lets
- * inventory_read_keys() recognize keys that were copied from a replica.
+ * If the cluster is a local replica of a real cluster, updates 'inventory' to describe the real
+ * cluster. Values that the replica only assumes are marked as unknown, and the real cluster's
+ * inconsistencies are added.
+ *
+ * For any cluster, this call also enables inventory_read_keys() to recognize keys that were copied
+ * from a replica.
  */
 void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts);
 /*
  * Lets two clusters share key records, so that a key that is identical in both is decrypted only
- * once. Such a key gets no fingerprint. Both inventories must use the same database and pool, and
- * their keys must not have been read yet.
+ * once. No fingerprint is computed for such a key. Both inventories must use the same database and
+ * pool, and their keys must not have been read yet.
  *
- * Does nothing if the account has replicas of real clusters, because the real values may differ.
+ * Does nothing if the simulated account contains a local replica of a real cluster. Replicas have
+ * dummy keys, which can be identical even though the real keys differ.
  */
 void inventory_share_keys(struct inventory *a, struct inventory *b);
 /*
@@ -367,9 +391,9 @@ void inventory_share_keys(struct inventory *a, struct inventory *b);
  */
 bool inventory_key_is_shared(const struct inventory *inventory, size_t index);
 /*
- * Decrypts each key once, and builds its record. If 'fingerprints' isn't NULL, each key also gets a
- * fingerprint that is computed with that database's secret. Only fingerprints from the same
- * database can be compared.
+ * Decrypts each key once, and builds its record. If 'fingerprints' isn't NULL, a fingerprint (MAC)
+ * of each key is computed too, using a secret from that database. Two fingerprints can be compared
+ * only if they were computed with the same database.
  */
 MUST_CHECK int inventory_read_keys(
     struct inventory *inventory, struct store *fingerprints, struct error *err);
@@ -391,8 +415,8 @@ MUST_CHECK int inventory_read_orphaned_stores(struct pool *pool, struct store *s
  */
 MUST_CHECK int inventory_read_history(struct inventory *inventory, struct error *err);
 /*
- * Reads everything about a simulated cluster, but doesn't call inventory_use_facts(). Set
- * 'is_only_cluster' if the account has no other cluster, so that suggested commands can omit
+ * Reads all the data of a simulated cluster. It performs every step except inventory_use_facts().
+ * Set 'is_only_cluster' if the account has no other cluster, so that suggested commands can omit
  * --cluster-id.
  */
 MUST_CHECK int inventory_read(struct pool *pool, struct estate *estate,

@@ -1,6 +1,6 @@
 /*
- * Reads a cluster's keys from its ACTIVE HSMs. For the dummy keys of a replica cluster, it
- * substitutes the real keys' values.
+ * Reads a cluster's keys from its ACTIVE HSMs. A local replica of a real cluster contains dummy
+ * keys, so the values of the real keys are reported instead.
  */
 #include "lab/inventory/private.h"
 
@@ -12,9 +12,15 @@
 #include <assert.h>
 #include <string.h>
 
-/* Properties that depend on the key material, so a dummy key has the wrong values for them. */
+/*
+ * A local replica of a real cluster uses dummy keys. These properties depend on the key material,
+ * so they differ between a dummy key and the real key.
+ */
 #define DUMMY_MATERIAL_FACTS (MATERIAL_FACTS | FACT(ATTR_KEY_LENGTH_BYTES))
-/* Properties that every dummy key has, even if the saved inventory was incomplete. */
+/*
+ * Properties that are always copied from a real cluster's key to the dummy key that represents it
+ * in the simulator.
+ */
 #define STRUCTURE_FACTS (KIND_FACTS | FACT(ATTR_LABEL) | FACT(FACT_OWNER) | FACT(FACT_SHAREES))
 
 static uint64_t real_facts(const struct key_record *origin)
@@ -164,8 +170,8 @@ void inventory_share_keys(struct inventory *a, struct inventory *b)
 }
 
 /*
- * Returns the clone's entry for the key at 'index' if both clusters store the same version of the
- * key. Otherwise returns NULL.
+ * Looks up the key at 'index' in the cluster's clone. Returns the clone's entry if both clusters
+ * store the same version of the key, and NULL otherwise.
  */
 static const struct merged_key *find_shared(const struct inventory *cluster, size_t index)
 {
@@ -188,8 +194,8 @@ bool inventory_key_is_shared(const struct inventory *inventory, size_t index)
 }
 
 /*
- * Returns the clone's record for an identical key, so that the record can be reused. Returns NULL
- * if the key differs or the clone's keys haven't been read yet.
+ * If the cluster's clone has an identical key, returns that key's record so that it can be reused.
+ * Returns NULL if the keys differ, or if the clone's keys haven't been read yet.
  */
 static const struct key_record *find_record(const struct inventory *cluster, size_t index)
 {

@@ -11,7 +11,10 @@
 
 #include <string.h>
 
-/* An HSM bit mask has 62 bits available below LISTED_HSMS. AWS allows only 28 HSMs in a cluster. */
+/*
+ * Each HSM needs one bit of a 64-bit mask, and LISTED_HSMS reserves the top two bits. The remaining
+ * 62 are enough, because AWS allows only 28 HSMs in a cluster.
+ */
 #define HSMS_MAX 62
 
 static int by_name(const void *a, const void *b)
@@ -21,8 +24,8 @@ static int by_name(const void *a, const void *b)
 }
 
 /*
- * Adds a user whose role differs between HSMs. If the user has keys, the parser has already added
- * an assumed crypto user with this name, and that entry is replaced.
+ * Adds a user whose role differs between HSMs. If the user owns keys, the parser has already added
+ * the user on the assumption that it is a crypto user. That entry is replaced.
  */
 static void add_mixed_role_user(struct inventory *inventory, const char *name)
 {
@@ -63,8 +66,8 @@ static bool is_lockout(unsigned failures)
 static void add_user(struct inventory *inventory, const struct listed_user *user)
 {
 	/*
-	 * If the client couldn't reach an HSM, it reported every user as inconsistent, so ignore
-	 * that status.
+	 * A client that can't reach all HSMs reports every user as missing from some of them. In
+	 * that case, assume that all HSMs have the user.
 	 */
 	const uint64_t held_by =
 	    listed_hsms(true, user->is_partial && !inventory_is_partly_listed(inventory));
@@ -182,8 +185,8 @@ static void assume_quotas(
 }
 
 /*
- * Returns true if the user list is truncated, or if it is missing even though the collect script
- * ran. That script always saves the user list unless no HSM responds.
+ * Returns true if the saved 'user list' output is truncated or unexpectedly missing. The output is
+ * expected if scripts/collect ran, because that script always saves it if any HSM responds.
  */
 static bool lacks_users(const struct listed_cluster *cluster)
 {

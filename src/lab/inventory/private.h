@@ -19,8 +19,8 @@ int64_t inventory_certificate_expiry(struct pool *pool, const char *pem);
 /* Sets the cluster's tags and its name. The inventory borrows the array. */
 void inventory_set_tags(struct inventory *inventory, const struct tag *tags, size_t count);
 /*
- * Records a READY backup if it is the newest in its category, which is either local or copied to
- * another Region.
+ * Records a READY backup if it is the newest one so far. Backups in the cluster's Region and copies
+ * in other Regions are tracked separately.
  */
 void inventory_record_backup(struct inventory *inventory, const struct listed_backup *backup);
 

@@ -70,9 +70,11 @@ bool key_has_fingerprint(const struct key_record *key)
 }
 
 /*
- * Returns true if equal fingerprints prove that two keys are the same. Equal dummy material isn't
- * always proof: keys with the same reference in cloned clusters get the same dummy material, even
- * if the inventory doesn't show that the real keys are equal.
+ * Returns true if the keys' fingerprints are equal and prove that the keys are the same.
+ *
+ * Equal fingerprints aren't always proof, because local replicas of real clusters contain dummy
+ * keys. In replicas of cloned clusters, keys with the same reference get the same dummy material,
+ * even if the real keys might differ.
  */
 static bool fingerprints_prove_match(const struct key_record *a, const struct key_record *b)
 {
@@ -102,8 +104,9 @@ static bool was_never_wrapped(const struct key_record *key)
 }
 
 /*
- * Returns true if two keys can't be copies of each other because they were generated separately. A
- * generated key can exist twice only through replication, which preserves its reference and type.
+ * Returns true if two keys can't be copies of each other because they were generated separately.
+ * Two keys that are both marked as generated can be copies only if one was replicated from the
+ * other. They would then have the same reference and type.
  */
 static bool were_generated_separately(const struct key_record *a, const struct key_record *b)
 {

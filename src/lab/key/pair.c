@@ -1,9 +1,10 @@
 /*
- * Pairs original keys with their copies in another cluster.
+ * Pairs the keys of one cluster with their copies in another cluster.
  *
  * An unwrapped copy has a new key reference, and labels need not be unique, so no single value
- * identifies a copy. Callers therefore pass a series of rounds, from the strictest criteria to the
- * loosest. Exact matches are paired first, so a modified key can't claim another key's copy.
+ * identifies a copy. Keys are therefore matched in several rounds, whose criteria range from strict
+ * to loose. Exact matches are paired first, so that a modified key isn't mistakenly paired with the
+ * copy of another key.
  */
 #include "lab/key/private.h"
 
@@ -29,7 +30,7 @@ static bool is_unpaired(const struct key_slot *slot)
 	return slot->key && !slot->partner;
 }
 
-/* The context for searching for one original key's copy during a round. */
+/* The state of the search for one key's copy. */
 struct round_search {
 	const struct key_pairing *pairing;
 	const struct key_round *round;

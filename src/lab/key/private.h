@@ -5,8 +5,8 @@
 #include "lab/key.h"
 
 /*
- * Returns the record of the real key if 'key' is a dummy key or a copy of one. Otherwise returns
- * 'key' itself.
+ * A local replica of a real cluster contains dummy keys. If 'key' is such a dummy key or a copy of
+ * one, returns the real key's record. Otherwise, returns 'key' itself.
  */
 static inline const struct key_record *key_real_record(const struct key_record *key)
 {
@@ -25,7 +25,10 @@ struct key_entry {
 	unsigned group;
 	unsigned char lookup_value[KEY_FINGERPRINT_LEN];
 	size_t position; /* Breaks ties between entries that are otherwise equal. */
-	/* Number of consecutive entries, starting with this one, that are known to be paired. */
+	/*
+	 * Number of consecutive entries, starting with this one, that searches can skip because
+	 * their keys are already paired.
+	 */
 	size_t n_paired;
 };
 

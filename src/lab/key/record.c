@@ -377,9 +377,10 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
 }
 
 /*
- * Returns the operations that a copy may lose, because 'localhsm check' advises turning them off. A
- * key that can both wrap keys and protect data may keep just one of those purposes. A trusted key
- * may also stop unwrapping. stricter_settings() in the migration script applies the same rules.
+ * Returns the operations that may be turned off on a migrated key, because 'localhsm check'
+ * recommends doing so. A key that can both wrap keys and encrypt data may be restricted to one of
+ * those purposes. Unwrapping may also be turned off on a trusted key. stricter_settings() in the
+ * migration script applies the same rules.
  */
 static uint64_t optional_usage(const struct key_record *copy)
 {
@@ -390,10 +391,16 @@ static uint64_t optional_usage(const struct key_record *copy)
 	    flags & FACT(copy->class == KEY_CLASS_PUBLIC ? ATTR_ENCRYPT : ATTR_DECRYPT);
 	uint64_t optional = is_for_data ? FACT(ATTR_WRAP) : 0;
 
-	/* KMS chooses the attributes of its keys, and relies on them. */
+	/*
+	 * KMS depends on the attributes that it sets on its own keys, so no operation may be turned
+	 * off.
+	 */
 	if (strcmp(copy->owner, KMS_USER) == 0)
 		return 0;
-	/* If decryption can't be turned on again, existing ciphertexts could be lost forever. */
+	/*
+	 * Decryption may be turned off only on a modifiable or trusted key. If it couldn't be
+	 * turned on again, existing ciphertexts might be lost forever.
+	 */
 	if (is_for_wrapping && (flags & (FACT(ATTR_MODIFIABLE) | FACT(ATTR_TRUSTED))))
 		optional |= FACT(ATTR_DECRYPT);
 	if ((is_for_wrapping || is_for_data) && (flags & FACT(ATTR_TRUSTED)))
