@@ -11,6 +11,7 @@ import threading
 
 import lab
 import postgres
+import sanitizers
 from hosts import SharedTest, Team, keys_of, make_key, said
 from lab import ALICE
 
@@ -110,7 +111,8 @@ class SurroundingsTest(SharedTest):
                 self.assertEqual(joined.status, 0, str(joined))
                 self.assertEqual("comes from PGPASSWORD" in self.findings(host, env), "PGPASSWORD" in env)
                 worker = subprocess.run([sys.executable, "-c", WORKER, os.environ["LOCALHSM_TEST_PKCS11"]],
-                                        env=host.environment(env), check=True, capture_output=True, text=True)
+                                        env=host.environment(env, sanitizers.for_python()), check=True,
+                                        capture_output=True, text=True)
                 self.assertEqual(worker.stdout, "0 0 1\n", worker.stderr)
 
     def test_our_defaults_come_last(self):

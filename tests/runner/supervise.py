@@ -27,12 +27,16 @@ SIGNALS = STOP_SIGNALS | {signal.SIGCHLD}
 # Python, nohup, or a shell's job control may have set these signals to be ignored. The test must start with their
 # default actions.
 OFTEN_IGNORED = {signal.SIGPIPE, signal.SIGXFSZ, signal.SIGHUP, signal.SIGINT, signal.SIGQUIT}
-SUPPRESSIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "tsan-suppressions.txt")
+HERE = os.path.dirname(os.path.abspath(__file__))
 SANITIZER_OPTIONS = {
-    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1",
+    # With intercept_tls_get_addr, the leak checker of clang 14 sometimes crashes on the thread-local storage of a
+    # library that was loaded with dlopen().
+    "ASAN_OPTIONS": "detect_stack_use_after_return=1:strict_string_checks=1:intercept_tls_get_addr=0",
+    "LSAN_OPTIONS": f"print_suppressions=0:suppressions='{HERE}/lsan-suppressions.txt'",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
     # By default, ThreadSanitizer sleeps for a second at exit, and forbids new threads after a multithreaded fork.
-    "TSAN_OPTIONS": f"atexit_sleep_ms=0:die_after_fork=0:second_deadlock_stack=1:suppressions='{SUPPRESSIONS}'",
+    "TSAN_OPTIONS": "atexit_sleep_ms=0:die_after_fork=0:second_deadlock_stack=1:"
+                    f"suppressions='{HERE}/tsan-suppressions.txt'",
 }
 # Matches real sanitizer errors. The log files also contain harmless notices, for example if a process is killed during
 # its leak check.

@@ -12,6 +12,7 @@ import time
 
 import lab
 import lists
+import sanitizers
 from change import AES, ChangeCase
 from command import said
 from from_lists import OTHER, ListsCase, cluster_files, key
@@ -161,7 +162,7 @@ class Runs(ChangeCase):
         self.make(self.source, f"{AES} real\ufffd")
         self.estate.run("pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--login", "--pin",
                         f"alice:{PASSWORD}", "--keygen", "--key-type", "aes:32", "--label", "caf\udce9", "--private",
-                        "--sensitive", "--extractable")
+                        "--sensitive", "--extractable", env=sanitizers.for_host(detect_leaks=0), check=True)
         for words, fate in (["cluster"], "keep their labels"), (["cluster", "--unrelated"], "won't find the key"):
             plan = self.to(*words)
             self.assertEqual({row["label"]: row.get("label-inexact") for row in plan["keys"]},

@@ -133,6 +133,12 @@ kms_import_pair() {
 	kms_import "$1" SIGN_VERIFY RSAES_OAEP_SHA_1 private.der
 }
 
+# In a sanitizer build, a program that loads our libraries must preload the sanitizer's runtime.
+if [ -n "${LOCALHSM_TEST_SANITIZER-}" ]; then
+	sanitized() { LD_PRELOAD=$LOCALHSM_TEST_SANITIZER ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 command "$@"; }
+	pkcs11-tool() { sanitized pkcs11-tool "$@"; }
+	openssl() { sanitized openssl "$@"; }
+fi
 p11() { pkcs11-tool --module "$MODULE" --login --pin "alice:$P" "$@"; }
 # p11_encrypt ID
 p11_encrypt() { head -c 16 /dev/zero | p11 --encrypt --mechanism AES-ECB --id "$1" --output-file sealed; }

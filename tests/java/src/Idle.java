@@ -9,7 +9,10 @@ class Idle extends Program {
         hsm().login(null, pin("alice:" + PASSWORD));
         SecretKey key = aes("lasting", true);
         byte[] code = mac(hsm(), "AESCMAC", key, DATA);
-        same(0, new ProcessBuilder("replace-hsms").inheritIO().start().waitFor());
+        ProcessBuilder replace = new ProcessBuilder("replace-hsms").inheritIO();
+        // Only the JVM needs the preloaded sanitizer runtime. localhsm's programs link their own.
+        replace.environment().remove("LD_PRELOAD");
+        same(0, replace.start().waitFor());
         same(code, mac(hsm(), "AESCMAC", key, DATA));
     }
 }
