@@ -1,6 +1,6 @@
 /*
- * Implements 'localhsm check', which reports problems in simulated clusters or in a saved inventory
- * of real clusters.
+ * Implements 'localhsm check', which reports problems in clusters. It can check either simulated
+ * clusters or a saved listing (inventory) of real clusters.
  */
 #include "lab/check-output.h"
 

@@ -1,4 +1,7 @@
-/* Implements 'localhsm drill', which tests a script by injecting faults into its requests. */
+/*
+ * Implements 'localhsm drill', which tests how a script handles failures. It runs the script
+ * repeatedly, and injects a different failure each time.
+ */
 #include "lab/drill.h"
 
 #include "commands/localhsm/commands.h"
@@ -147,8 +150,8 @@ static int check(const struct args *args, struct error *err)
 }
 
 /*
- * Copies the user's client configuration into the workspace. If the configuration relies on the CA
- * certificate in the installation directory, that file is copied too.
+ * Copies the user's client configuration to the temporary directory. If the configuration relies on
+ * the CA certificate in the installation directory, that file is copied too.
  */
 static int copy_own_client(struct host *host, const struct scratch *scratch, struct error *err)
 {
@@ -201,15 +204,16 @@ static void end_no_change(const struct trial_change *change UNUSED, bool is_made
 }
 
 /*
- * Creates the simulated account from which every run starts. Strict mode is turned on, and the
- * command history is reset.
+ * Creates the simulated AWS account that serves as the starting point for every test run. The
+ * account has an empty command history.
  */
 static int create_initial_estate(struct command_context *context, const struct scratch *scratch,
     struct fresh_contents *contents, struct error *err)
 {
 	/*
-	 * Installing these no-op hooks keeps the keys from --apply in the same order in every
-	 * drill.
+	 * Key handles are normally random, but are partly derived from the key while
+	 * fault-injection hooks are installed. Install no-op hooks, so that the keys that --apply
+	 * creates are always listed in the same order.
 	 */
 	static const struct trial_port no_faults = {begin_no_change, end_no_change};
 	struct app *app = context->app;
@@ -256,7 +260,8 @@ static enum drill_verdict read_fail_on(const struct args *args)
 }
 
 /*
- * Copies the 'environ' array, because a worker process calls setenv(), which can free the original.
+ * Returns a shallow copy of the 'environ' array. The copy is needed because worker processes call
+ * setenv(), which can free the array.
  */
 static char **copy_environment(void)
 {
@@ -310,7 +315,8 @@ static int run_trials(struct command_context *context, const struct args *args,
 }
 
 /*
- * Builds the shell command that reproduces a trial, including every option that affects the result.
+ * Builds the shell command that the user can run to repeat a single test run (trial). The command
+ * includes every option that affects the result.
  */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {
@@ -386,7 +392,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = create_initial_estate(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
-	/* Isolate the network now, so that any warning is printed once rather than by every run. */
+	/*
+	 * Block network access before the test runs start, so that any warning about it is printed
+	 * only once.
+	 */
 	if (rc == 0)
 		rc = network_guard(NETWORK_DENIED, app_warn, context, err);
 	app->host.ports.context = context;

@@ -1,6 +1,7 @@
 /*
- * Implements 'localhsm parity', which runs the probe script on a temporary cluster and compares the
- * output with a recording from a real cluster.
+ * Implements 'localhsm parity', which compares the simulator with real CloudHSM. It runs a test
+ * script (scripts/probe) on a temporary simulated cluster, and compares the output with that
+ * script's recorded output from a real cluster.
  */
 #include "lab/parity.h"
 
@@ -110,8 +111,8 @@ static int write_script(
 static int prepare(struct command_context *context, struct scratch *scratch, struct error *err)
 {
 	/*
-	 * Remove these variables, because the user's credentials and settings would affect the
-	 * results.
+	 * These environment variables are removed, so that the user's credentials and settings
+	 * can't affect the comparison with a real cluster.
 	 */
 	static const char *const settings[] = {"CLOUDHSM_*", "DESTINATION_CLOUDHSM_*", "AWS_*",
 	    "PROBE_*", "LOCALHSM_TRIAL*", "LOCALHSM_GUESS*", "LOCALHSM_DATABASE", "BASH_ENV",
@@ -154,8 +155,9 @@ static int raise_probe_error(const struct scratch *scratch, int status, struct e
 }
 
 /*
- * Runs the probe script on a temporary cluster. The recording is untrusted, so only validated
- * numbers and keywords from its header are passed to the script.
+ * Runs the test script (scripts/probe) on a temporary cluster. 'header' describes the real cluster
+ * whose output was recorded. The header comes from an untrusted file, so only validated numbers and
+ * keywords are passed to the script.
  */
 static int run_probe(
     struct app *app, const struct scratch *scratch, const struct json *header, struct error *err)
@@ -180,8 +182,8 @@ static int run_probe(
 		continue;
 	(void)sigprocmask(SIG_SETMASK, &app->inheritance.blocked, NULL);
 	/*
-	 * The probe has already handled the signal. Raise it again so that this process cleans up
-	 * and exits too.
+	 * If a signal interrupted the child process, raise the same signal here, so that this
+	 * process also cleans up and exits.
 	 */
 	if (child.exit_request != 0)
 		(void)raise(child.exit_request);

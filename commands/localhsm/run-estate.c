@@ -20,8 +20,8 @@
 #include <string.h>
 
 /*
- * Returns true if all programs agree on the client directory. The programs that create clusters can
- * choose a different directory than the programs that edit the configuration.
+ * Returns true if the commands that create clusters and the commands that edit the client
+ * configuration would use the same configuration directory. They choose it by different rules.
  */
 static bool has_one_client(const struct host *host)
 {
@@ -36,8 +36,8 @@ static bool has_one_client(const struct host *host)
 }
 
 /*
- * The exported paths are absolute, so they stay valid if the command changes its working directory
- * or HOME.
+ * Sets LOCALHSM_HOME and LOCALHSM_CLIENT to absolute paths, so that they stay valid if the child
+ * process changes its working directory or HOME.
  */
 int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 {
@@ -53,9 +53,9 @@ int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 }
 
 /*
- * Adapts the copy of the user's client configuration. Outside strict mode, libraries can fall back
- * to cloudhsm-cli's configuration file. We share that configuration with them explicitly, so that
- * they keep working in strict mode.
+ * Prepares the copy of the user's client configuration for strict mode. By default, a client
+ * library without a configuration file falls back to cloudhsm-cli's file. Strict mode turns off
+ * that fallback, so this function explicitly shares the file with the libraries.
  */
 static int keep_client(struct command_context *context, struct error *err)
 {
@@ -109,8 +109,8 @@ static int apply(struct app *app, const struct fresh_contents *contents, struct 
 }
 
 /*
- * Generates an admin password if the user didn't set one, and exports it so that the command can
- * log in as the admin.
+ * Generates an admin password if the user didn't set one. The password is exported as
+ * LOCALHSM_ADMIN_PASSWORD, so that the child process can log in as the admin.
  */
 static int ensure_admin_password(struct app *app, struct error *err)
 {
@@ -160,7 +160,10 @@ static int choose_home(
     struct host *host, const struct scratch *scratch, bool has_users_client, struct error *err)
 {
 	char path[PATH_MAX];
-	/* 'localhsm drill' relies on this location when it copies the account for each trial. */
+	/*
+	 * Don't change this path. 'localhsm drill' copies the simulated account from here for each
+	 * test run.
+	 */
 	int rc = host_choose(host, workspace_path(scratch, TRIAL_ESTATE, path), err);
 
 	/* Unset these variables, because they refer to resources in the user's own account. */
@@ -192,8 +195,8 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 	if (rc == 0 && contents->n_crypto_users > 0)
 		rc = create_cluster(app, contents, err);
 	/*
-	 * Cancel any pending update of stale client configuration files, which don't exist in a
-	 * temporary account.
+	 * Cancel any pending update of client configuration files that list deleted clusters. A
+	 * temporary account has no such files.
 	 */
 	app->renewal = (struct renewal){.stale = 0};
 	return rc;

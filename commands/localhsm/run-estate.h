@@ -23,19 +23,21 @@ struct scratch;
 struct fresh_contents {
 	const char *snapshot;
 	const char *plan_path;
-	struct lab_plan *plan; /* The resources to create after the snapshot is loaded. */
+	/* The parsed --apply file. Its resources are created after any snapshot has been loaded. */
+	struct lab_plan *plan;
 	/*
-	 * If there are crypto users, a cluster is created for them. Its admin's password is
-	 * LOCALHSM_ADMIN_PASSWORD, which is set to a random password if it is empty.
+	 * If this array isn't empty, a cluster is created with these crypto users. The admin
+	 * password comes from LOCALHSM_ADMIN_PASSWORD. If that variable is empty, it is set to a
+	 * random password.
 	 */
 	const struct lab_user *crypto_users;
 	size_t n_crypto_users;
-	const char *region; /* The Region of the cluster that is created for the crypto users. */
+	const char *region; /* The Region of the new cluster. */
 	const char *mode;   /* The mode of the new cluster. NULL means FIPS. */
 	bool is_strict;
 	/*
-	 * True if the snapshot is of the user's own account, and the user's client configuration
-	 * has already been copied to the temporary directory.
+	 * True if the user's client configuration has already been copied to the temporary
+	 * directory. In that case, 'snapshot' is a copy of the user's own simulated account.
 	 */
 	bool has_users_client;
 };
@@ -46,8 +48,9 @@ struct fresh_contents {
  */
 
 /*
- * Opens the user's own simulated account, and creates it if necessary. Fails with ERR_RUN if the
- * account's database requires network access and 'keeps_network' is false.
+ * Opens the user's own simulated account, and creates it if necessary. 'keeps_network' is false if
+ * the child process will have no network access. In that case, returns ERR_RUN if the account's
+ * database can be reached only over the network.
  */
 MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct error *err);
 /* Creates a simulated account and a client configuration in the temporary directory. */

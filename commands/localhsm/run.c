@@ -112,8 +112,8 @@ struct run {
 	struct up_users users;
 	struct aws_settings aws;
 	/*
-	 * The user's own localhsm directories, which are hidden if the command uses a temporary
-	 * account.
+	 * The user's own localhsm directories. They are hidden from the child process if it uses a
+	 * temporary simulated account.
 	 */
 	struct bytes places;
 	struct scratch scratch;
@@ -139,8 +139,8 @@ static int check(const struct args *args, struct error *err)
 }
 
 /*
- * Warns that --strict uses an empty simulated account, because users may expect it to use their
- * own.
+ * Warns that --strict runs the command in a new, empty simulated account. Users may expect the
+ * command to see their existing clusters.
  */
 static void warn_of_empty_estate(const struct run *run)
 {
@@ -179,8 +179,8 @@ static int prepare_estate(struct run *run, struct error *err)
 }
 
 /*
- * Selects the alternative behavior that --guess names, both for the child command and for the API
- * endpoint in this process.
+ * Applies the --guess option, which names an unconfirmed assumption about AWS. The simulator then
+ * uses the alternative behavior, both in the child process and in this process's API endpoint.
  */
 static int choose_guess(const char *name, struct error *err)
 {
@@ -248,8 +248,8 @@ static int export_credentials(const struct run *run, struct error *err)
 }
 
 /*
- * Chooses how to isolate the network. Warnings are suppressed under 'localhsm drill', which has
- * already printed them once.
+ * Chooses whether to block the child process's network access. If the parent is 'localhsm drill',
+ * warnings about network isolation are suppressed, because the parent has already printed them.
  */
 static enum network_policy choose_network(const struct run *run)
 {
@@ -318,7 +318,7 @@ static int serve_command(struct run *run, struct error *err)
 	struct app *app = run->context->app;
 	const char *others =
 	    args_has(run->args, OPT_NETWORK) ? run_users_endpoint(&environment_variables) : NULL;
-	/* Copy the URL, because redirect_aws() overwrites the environment variable. */
+	/* Copy the user's AWS_ENDPOINT_URL, because redirect_aws() overwrites that variable. */
 	char *ec2_url = others ? strdup(others) : NULL;
 	const struct server_access access = {.ec2_url = ec2_url};
 	struct server_addresses addresses = {.count = 0};

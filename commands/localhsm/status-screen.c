@@ -1,10 +1,13 @@
 /*
  * Formats the output of 'localhsm status' as text. Most tables are built from the JSON output.
  *
- * Scripts parse the first lines and the tables of clusters, appliances, and subnets. Those tables
- * must therefore keep their columns and all of their rows, and no other line may begin with a
- * cluster ID or a subnet ID. On a terminal, the address column is omitted, and problems are printed
- * last so that they remain visible.
+ * Users' scripts parse this text, so keep the following stable:
+ * - The first lines of the output.
+ * - The columns of the cluster, Luna appliance, and subnet tables. Never omit rows from these
+ *   tables, and never begin any other line with a cluster ID or a subnet ID.
+ *
+ * On a terminal, the address column is omitted, and problems are printed last so that they remain
+ * visible.
  */
 #include "commands/localhsm/status-screen.h"
 
@@ -45,8 +48,8 @@ static void put_fact(struct bytes *out, const char *name, const char *text)
 }
 
 /*
- * Appends a word or phrase to the current line. If the output is redirected and the text doesn't
- * fit, starts a new line first.
+ * Appends a word or phrase to the output. If the output isn't a terminal, lines are wrapped at
+ * PIPE_COLUMNS.
  */
 static void put_wrapped(struct bytes *out, const char *text, size_t len, const char *indent)
 {
@@ -78,7 +81,7 @@ static void put_omitted_count(const struct screen *screen, uint64_t shown, uint6
 		    total - shown, screen->view->region);
 }
 
-/* Tables */
+/* The following functions build and print tables. */
 
 static void set_cell(struct bytes *out, struct json *row, const char *name, struct json *value)
 {
@@ -122,7 +125,7 @@ static void put_list(
 	put_omitted_count(screen, most, count);
 }
 
-/* Clusters */
+/* The following functions print the clusters and their HSMs. */
 
 static void put_no_clusters(struct bytes *out, const struct status_view *view)
 {
@@ -297,7 +300,7 @@ static void put_cluster(
 		put_hsms(out, cluster);
 }
 
-/* Inconsistent users and keys */
+/* The following functions report problems, such as users and keys that differ between HSMs. */
 
 static void put_item(struct bytes *out, const struct status_item *item)
 {
@@ -374,7 +377,7 @@ static void put_summary(const struct screen *screen, size_t critical, size_t war
 	bytes_append_text(out, "." SCREEN_PLAIN);
 }
 
-/* Prints all problems and a summary, which come last when the output is a terminal. */
+/* Prints all problems, followed by a summary. On a terminal, this section ends the output. */
 static void put_all_problems(const struct screen *screen)
 {
 	const struct status *status = &screen->view->status;
@@ -399,7 +402,7 @@ static void put_all_problems(const struct screen *screen)
 		put_summary(screen, counts[SEVERITY_CRITICAL], counts[SEVERITY_WARNING]);
 }
 
-/* KMS, the clock, and settings */
+/* The following functions print the KMS resources, the simulated clock, and the settings. */
 
 static void put_kms(const struct screen *screen)
 {
