@@ -12,7 +12,7 @@ struct error;
 /* Represents one line of an AWS CLI profile. */
 struct aws_profile_line {
 	const char *profile;
-	/* Both are NULL for the section header that starts the profile. */
+	/* The setting's name and value. Both are NULL for the profile's section header. */
 	const char *name, *value;
 	/* True if the line is in the config file, and false if it is in the credentials file. */
 	bool is_in_config;

@@ -36,7 +36,10 @@ struct check_row {
 	const char *rule, *cluster_id, *subject, *reason;
 	const struct check_finding *finding;
 	size_t line; /* The line number of an unused entry in the ignore file, or 0. */
-	/* True if an unused entry is safe to remove because its rule was fully checked. */
+	/*
+	 * True if this unused entry can safely be removed from the ignore file. That is the case if
+	 * the entry's rule was fully checked.
+	 */
 	bool is_stale;
 };
 enum check_list {

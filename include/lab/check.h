@@ -65,7 +65,8 @@ struct check_omission {
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if no single cluster is affected. */
 	const char *reason;                   /* Why the rule was skipped, in complete sentences. */
 	/*
-	 * True if this type of input never has the data. False if the data should have been there.
+	 * True if the rule needs data that this type of input never contains. False if the data was
+	 * expected but is missing.
 	 */
 	bool is_limit;
 };
@@ -86,7 +87,7 @@ struct checked_cluster {
  */
 struct check_report {
 	struct pool pool;
-	/* Set this to omit the message and advice from findings about keys, which saves time. */
+	/* If true, findings about keys have no message or advice, which makes the check faster. */
 	bool is_brief;
 	bool is_from_lists;
 	int64_t now; /* When the check ran, or 0 if the caller used only check_apply(). */
@@ -150,8 +151,9 @@ void check_note_unreadable_config(struct check_report *report, const struct erro
  */
 
 /*
- * Stores repair advice and commands with each inconsistent user and key of a simulated cluster.
- * Call this inside the transaction in which the cluster was read.
+ * Determines how to repair each inconsistent user and key of a simulated cluster, and stores the
+ * advice and commands in 'inventory'. Call this inside the transaction in which the cluster was
+ * read.
  */
 MUST_CHECK int check_find_repairs(struct inventory *inventory, struct error *err);
 /* Applies every rule to one cluster, and adds the cluster and the results to the report. */

@@ -15,7 +15,7 @@ struct pool;
 
 struct cover {
 	const char *real;       /* The user's directory, with symbolic links resolved. */
-	const char *substitute; /* The replacement directory, relative to the sandbox. */
+	const char *substitute; /* The directory to mount over 'real', relative to the sandbox. */
 };
 struct covers {
 	struct cover *items;
@@ -23,9 +23,9 @@ struct covers {
 };
 
 /*
- * Lists the directories to hide: each simulated account in 'places', and each client's
- * configuration and log directories. Skips a directory if it doesn't exist, or if it contains the
- * current directory or a path in 'needed'.
+ * Finds the user's directories that the sandbox must hide. These are the simulated accounts listed
+ * in 'places', and each client's configuration and log directories. A directory is skipped if it
+ * doesn't exist, or if it contains the current directory or a path in 'needed'.
  */
 void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
     size_t n_needed, struct covers *covers);
@@ -36,8 +36,8 @@ void covers_find(struct pool *pool, const struct bytes *places, const char *cons
  */
 MUST_CHECK bool covers_unshare(void);
 /*
- * Mounts each replacement directory, creating it if necessary. Call covers_unshare() first. On
- * failure, returns false and sets errno.
+ * Mounts a sandbox directory over each directory in 'covers'. The sandbox directories are created
+ * if necessary. Call covers_unshare() first. On failure, returns false and sets errno.
  */
 MUST_CHECK bool covers_mount(const struct covers *covers, const char *sandbox);
 

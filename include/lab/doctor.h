@@ -1,6 +1,6 @@
 /*
- * Diagnoses a host's client setup by using it in the same way as the CloudHSM programs and
- * libraries. The diagnosis never changes the setup.
+ * Diagnoses problems with a host's CloudHSM client setup. The checks use the setup in the same way
+ * as the CloudHSM programs and libraries do, and never change it.
  */
 #ifndef LOCALHSM_LAB_DOCTOR_H
 #define LOCALHSM_LAB_DOCTOR_H

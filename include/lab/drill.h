@@ -26,25 +26,28 @@ struct error;
 struct json_writer;
 struct ports;
 
-/* The possible results of a fault-injection trial, ordered from best to worst. */
+/* The possible results of one fault-injection test of a command, ordered from best to worst. */
 enum drill_verdict {
-	DRILL_SAME,      /* The command succeeded, and the final state matches the baseline. */
-	DRILL_RECOVERED, /* The command failed, but a rerun produced the correct state. */
-	DRILL_STUCK,     /* The command failed again when it was rerun, or it timed out. */
-	DRILL_SILENT,    /* The command reported success, but the final state is wrong. */
-	DRILL_LOST,      /* The command destroyed a key that the baseline run keeps. */
+	DRILL_SAME, /* The command succeeded, with the same outcome as a run without faults. */
+	/* The command failed, but running it again produced the correct final state. */
+	DRILL_RECOVERED,
+	DRILL_STUCK,  /* The command failed again when it was rerun, or it timed out. */
+	DRILL_SILENT, /* The command reported success, but the final state is wrong. */
+	DRILL_LOST,   /* The command destroyed a key that a fault-free run keeps. */
 	DRILL_VERDICTS
 };
 const char *drill_verdict_name(enum drill_verdict verdict);
 
 enum drill_difference_kind {
-	DIFF_LOST,         /* The key material no longer exists in any cluster or in KMS. */
-	DIFF_LOCKED_OUT,   /* The command lost a password that is needed to log in. */
-	DIFF_MISSING,      /* The resource exists only after the baseline run. */
-	DIFF_DUPLICATED,   /* There are more copies of the resource than in the baseline. */
-	DIFF_LEFT_OVER,    /* The resource exists after the trial, but not in the baseline. */
-	DIFF_INCONSISTENT, /* The resource differs between HSMs, unlike in the baseline. */
-	DIFF_CHANGED,      /* The resource has different properties than in the baseline. */
+	DIFF_LOST,       /* The key material no longer exists in any cluster or in KMS. */
+	DIFF_LOCKED_OUT, /* The command lost a user's password, so that user can't log in. */
+	DIFF_MISSING,    /* The resource is missing, although it exists after a fault-free run. */
+	/* The test run left more copies of the resource than a fault-free run does. */
+	DIFF_DUPLICATED,
+	DIFF_LEFT_OVER, /* The resource exists, although it doesn't exist after a fault-free run. */
+	/* The resource differs between HSMs, although a fault-free run leaves it consistent. */
+	DIFF_INCONSISTENT,
+	DIFF_CHANGED, /* The resource has different properties than after a fault-free run. */
 	DIFF_KINDS
 };
 /* Returns the name that JSON output uses for this type of difference, such as "left-over". */
@@ -61,14 +64,14 @@ enum drill_resource {
 };
 
 /*
- * Classifies a difference as damage if unfinished work can't explain it. A resource was either
- * duplicated, or was deleted or made unusable.
+ * The type of damage that a command caused. Duplicating a resource, deleting it, or making it
+ * unusable counts as damage. Leaving work unfinished does not.
  */
 enum drill_damage { DAMAGE_NONE, DAMAGE_DUPLICATE, DAMAGE_LOSS };
 
 /*
- * Describes one difference between a trial's final state and the baseline. The strings can contain
- * user-supplied labels and names, so escape them before printing.
+ * One difference between the final state of a fault-injection test and that of a fault-free run.
+ * The strings can contain user-supplied labels and names, so escape them before printing.
  */
 struct drill_difference {
 	enum drill_difference_kind kind;
@@ -78,8 +81,8 @@ struct drill_difference {
 	enum drill_resource resource;
 	enum drill_damage damage;
 	/*
-	 * For a leftover resource, 'holders' is the number of HSMs that store it, and 'hsms' is the
-	 * number of HSMs in the cluster. Both are 0 for other differences.
+	 * If the command left an extra resource behind, 'holders' is the number of HSMs that store
+	 * the resource, and 'hsms' is the number of HSMs in the cluster. Otherwise, both are 0.
 	 */
 	unsigned holders, hsms;
 };
@@ -91,12 +94,12 @@ struct drill_differences {
 #define DRILL_WRAP "key-wrap" /* The request type for exporting a key. */
 #define DRILL_DELETE "key-delete"
 
-/* Describes one request that the command sent during the baseline run. */
+/* One request that the tested command sent when it ran without injected faults. */
 struct drill_change {
 	const char *kind; /* The request type, such as "user-create" or "CreateHsm". */
 	/*
-	 * The request's number among all requests of its type, starting at 1. Rejected requests are
-	 * counted too.
+	 * The request's position among all requests of its type, including rejected ones. The first
+	 * request is number 1.
 	 */
 	unsigned ordinal;
 	bool is_call; /* True if the request is an AWS API call rather than a request to an HSM. */
@@ -108,8 +111,8 @@ struct drill_change {
 	const char *command;
 	bool is_read;
 	/*
-	 * 'index_in_kind' is the zero-based position among the listed requests of the same type,
-	 * and 'n_of_kind' is the number of those requests.
+	 * The request's zero-based index among the recorded requests of its type, and the total
+	 * number of those requests.
 	 */
 	size_t index_in_kind, n_of_kind;
 };
@@ -119,19 +122,22 @@ struct drill_run {
 	int status;     /* The exit status, as a shell would report it. */
 	bool timed_out; /* True if the run exceeded the time limit or the output size limit. */
 	/*
-	 * The last part of the combined standard output and standard error. Much more is kept with
-	 * --only.
+	 * The last part of the command's combined standard output and standard error. More output
+	 * is kept if the user selects tests with --only.
 	 */
 	const char *output;
-	/* True if the simulated clock was advanced because the command appeared to be waiting. */
+	/*
+	 * True if the simulated clock was advanced because the command seemed to be waiting for
+	 * AWS.
+	 */
 	bool advanced_clock;
 };
 
 enum drill_variant {
 	VARIANT_NONE,
 	/*
-	 * Reruns the failed command immediately, before background operations finish. If the rerun
-	 * fails too, a third run follows after those operations have finished.
+	 * Reruns the failed command immediately, without waiting for background AWS operations. If
+	 * the command fails again, it is run a third time after those operations have finished.
 	 */
 	VARIANT_AT_ONCE,
 	/* Runs the command once without faults, and then injects the fault into a second run. */
@@ -141,50 +147,67 @@ enum drill_variant {
 
 struct drill_trial {
 	/*
-	 * The name that selects this trial with --only, such as "user-create:2:refuses",
+	 * The name that selects this test case with --only, such as "user-create:2:refuses",
 	 * "guess:ADMIN_KEY_LIST", or "login:1:throttled+rerun".
 	 */
 	const char *name;
 	/*
-	 * The targeted request and the fault to inject. If the trial injects no fault, these fields
-	 * are NULL and TRIAL_NO_FAULT.
+	 * The request that this test case targets, and the fault to inject into it. If no fault is
+	 * injected, 'change' is NULL and 'fault' is TRIAL_NO_FAULT.
 	 */
 	const struct drill_change *change;
 	enum trial_fault fault;
 	/*
-	 * The assumption about AWS (an enum guess_id) that this trial treats as wrong, or -1 for
-	 * none.
+	 * A test case can check what happens if one of localhsm's assumptions about AWS is wrong.
+	 * This is the ID of that assumption (an enum guess_id), or -1 if there is none.
 	 */
 	int guess;
-	/* Selects the conditions under which an earlier trial is repeated, if any. */
+	/* If this test case repeats an earlier one, the variant says how the conditions differ. */
 	enum drill_variant variant;
-	/* The result of the trial that is being repeated, or DRILL_SAME if that trial didn't run.
+	/*
+	 * If this test case repeats an earlier one, this is the earlier result. It is DRILL_SAME if
+	 * the earlier test case didn't run.
 	 */
 	enum drill_verdict original_severity;
 
 	enum drill_verdict verdict;
-	bool was_injected; /* False if the command never sent the targeted request. */
-	/* True if the command made another change after the fault, in the same run. */
+	/*
+	 * False if the fault wasn't injected, because the command never sent the targeted request.
+	 */
+	bool was_injected;
+	/* True if the command went on to send another write request after the injected fault. */
 	bool continued_after_fault;
-	bool deleted_key; /* True if the command tried to delete a key in any run of this trial. */
-	/* True if background operations changed the state between the first and second runs. */
+	/* True if the command tried to delete a key at any point in this test case. */
+	bool deleted_key;
+	/*
+	 * True if background AWS operations changed any resource between the command's first run
+	 * and its rerun.
+	 */
 	bool had_pending_work;
-	/* The command line that received the fault, or NULL if the trial injects no fault. */
+	/* The command line into which the fault was injected, or NULL if there was no fault. */
 	const char *command;
 	struct drill_run runs[DRILL_RUNS_MAX];
-	size_t n_runs; /* The number of runs, which is 0 until the trial has been executed. */
+	/* Number of times that the command was run. It is 0 until the test case is executed. */
+	size_t n_runs;
 	struct drill_differences differences;
-	/* The number of key wrap requests, excluding the request that received the fault. */
+	/*
+	 * The number of key wrap requests that the command sent, not counting one into which the
+	 * fault was injected.
+	 */
 	size_t n_wraps;
-	struct guess_set guesses; /* The assumptions about AWS that the trial's runs relied on. */
+	/* The unconfirmed assumptions about AWS that this test case relied on. */
+	struct guess_set guesses;
 };
-/* Returns true if the trial repeats an earlier trial's fault under different conditions. */
+/*
+ * Returns true if this test case injects the same fault as an earlier one, but under different
+ * conditions.
+ */
 bool drill_is_repetition(const struct drill_trial *trial);
 bool drill_has_damage(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
- * Returns the result to compare with --fail-on. A DRILL_STUCK result is raised to DRILL_SILENT if
- * the trial caused damage or timed out.
+ * Returns the test result that is compared with the --fail-on threshold. If the command caused
+ * damage or timed out, DRILL_STUCK is upgraded to the more severe DRILL_SILENT.
  */
 enum drill_verdict drill_severity(const struct drill_trial *trial);
 
@@ -199,39 +222,56 @@ struct drill {
 	const char *const *argv; /* The tested command and its arguments. */
 	size_t argc;
 	/*
-	 * The write requests and read requests of the baseline run, in the order in which they were
-	 * sent.
+	 * The write requests and the read requests that the command sent when it ran without
+	 * injected faults. Both arrays are in chronological order.
 	 */
 	struct drill_change *changes, *reads;
 	size_t n_changes, n_reads;
 	/*
-	 * The trials are ordered as follows: faults in write requests, faults in read requests,
-	 * changed assumptions about AWS, and repeated trials.
+	 * The test cases, in this order:
+	 * 1. Tests that inject a fault into a write request.
+	 * 2. Tests that inject a fault into a read request.
+	 * 3. Tests that change one of localhsm's assumptions about AWS.
+	 * 4. Repetitions of earlier tests.
 	 */
 	struct drill_trial *trials;
 	size_t n_trials;
 	/*
-	 * The numbers of write and read requests that weren't tested, because only a sample is
-	 * tested by default.
+	 * The numbers of write requests and read requests that weren't tested. By default, faults
+	 * are injected into only a sample of the requests.
 	 */
 	size_t n_skipped, n_skipped_reads;
-	bool has_stopped; /* True if --fail-fast stopped the drill early. */
-	/* Patterns for the names that change from run to run, such as "signer-<varies>". */
+	bool has_stopped; /* True if --fail-fast stopped the tests early. */
+	/*
+	 * Patterns for the resource names that differ each time the command runs, such as
+	 * "signer-<varies>".
+	 */
 	const char **varying;
 	size_t n_varying;
-	/* The users whose passwords couldn't be found even in the baseline run's files and output.
+	/*
+	 * The users whose passwords don't appear in the command's files or output, even after a
+	 * fault-free run. The command is assumed to store these passwords somewhere else.
 	 */
 	struct drill_names untraced_users;
-	/* The clusters in which no admin can log in, even after the baseline run. */
+	/*
+	 * The clusters in which the command leaves no admin able to log in, even if no fault is
+	 * injected.
+	 */
 	struct drill_names locked_clusters;
 	unsigned limit_seconds;         /* The time limit for each run of the command. */
-	unsigned baseline_milliseconds; /* The duration of the first baseline run. */
-	/* True if each run had a mount namespace, in which private copies hid the user's files. */
+	unsigned baseline_milliseconds; /* The duration of the first fault-free run. */
+	/*
+	 * True if the command ran in a mount namespace, with copies mounted over the user's files
+	 * to protect them.
+	 */
 	bool has_mounts;
 	bool has_landlock; /* True if Landlock protected the user's files. */
-	/* Explains an error that the drill's sandbox caused in a baseline run. It may be NULL. */
+	/*
+	 * If the sandbox made one of the command's operations fail during a fault-free run, this
+	 * string explains the failure. Otherwise, it is NULL.
+	 */
 	const char *obstacle;
-	bool has_input; /* True if the command read from the drill's standard input. */
+	bool has_input; /* True if the tested command read from standard input. */
 };
 void drill_done(struct drill *drill);
 
@@ -240,8 +280,8 @@ struct drill_request {
 	size_t argc;
 	const char *program; /* The path of the localhsm executable. */
 	/*
-	 * The drill's temporary directory. Its "estate" subdirectory must contain the initial
-	 * simulated account, and that account's database must be closed.
+	 * The temporary directory for the tests. Its "estate" subdirectory must contain the
+	 * simulated AWS account that every test starts from. The account's database must be closed.
 	 */
 	const char *workspace;
 	/*
@@ -252,54 +292,68 @@ struct drill_request {
 	const struct ports *ports;
 	unsigned jobs;
 	bool tries_all;
-	/* If true, no new trials start after a trial's result reaches 'fail_on'. */
+	/* If true, stop starting new tests as soon as one has a result of 'fail_on' or worse. */
 	bool fails_fast;
 	enum drill_verdict fail_on;
-	/* The command's environment variables, which are searched for passwords. */
+	/*
+	 * The tested command's environment variables. They are searched for the passwords that the
+	 * command uses.
+	 */
 	char *const *environment;
-	/* A comma-separated list of the trials to run, or NULL to run the default trials. */
+	/* A comma-separated list of the test cases to run, or NULL to run the default set. */
 	const char *only;
 	/*
-	 * The time limit for each run. If it is 0, the limit is derived from the duration of the
-	 * baseline run.
+	 * The time limit for each run of the command. If it is 0, the limit is based on how long
+	 * the command takes without injected faults.
 	 */
 	unsigned limit_seconds;
-	uint64_t copy_megabytes; /* The maximum size of the working directory. */
+	uint64_t copy_megabytes; /* The size limit for copying the command's working directory. */
 };
 /*
- * Copies the user's client directory, without its logs, into the workspace. If 'is_own' is true,
- * the directory belongs to localhsm and is copied whole. Otherwise, only its "etc" subdirectory is
- * copied. Fails with ERR_RUN.
+ * Copies the user's CloudHSM client directory into 'workspace', omitting the logs. Set 'is_own' if
+ * the directory belongs to localhsm. If it doesn't, only the "etc" subdirectory is copied. Fails
+ * with ERR_RUN.
  */
 MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *workspace,
     const struct ports *ports, struct error *err);
 /*
- * Runs the baseline and all trials. This function forks, so the process must be single-threaded.
- * Call drill_done() afterward, even if this function fails.
+ * Runs the command without faults to get a baseline, and then runs all the fault-injection tests.
+ * This function forks, so the process must be single-threaded. Call drill_done() afterward, even if
+ * this function fails.
  *
- * Fails with ERR_RUN if the command can't be tested, and may then append details for the user to
- * 'explanation'. Fails with ERR_INTERRUPTED if a signal stops the drill.
+ * Fails with ERR_RUN if the command can't be tested. In that case, details for the user may be
+ * appended to 'explanation'. Fails with ERR_INTERRUPTED if a signal stops the tests.
  */
 MUST_CHECK int drill_run(const struct drill_request *request, struct drill *drill,
     struct bytes *explanation, struct error *err);
 
 /*
- * Contains the results of a drill and the options for printing them. To reproduce a trial, the
- * report prints 'before_only', "--only TRIAL", and 'after_only' as one command line.
+ * The results of the fault-injection tests, and the options for printing them. The report shows how
+ * to rerun a single test. It builds that command line from 'before_only', "--only NAME", and
+ * 'after_only'.
  */
 struct drill_view {
 	const struct drill *drill;
-	/* For example, "localhsm drill --apply estate.json", quoted for a shell. */
+	/*
+	 * The shell-quoted part of the command line that precedes --only. For example: "localhsm
+	 * drill --apply estate.json".
+	 */
 	const char *before_only;
-	const char *after_only; /* For example, "-- sh rotate.sh". */
-	/* True if the report includes each run's output, as it does with --only. */
+	/* The part that follows the --only option, such as "-- sh rotate.sh". */
+	const char *after_only;
+	/*
+	 * True if the report includes the tested command's output. The --only option turns this on.
+	 */
 	bool shows_output;
-	/* The result at which the drill fails. DRILL_VERDICTS means that it never fails. */
+	/*
+	 * The overall test fails if any test case has this result or a worse one. DRILL_VERDICTS
+	 * means that it never fails.
+	 */
 	enum drill_verdict fail_on;
 };
 /*
- * Returns true if every trial's result is better than 'fail_on', and every selected request was
- * actually tested.
+ * Returns true if no test case has a result of 'fail_on' or worse, and every selected request was
+ * tested.
  */
 bool drill_passes(const struct drill_view *view);
 /*
@@ -312,7 +366,7 @@ void drill_write_json(struct json_writer *out, const struct drill_view *view);
  * come last so that they stay visible. Marks 'out' as failed if memory runs out.
  */
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out);
-/* Writes the report as JUnit XML, with one test case for each trial. */
+/* Writes the report as JUnit XML, with one <testcase> element for each fault-injection test. */
 void drill_write_junit(const struct drill_view *view, struct bytes *out);
 
 #endif

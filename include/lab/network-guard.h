@@ -7,12 +7,13 @@
 struct error;
 
 enum network_policy {
-	NETWORK_KEPT,     /* The user specified --network, so the network stays available. */
-	NETWORK_OPTIONAL, /* Block the network, and mention --network in messages. */
+	NETWORK_KEPT, /* The user specified --network, so the network stays available. */
+	/* Block network access. Error messages suggest --network as a way to allow it. */
+	NETWORK_OPTIONAL,
 	NETWORK_DENIED,
 	/*
-	 * Block the network without warnings, because only our own programs run or the user was
-	 * already warned.
+	 * Block network access, and never print a warning. Use this if only localhsm's own programs
+	 * will run, or if the user has already been warned.
 	 */
 	NETWORK_QUIET,
 };
@@ -21,8 +22,8 @@ typedef void network_warn_fn(void *context, const char *text);
 
 /*
  * Moves the process into a network namespace that has only a loopback interface. The process must
- * be single-threaded. If the network stays available, warns about what the command can reach. Fails
- * with ERR_RUN if the namespace was only partly set up.
+ * be single-threaded. If the policy or the system prevents this, the function warns about what the
+ * command can still reach. Fails with ERR_RUN if the namespace was only partly set up.
  */
 MUST_CHECK int network_guard(
     enum network_policy policy, network_warn_fn *warn, void *context, struct error *err);

@@ -21,8 +21,8 @@ struct json;
 struct json_writer;
 
 /*
- * Holds a parsed recording. Its header and steps have been validated against the schemas in
- * recording.c.
+ * A parsed recording, which contains the results of running scripts/probe against one cluster. The
+ * header and steps have been validated against the schemas in recording.c.
  */
 struct recording {
 	struct json *header;
@@ -42,11 +42,12 @@ MUST_CHECK int recording_read(const char *path, struct recording *recording, str
 void recording_done(struct recording *recording);
 
 /*
- * Compares two recordings, and builds a JSON report with the fields that commands/localhsm/parity.c
- * declares. The caller must free '*report', even if this function fails.
+ * Compares the probe results from a simulated cluster with those from a real cluster, and builds a
+ * JSON report. The report's fields are declared in commands/localhsm/parity.c. The caller must free
+ * '*report', even if this function fails.
  *
- * Fails with ERR_LAB if no step can be compared, with ERR_INTERNAL if the command history in
- * 'journal' doesn't match the local recording, or with ERR_MEMORY.
+ * Fails with ERR_LAB if the recordings have no comparable steps. Fails with ERR_INTERNAL if the
+ * command history in 'journal' doesn't match 'local'. Can also fail with ERR_MEMORY.
  */
 MUST_CHECK int parity_compare(const struct recording *local, const struct journal_report *journal,
     const struct recording *recorded, struct json **report, struct error *err);

@@ -2,8 +2,9 @@
  * Updates a host's client configuration files when new clusters replace clusters that no longer
  * exist. Call renewal_begin() before you create the clusters, and renewal_finish() afterward.
  *
- * A configuration is stale if all of its clusters are gone and localhsm generated their CA files. A
- * CA file that the user supplied is never stale, and neither is a configuration that refers to it.
+ * A configuration is called stale if none of its clusters exist anymore and localhsm generated
+ * their CA files. A configuration that refers to a user-supplied CA file is never stale, and
+ * neither is that file.
  */
 #ifndef LOCALHSM_LAB_RENEWAL_H
 #define LOCALHSM_LAB_RENEWAL_H
@@ -17,34 +18,36 @@ struct lab;
 
 struct renewal {
 	/*
-	 * True if only this simulated account uses the host's configuration, so that any unknown
-	 * cluster in the configuration must be gone.
+	 * True if the host's client configuration is used with only this simulated account. A
+	 * configured cluster that isn't in the account can then be assumed to no longer exist.
 	 */
 	bool is_own_host;
 	/*
-	 * True if a snapshot was just loaded, so that a configured ID might now identify a
-	 * different cluster.
+	 * True if a snapshot of the account was just loaded. A cluster ID in the client
+	 * configuration might then refer to a different cluster than before.
 	 */
 	bool is_loaded;
 	/*
-	 * A bit mask of the libraries and older tools whose configuration is stale, set by
-	 * renewal_begin().
+	 * A bit mask of the client libraries and older tools that are configured only for clusters
+	 * that no longer exist. Set by renewal_begin().
 	 */
 	unsigned stale;
 };
 
 /*
- * Removes all clusters from lab->config, in memory only, if that configuration is stale. If
- * lab->config then has no clusters, finds the other stale configurations and renames a stale
- * customerCA.crt. lab->estate may be NULL. Fails with ERR_CONFIG_WRITE if the file can't be
- * renamed.
+ * Prepares to replace stale client configurations, which list only clusters that no longer exist.
+ *
+ * If lab->config is stale, its clusters are removed in memory. If lab->config is then empty, the
+ * function finds the host's other stale configurations, and renames customerCA.crt if that file is
+ * stale too. lab->estate may be NULL. Fails with ERR_CONFIG_WRITE if the file can't be renamed.
  */
 MUST_CHECK int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err);
 
 /*
- * Points each stale configuration at the clusters that are now saved in the cloudhsm-cli
- * configuration. Call this while lab->config still holds the configuration lock. If an update
- * fails, continues with the next configuration and returns the last error.
+ * Updates the outdated client configurations that renewal_begin() found, so that they list the same
+ * clusters as the saved cloudhsm-cli configuration. Call this while lab->config still holds the
+ * configuration lock. If an update fails, the remaining configurations are still updated, and the
+ * last error is returned.
  */
 MUST_CHECK int renewal_finish(
     const struct lab *lab, const struct renewal *renewal, struct error *err);

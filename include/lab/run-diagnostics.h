@@ -12,9 +12,11 @@ struct run_variables;
 struct scratch;
 
 /*
- * Creates the diagnostics file, and stores its path in an environment variable. Call this before
- * run_hide_user_directories(), which saves the environment for subprocesses that clear theirs.
- * Fails with ERR_RUN or ERR_MEMORY.
+ * Creates the file to which the CloudHSM libraries write their errors and warnings, and stores its
+ * path in an environment variable. Fails with ERR_RUN or ERR_MEMORY.
+ *
+ * Call this before run_hide_user_directories(). That function saves the environment variables, so
+ * that they remain available to a subprocess that clears its environment.
  */
 MUST_CHECK int run_collect_diagnostics(
     const struct run_variables *variables, const struct scratch *scratch, struct error *err);

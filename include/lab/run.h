@@ -68,9 +68,10 @@ MUST_CHECK int run_redirect_aws(const struct run_variables *variables,
     const struct scratch *scratch, const struct run_redirection *request, struct error *err);
 
 /*
- * Keeps child processes from using the user's own localhsm directories, which 'places' lists. If
- * mounts are allowed, the directories are also hidden. Pass NULL for 'places' if the command uses
- * the user's own account, in which case any enclosing sandbox remains in effect.
+ * Prevents child processes from using the user's own localhsm directories, which are listed in
+ * 'places'. If the system allows mounts, the directories are also hidden. If the command is meant
+ * to use the user's own simulated account, pass NULL for 'places'. Any enclosing sandbox then
+ * remains in effect.
  *
  * Call this after network_guard(), while the process is single-threaded. Fails with ERR_RUN or
  * ERR_MEMORY.

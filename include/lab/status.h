@@ -31,10 +31,12 @@ struct json_writer;
 struct status_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1], zone[32], address[16];
 	enum hsm_state state;
-	int64_t partition; /* The ID of the HSM's stored contents, or 0 if it has none yet. */
+	/* The database ID of the HSM's storage, or 0 if it has no storage yet. */
+	int64_t partition;
 	bool has_fault[FAULT_KINDS];
 	/*
-	 * Each fault's delay in milliseconds, or the number of requests that it will still affect.
+	 * The parameter of each injected fault. Depending on the fault's type, it is a delay in
+	 * milliseconds or the number of requests that will still be affected.
 	 */
 	uint32_t fault_amount[FAULT_KINDS];
 	/* False while the HSM is being created, in which case the counts are 0. */
@@ -42,8 +44,8 @@ struct status_hsm {
 	/* These counts exclude the built-in appliance user and session keys. */
 	uint64_t users, keys;
 	/*
-	 * The numbers of users and keys that only other active HSMs have. Both are 0 unless this
-	 * HSM is active.
+	 * The numbers of users and keys that are missing from this HSM but exist on another active
+	 * HSM. Both are 0 if this HSM isn't active.
 	 */
 	uint64_t missing_users, missing_keys;
 };
@@ -60,7 +62,8 @@ enum status_health {
 	HEALTH_IMPAIRED,     /* An HSM has an injected fault. */
 	HEALTH_INCONSISTENT, /* Users, keys, or policies differ between HSMs. */
 	HEALTH_ONE_HSM,      /* The client needs two HSMs to use keys, but only one responds. */
-	HEALTH_LOCKED_OUT,   /* The cluster has some other critical finding. */
+	/* 'localhsm check' reports some other critical problem, such as a lockout. */
+	HEALTH_LOCKED_OUT,
 };
 const char *status_health_name(enum status_health health); /* Returns a name such as "no-hsm". */
 /*
@@ -106,8 +109,8 @@ struct status_item {
 	const char *kind;             /* The user's role, or a key type such as "aes". */
 	const char *key_class;        /* A class such as "secret-key". Empty for a user. */
 	/*
-	 * 'is_locked' is true if the user is locked on any HSM. The other flags are true if the
-	 * user has a signing key or MFA, respectively, on all HSMs.
+	 * 'is_locked' is true if the user is locked on any HSM. 'is_registered' is true if the user
+	 * has a signing key on all HSMs. 'has_mfa' is true if the user has MFA on all HSMs.
 	 */
 	bool is_locked, is_registered, has_mfa;
 	/* Masks of the active HSMs that do and don't have this item. */
@@ -151,23 +154,31 @@ struct status_token {
 	char username[USERNAME_MAX + 1];
 	enum quorum_service service;
 	uint64_t key_reference; /* The key that the token applies to, or 0 for an admin service. */
-	int64_t expires; /* The expiration time. A Client SDK 3 token remains usable after it. */
+	/* The expiration time. Client SDK 3 tokens remain usable after they expire. */
+	int64_t expires;
 	bool is_sdk3;
 	/*
-	 * The number of approvals for a Client SDK 3 token. Other tokens store approvals in a file.
+	 * The number of approvals. Set only for Client SDK 3 tokens, because other tokens keep
+	 * their approvals in a file.
 	 */
 	unsigned approvals;
 };
 
-/* A successful or rejected change from an HSM's audit log, or an API call that isn't read-only. */
+/*
+ * An event is either a change from an HSM's audit log or an AWS API call that isn't read-only.
+ * Rejected changes are included.
+ */
 struct status_event {
 	int64_t at;
 	char source[RESOURCE_ID_MAX + 1]; /* The cluster ID, or the Region for an API call. */
 	char what[64];                    /* An action such as "user created" or "CreateHsm". */
 	char subject[64]; /* The affected username, key reference, or resource ID. */
-	/* The user who acted, and the affected key's current label. */
+	/* The user who performed the action, and the current label of the affected key. */
 	char actor[64], label[KEY_LABEL_SIZE];
-	/* The numbers of HSMs that logged the change, and that existed but didn't log it. */
+	/*
+	 * 'hsms' is the number of HSMs that logged the change. 'missed' is the number of HSMs that
+	 * existed at the time but didn't log it.
+	 */
 	unsigned hsms, missed;
 	char failure[96]; /* The error, or "" if the action succeeded. */
 };
@@ -256,7 +267,7 @@ void status_done(struct status *status);
 /* The status of one Region, as shown by 'localhsm status'. */
 struct status_view {
 	const char *location, *region;
-	struct status status; /* Its lists of users and keys are limited to 'region'. */
+	struct status status; /* The lists of users and keys cover only 'region'. */
 	struct subnet_view *subnets;
 	size_t n_subnets;
 };
@@ -269,8 +280,8 @@ struct region_summary {
 struct region_summary status_sum_up(const struct status *status, const char *region);
 
 /*
- * The schema of the JSON output. status_write_json() writes these fields into an open object,
- * except for those that describe a shared account.
+ * The schema of the JSON output. status_write_json() writes these fields into an open object. It
+ * doesn't write the fields that describe how the simulated account is shared with other hosts.
  */
 extern const struct reply_node status_reply;
 void status_write_json(struct json_writer *out, const struct status_view *view);
