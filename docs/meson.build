@@ -10,6 +10,7 @@ foreach file : [
   'SECURITY.md',
   'include/base/errors.def',
   'include/pkcs11/cloudhsm_pkcs11_vendor_defs.h',
+  'tests/README.md',
   'tests/aws/terraform-backup.tf',
   'tests/aws/terraform-caller.tf',
   'tests/aws/terraform-network.tf',
