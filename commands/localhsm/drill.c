@@ -52,15 +52,16 @@ enum option {
 
 /* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
 static const struct option_choice verdicts[] = {
-    {"recovered", "The drill passes only if the command always succeeds on the first attempt"},
-    {"stuck",
-	"The drill fails if the command produces a wrong result, hangs, or fails again when rerun"},
+    {"recovered",
+	"The drill passes only if the command succeeds in every test case without being rerun"},
+    {"stuck", "The drill fails if the command produces a wrong result, hangs, or doesn't recover "
+	      "when it is rerun"},
     {"silent", "The drill fails if the command produces a wrong result, causes damage, or hangs"},
     {"lost", "The drill fails only if key material is lost"},
     {"never", "The drill reports problems, but doesn't fail because of them"},
 };
 static_assert(ARRAY_LENGTH(verdicts) == DRILL_VERDICTS - DRILL_RECOVERED + 1,
-    "Each --fail-on choice must have a matching value in enum drill_verdict");
+    "The number of --fail-on choices doesn't match the number of result types");
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
 
@@ -78,7 +79,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.help =
-	    "Start each run with the resources that are described in the specified JSON file. By "
+	    "A JSON file that describes the resources that must exist at the start of each run. By "
 	    "default, the drill creates these resources in an empty simulated AWS account. If you "
 	    "also specify --snapshot, the drill adds them to a temporary copy of the snapshot"},
     [OPT_JOBS] = {.name = "jobs",
@@ -102,20 +103,21 @@ static const struct option_spec options[] = {
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
 	.default_text = "silent",
-	.help = "Choose which test results make the drill fail with exit status 1. More severe "
-		"results also make the drill fail"},
+	.help = "The severity threshold for test results. The drill exits with status 1 if any "
+		"result is at or above this threshold"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
 	.help = "Stop as soon as one test case fails"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
-	.default_text =
-	    "10 minutes for runs without faults; calculated automatically for other runs",
+	.default_text = "automatic",
 	.help = "The time limit for each run of the command, such as 90s or 10m. A number without "
-		"a unit means seconds. For runs with a fault, the default limit is 10 times the "
-		"command's normal running time, plus 10 seconds. If the command sleeps, its "
-		"longest sleep (up to about a minute) doesn't count toward the default limit"},
+		"a unit means seconds. The default limit is 10 minutes for the initial runs, which "
+		"have no injected faults. When the drill injects a fault, the default limit is 10 "
+		"times the command's normal running time, plus 10 seconds. If the command sleeps, "
+		"the drill adds the duration of the longest sleep to the default limit. At most "
+		"about one minute is added"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -128,9 +130,9 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Test a single API call, and fail only if key material is lost",
+    {"Test one API call, and make the drill fail only if key material is lost",
 	"drill --fail-on lost -- localhsm kms create-key"},
-    {"Reproduce one test case, and show the command's output",
+    {"Reproduce one test case (a throttled CreateKey call), and show the output",
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
 };
 
@@ -426,49 +428,51 @@ static void write_details(struct bytes *text)
 	    "fault makes one HSM unreachable. The 'refuses' fault makes one HSM reject the change. "
 	    "The 'lost-write' fault makes one HSM report success without storing the change. The "
 	    "'lost-answer' fault applies the change, but drops the response. The 'throttled' fault "
-	    "throttles the request. The 'killed' fault kills the command right after the change "
-	    "takes effect. AWS API calls that change a resource are tested with three faults: "
-	    "'lost-answer', 'throttled', and 'killed'. Read-only requests are tested with two "
-	    "faults: 'unreachable' and 'throttled'. Logging in, listing keys, and wrapping keys "
-	    "all count as read-only requests.",
+	    "rejects the request with a rate limit error. The 'killed' fault kills the command "
+	    "right after the change takes effect. AWS API calls that change a resource are tested "
+	    "with three faults: 'lost-answer', 'throttled', and 'killed'. Read-only requests are "
+	    "tested with two faults: 'unreachable' and 'throttled'. Logging in, listing keys, and "
+	    "wrapping keys all count as read-only requests.",
 
-	    "localhsm makes assumptions about undocumented AWS behavior. The drill adds a test "
-	    "case for each of these assumptions that affects your command. This test case, named "
-	    "'guess:NAME', shows what happens if the assumption is wrong. The report has a "
-	    "separate section for the problems that these test cases find.",
+	    "localhsm makes assumptions about undocumented AWS behavior. If one of these "
+	    "assumptions affects your command, the drill adds a test case in which AWS behaves "
+	    "differently than assumed. The test case is named 'guess:NAME', where NAME identifies "
+	    "the assumption. The report has a separate section for the problems that these test "
+	    "cases find.",
 
 	    "If the command survives a fault without causing damage, the drill runs several "
-	    "variations of that test case (trial). A suffix in the trial's name identifies each "
-	    "variation. An uppercase suffix is the name of an assumption that localhsm makes about "
-	    "AWS. That variation tests how the command handles the fault if the assumption is "
-	    "wrong. In the '+at-once' variation, the drill reruns the failed command immediately, "
-	    "while background operations are still in progress. In the '+rerun' variation, the "
-	    "drill runs the command twice, and injects a fault into a read request during the "
-	    "second run.",
+	    "variations of that test case (trial). Each variation adds a suffix to the name of the "
+	    "test case. Some variations inject the same fault, but reverse one of localhsm's "
+	    "assumptions about AWS. Their suffix is the name of the assumption, in uppercase. In "
+	    "the '+at-once' variation, the drill reruns the failed command immediately, while "
+	    "background operations are still in progress. In the '+rerun' variation, the drill "
+	    "runs the command twice, and injects a fault into a read request during the second "
+	    "run.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
-	    "hours so that background operations, such as key synchronization, can finish. The "
-	    "drill advances the clock again before checking the final state, so every run lasts "
-	    "twelve simulated hours. If the command makes no changes for an unusually long time, "
-	    "the drill assumes that it is waiting for key synchronization, and advances the clock "
-	    "by six minutes. New HSMs and clusters are ready immediately unless you run 'localhsm "
-	    "set lag realistic' before the drill.",
+	    "hours so that background operations, such as key synchronization, can finish. Before "
+	    "the drill checks the final state, it advances the clock to twelve hours after the "
+	    "start of the run. A command that makes no changes for an unusually long time might be "
+	    "waiting for key synchronization. In that case, the drill advances the clock by six "
+	    "minutes. New HSMs and clusters are ready immediately unless you run 'localhsm set lag "
+	    "realistic' before the drill.",
 
 	    "The drill reports a key as lost if a fault causes the command to destroy the last "
-	    "copy of the key. Some commands export keys and then delete them. If a fault causes "
-	    "such a command to export fewer keys than usual, the drill reports a lost key. The "
+	    "copy of the key. Some commands export keys and then delete them. A fault might cause "
+	    "the command to delete a key without exporting it. To detect this kind of loss, the "
+	    "drill checks whether the command exported fewer keys than it does without faults. The "
 	    "drill also notes which files the command normally writes in the working directory. If "
 	    "one of those files is missing or empty after the command reports success, the test "
 	    "case fails.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
-	    "drill searches for the password in the command's private copies of your directories, "
-	    "its temporary files, and the last lines of its output. The drill also considers a "
-	    "password safe if you passed it to the command in an argument or an environment "
-	    "variable. Some commands store an admin's password elsewhere, such as in a secrets "
-	    "manager. The drill can't find such a password, and says so in the report. The drill "
-	    "then uses the result of the command's last login attempt to decide whether that admin "
-	    "is locked out.",
+	    "drill searches for the password in temporary files, and in the directories that it "
+	    "copied for the run. It also searches the last lines of the command's output. The "
+	    "drill also considers a password safe if you passed it to the command in an argument "
+	    "or an environment variable. Some commands store an admin's password elsewhere, such "
+	    "as in a secrets manager. If the drill can't find an admin's password, it adds a note "
+	    "to the report. The drill then uses the result of the command's last login attempt to "
+	    "decide whether that admin is locked out.",
 
 	    "Each test case (trial) has a private copy of your simulated AWS account and client "
 	    "configuration. It also has copies of the working directory, your home directory, and "
@@ -480,18 +484,18 @@ static void write_details(struct bytes *text)
 
 	    "By default, mount namespaces aren't allowed on Ubuntu 24.04 or inside Docker "
 	    "containers. In those environments, the command runs in a copy of the working "
-	    "directory, and the drill rewrites paths in its arguments and environment to point to "
-	    "the copies. Without mount namespaces, the drill copies only part of your home "
-	    "directory and your script's directory. From each of these directories, it copies "
-	    "about 500 small files at most, starting with the top-level files. The command can "
-	    "read the files that weren't copied, but writing to them causes an error. The drill "
-	    "uses Landlock, a Linux security feature, to prevent the command from writing to your "
-	    "original files or connecting to your own 'localhsm serve' process. If Landlock is not "
-	    "available, the drill checks your files after each run, and stops if one has changed. "
-	    "The drill checks every file in the working directory, and up to 20,000 files in each "
-	    "of the other copied directories. Landlock can't block changes to file permissions. "
-	    "After every run, the drill therefore checks the permissions of up to 2,000 files in "
-	    "each protected directory.",
+	    "directory. The drill rewrites paths in the command's arguments and environment "
+	    "variables so that they point to the copied directories. Without mount namespaces, the "
+	    "drill copies only part of your home directory and your script's directory. From each "
+	    "of these directories, the drill copies up to about 500 small files, starting with the "
+	    "top-level files. The command can read the files that weren't copied, but writing to "
+	    "them causes an error. The drill uses Landlock, a Linux security feature, to prevent "
+	    "the command from writing to your original files or connecting to your own 'localhsm "
+	    "serve' process. If Landlock is not available, the drill checks your files after each "
+	    "run, and stops if one has changed. The drill checks every file in the working "
+	    "directory, and up to 20,000 files in each of the other copied directories. Landlock "
+	    "can't block changes to file permissions. To detect permission changes, the drill "
+	    "checks up to 2,000 files in each of the original directories after every run.",
 
 	    "The drill doesn't inject faults into signing operations on an HSM. It also doesn't "
 	    "inject faults into CloudHSM Classic (Luna) appliances, or into localhsm's own "
@@ -529,17 +533,16 @@ const struct command command_drill = {
 	"By default, localhsm accepts a few requests that AWS rejects. The drill turns on strict "
 	"mode, so these requests fail as they do on AWS.\n\n"
 	"Each trial has one of five results. The result 'same' means that the command succeeded, "
-	"and the final state is the same as after a run without faults. The result 'recovered' "
-	"means that the command failed, but a rerun produced the correct state. The result 'stuck' "
-	"means that the command timed out, or that it failed and a rerun also failed. The result "
+	"and the final state matches that of a run without faults. The result 'recovered' means "
+	"that the command failed, but a rerun produced the correct state. The result 'stuck' means "
+	"that the command timed out, or that it failed and a rerun also failed. The result "
 	"'silent' means a silent failure: the command reported success, but the final state is "
 	"wrong. A missing or empty output file also counts as a silent failure. The result 'lost' "
 	"means that the command destroyed the last copy of a key.\n\n"
-	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. A 'stuck' "
-	"result also makes the drill fail if the command timed out or caused damage. Examples of "
-	"damage are a duplicate key, a deleted user, and a lost password. The exit status is also "
-	"1 if the command fails before any fault is injected, or if the drill can't inject its "
-	"faults.",
+	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. The drill "
+	"also fails if the command times out or causes damage in any test case. Examples of damage "
+	"are a duplicate key, a deleted user, and a lost password. The exit status is also 1 if "
+	"the command fails before any fault is injected, or if the drill can't inject its faults.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -135,8 +135,8 @@ static void put_no_clusters(struct bytes *out, const struct status_view *view)
 		bytes_append_text(out, "no clusters");
 	else
 		bytes_append_format(out,
-		    "no clusters in %s, but other Regions have %zu cluster%s (try 'localhsm status "
-		    "--region %s')",
+		    "There are no clusters in %s, but other Regions have %zu cluster%s (try "
+		    "'localhsm status --region %s')",
 		    view->region, status->n_clusters, status->n_clusters == 1 ? "" : "s",
 		    status->clusters[0].region);
 }
@@ -286,7 +286,7 @@ static void put_cluster(
 {
 	put_headline(out, cluster);
 	if (cluster->is_twin)
-		bytes_append_text(out, "\n  This is a local replica (twin) of a real cluster, and "
+		bytes_append_text(out, "\n  This cluster is a local replica of a real cluster, and "
 				       "has only dummy keys");
 	if (*cluster->source_backup_id)
 		bytes_append_format(out, "\n  This clone of %s was restored from %s",
@@ -305,17 +305,23 @@ static void put_cluster(
 static void put_item(struct bytes *out, const struct status_item *item)
 {
 	const struct status_cluster *cluster = item->cluster;
-	const char *verb = " is missing on";
+	const char *verb = item->differs ? ", and is missing on" : " is missing on";
+	struct bytes label = BYTES_INIT;
 
-	bytes_append_format(out, "\n%s %s", item->is_key ? "Key" : "User", item->name);
-	if (item->is_key) {
-		bytes_append_text(out, " \"");
-		visible_append_line(out, item->label);
-		bytes_append_char(out, '"');
-	}
-	if (item->differs)
-		bytes_append_format(out, " differs between the HSMs in %s%s", cluster->cluster_id,
-		    item->missing_on != 0 ? ", and" : "");
+	if (item->is_key)
+		visible_append_line(&label, item->label);
+	if (item->is_key && item->differs)
+		bytes_append_format(out, "\nKey %s \"%s\" differs between the HSMs in %s",
+		    item->name, bytes_text(&label), cluster->cluster_id);
+	else if (item->differs)
+		bytes_append_format(out, "\nUser %s differs between the HSMs in %s", item->name,
+		    cluster->cluster_id);
+	else if (item->is_key)
+		bytes_append_format(out, "\nKey %s \"%s\"", item->name, bytes_text(&label));
+	else
+		bytes_append_format(out, "\nUser %s", item->name);
+	out->failed = out->failed || bytes_failed(&label);
+	bytes_done(&label);
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
 		if (((item->missing_on >> i) & 1U) == 0)
 			continue;
@@ -334,7 +340,11 @@ static void put_inconsistent(const struct screen *screen)
 
 	if (page->total == 0)
 		return;
-	bytes_append_format(screen->out, "\n\nInconsistent users and keys: %" PRIu64, page->total);
+	if (page->total == 1)
+		bytes_append_text(screen->out, "\n\nOne user or key is inconsistent across HSMs:");
+	else
+		bytes_append_format(screen->out,
+		    "\n\n%" PRIu64 " users or keys are inconsistent across HSMs:", page->total);
 	for (size_t i = 0; i < page->count; i++)
 		put_item(screen->out, &page->items[i]);
 	put_omitted_count(screen, page->count, page->total);
@@ -429,15 +439,19 @@ static void put_offset(struct bytes *out, int64_t offset)
 		char letter;
 	} units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
 	int64_t left = ((offset < 0 ? -offset : offset) + USEC_PER_SEC - 1) / USEC_PER_SEC;
+	struct bytes span = BYTES_INIT;
 
-	bytes_append_text(out, ", ");
 	for (size_t i = 0; i < ARRAY_LENGTH(units); left %= units[i++].seconds) {
 		if (left >= units[i].seconds)
 			bytes_append_format(
-			    out, "%" PRId64 "%c", left / units[i].seconds, units[i].letter);
+			    &span, "%" PRId64 "%c", left / units[i].seconds, units[i].letter);
 	}
-	bytes_append_text(
-	    out, offset < 0 ? " behind this machine's clock" : " ahead of this machine's clock");
+	bytes_append_format(out,
+	    offset < 0 ? "\n  The simulated clock is %s behind this machine's clock."
+		       : "\n  The simulated clock is %s ahead of this machine's clock.",
+	    bytes_text(&span));
+	out->failed = out->failed || bytes_failed(&span);
+	bytes_done(&span);
 }
 
 static void put_region_and_settings(struct bytes *out, const struct status_view *view)

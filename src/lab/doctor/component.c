@@ -229,8 +229,8 @@ void doctor_check_components(struct doctor *doctor)
 		if (!cli_reads_it)
 			check_file(doctor, &cli, NULL);
 		skip_all(doctor, cli_reads_it,
-		    "This component uses the configuration file that is specified in the "
-		    "environment variable " CONFIG_VARIABLE);
+		    "The " CONFIG_VARIABLE
+		    " environment variable overrides this component's configuration file");
 	} else {
 		cli_works = check_file(doctor, &cli, NULL);
 		for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++) {

@@ -143,9 +143,9 @@ static void report_lost(
 	else
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "%s. If you have a copy or a snapshot of your simulated AWS account, restore "
-		    "it. Otherwise, run the repair command to create a new account. That command "
-		    "preserves the old account's directory by renaming it with the suffix "
-		    "'.broken'",
+		    "it. Otherwise, run the repair command to create a new account. The repair "
+		    "command keeps the damaged files, and adds the suffix '.broken' to the name of "
+		    "their directory",
 		    error_fact(error).text);
 	if (needs_snapshot) {
 		doctor_localhsm(doctor, "snapshot", "load", "--replace");
@@ -225,8 +225,8 @@ static bool report_removed_files(struct doctor *doctor)
 		return false;
 	doctor_report(doctor, "estate", DOCTOR_WARNING,
 	    "The database file estate.db-shm or estate.db-wal was deleted while process %ld had it "
-	    "open. Restart that process. Otherwise, the process could corrupt the database if it "
-	    "is running an old version of localhsm",
+	    "open. Restart that process, because old versions of localhsm can corrupt the database "
+	    "in this situation",
 	    process);
 	bytes_append_format(doctor_command(doctor), "kill %ld", process);
 	return true;

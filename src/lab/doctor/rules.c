@@ -178,9 +178,10 @@ void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry
 	if (!report_findings(doctor, entry, target, found, "users"))
 		doctor_report(doctor, "users",
 		    found->clusters->users > 0 ? DOCTOR_OK : DOCTOR_SKIPPED,
-		    found->clusters->users > 0 ? "Cluster %s is activated and has no locked users"
-					       : "The users in cluster %s weren't checked because "
-						 "the cluster isn't available",
+		    found->clusters->users > 0
+			? "Cluster %s has been activated, and has no locked users"
+			: "The users in cluster %s weren't checked because "
+			  "the cluster isn't available",
 		    id);
 	report_findings(doctor, entry, target, found, "keys");
 	report_findings(doctor, entry, target, found, "cluster");

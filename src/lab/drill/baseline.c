@@ -231,8 +231,8 @@ static int check_baselines_match(
 	return error_raisef(err, ERR_RUN,
 	    "Two runs without faults produced different results (differences found: %zu). The "
 	    "drill can't tell which result is correct. Change the command so that it creates the "
-	    "same resources in every run. The resources can have different labels and names in "
-	    "each run",
+	    "same resources in every run. The drill doesn't require the labels and names of those "
+	    "resources to match",
 	    differences.count);
 }
 

@@ -78,17 +78,16 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 		return 0;
 	if (trial->n_wraps < setup->n_wraps)
 		detail = pool_format(setup->pool,
-		    "is lost. The command deleted the key without exporting it. The command "
-		    "exported only %zu %s in this run, compared with %zu in a run without faults",
-		    COUNTED(trial->n_wraps, "key"), setup->n_wraps);
+		    "is lost. The command deleted a key that it hadn't exported. It exported only "
+		    "%zu key%s in this run, but it exports %zu when no fault is injected",
+		    trial->n_wraps, plural(trial->n_wraps, "", "s"), setup->n_wraps);
 	else if (setup->n_saved > 0)
 		rc = count_saved(setup, number, &n_saved, err);
 	if (rc == 0 && !detail && n_saved < setup->n_saved)
 		detail = pool_format(setup->pool,
-		    "is lost. The command didn't keep an exported copy of the key. The command "
-		    "saved only %zu exported %s in this run, compared with %zu in a run without "
-		    "faults",
-		    COUNTED(n_saved, "key"), setup->n_saved);
+		    "is lost. After the run, the command's files didn't contain an exported copy "
+		    "of the key. The drill found only %zu exported key%s, but expected %zu",
+		    n_saved, plural(n_saved, "", "s"), setup->n_saved);
 	if (!detail)
 		return rc;
 	*POOL_ADD(setup->pool, found->items, found->count) = (struct drill_difference){

@@ -80,9 +80,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 				   : pool_format(setup->pool,
 					 "The drill blocked a write to %s. This system doesn't "
 					 "allow mount namespaces, so the drill write-protects the "
-					 "directory %s. As a side effect, the command can't create "
-					 "files in that directory's parent directories. Create the "
-					 "file in $TMPDIR or in the working directory instead.",
+					 "directory %s. This protection also prevents the command "
+					 "from creating files in any parent of that directory. "
+					 "Create the file in $TMPDIR or in the working directory "
+					 "instead.",
 					 shown,
 					 obstacles_quote(
 					     setup->pool, isolation->landlock.guarded[i]));
@@ -164,9 +165,9 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
 		    "temporary file systems over your home directory and the directory %s. Files "
-		    "can't be renamed or hard-linked from one mount to another. Renaming a "
-		    "directory can also fail if it is outside the working directory. Use 'mv', or "
-		    "create the file in its destination directory.",
+		    "can't be renamed or hard-linked from one mount to another. The command might "
+		    "also be unable to rename directories that are outside the working directory. "
+		    "Use 'mv', or create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))

@@ -132,7 +132,8 @@ static bool check_admins(struct password_check *c, const struct drill_login *log
 		where = pool_format(c->setup->pool, " on %zu of %zu HSMs", n_hsms - open, n_hsms);
 	report(c, logins->cluster,
 	    pool_format(c->setup->pool,
-		"is inaccessible%s. No admin can log in with a password that the command saved",
+		"is inaccessible%s. The drill couldn't find a working admin password in the "
+		"command's files or output",
 		where),
 	    found);
 	return false;
@@ -148,8 +149,8 @@ static void check_new_passwords(struct password_check *c, const struct drill_log
 		    !has_name(&c->setup->passwords.untraced_users, logins[i].subject) &&
 		    !is_saved(c, &logins[i]))
 			report(c, logins[i].subject,
-			    "has a new password. The command set this user's password, but didn't "
-			    "save it",
+			    "has a new password. The command changed this user's password, but "
+			    "didn't save the new password in a file or print it",
 			    found);
 	}
 }

@@ -257,10 +257,10 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 	 */
 	if (sigtimedwait(&denial, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,
-		    "The command tried to use a simulated AWS account or client configuration "
-		    "other than the temporary copy that the drill provides. The drill blocked the "
-		    "attempt, but the command ignored the error. The drill stopped, because the "
-		    "test results would be incomplete. Don't override LOCALHSM_HOME or "
-		    "LOCALHSM_CLIENT in the command");
+		    "The drill gives the command temporary copies of your simulated AWS account "
+		    "and client configuration. The command tried to use a different account or "
+		    "configuration. The drill blocked the attempt, but the command ignored the "
+		    "error. The drill stopped, because it can't test the part of the command that "
+		    "was blocked. Don't override LOCALHSM_HOME or LOCALHSM_CLIENT in the command");
 	return rc;
 }

@@ -85,9 +85,8 @@ static int check_header(struct recording_reader *reader, const struct json *head
 		    reader, "The file doesn't start with the header that the probe script writes");
 	if (json_number(format) != FORMAT)
 		return error_raisef(reader->err, ERR_LAB,
-		    "File %s has format version %g, but this version of localhsm reads only format "
-		    "version %d. Use the localhsm release that included your copy of the probe "
-		    "script",
+		    "File %s uses format %g, but this release of localhsm can read only format %d. "
+		    "Use the localhsm release that included your copy of the probe script",
 		    reader->path, json_number(format), FORMAT);
 	if (date && fnmatch("[0-9][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]", date, 0) != 0)
 		return raise_invalid_field(reader, &(struct json_fault){JSON_FAULT_VALUE, "date"});
@@ -125,8 +124,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    INVALID_RECORDING("The record that starts on this line isn't valid JSON "
-				      "(syntax error in the record at %s)"),
+		    INVALID_RECORDING("The record that starts on this line isn't valid JSON. "
+				      "Within the record, the syntax error is at %s"),
 		    reader->path, reader->line, reason);
 	if (!recording->header) {
 		recording->header = record;

@@ -34,11 +34,12 @@ const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
     [SKIP_UNKNOWN] = {"unknown to this version", "The following steps ran on the real cluster, but "
 						 "aren't in this version of the probe script"},
     [SKIP_CHANGED] = {"changed since the recording",
-	"These steps ran different commands on the real cluster, because the probe script has "
-	"changed since then"},
+	"These steps can't be compared, because the real cluster was tested with a different "
+	"version of their commands"},
     [SKIP_TIMED_OUT] = {"timed out", "These steps timed out on at least one cluster"},
     [SKIP_DIVERGED] = {"needs a step with another outcome",
-	"These steps depend on an earlier step that succeeded on only one of the clusters"},
+	"These steps can't be compared, because they depend on a step that succeeded on only one "
+	"cluster"},
     [SKIP_BLOCKED] = {"blocked",
 	"The probe script skipped these steps on one cluster, because a prerequisite step failed"},
     [SKIP_BLOCKED_BOTH] = {"blocked on both sides", "The probe script skipped these steps on both "

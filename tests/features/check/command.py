@@ -177,7 +177,7 @@ class CommandTest(lab.LabTest):
     def test_a_bad_entry_is_refused_with_its_line(self):
         for entry, words in ((b"one-admn * why", "Did you mean 'one-admin'"), (b"xyzzy * why", "man localhsm-check"),
                              (b"one-admin:bad * why", "Unknown severity 'bad'"),
-                             (b"one-admin", "has no resource"), (b"one-admin * ", "has no reason"),
+                             (b"one-admin", "missing a resource name"), (b"one-admin * ", "missing your reason"),
                              (b"one-admin 'a b why", "missing its closing quote"),
                              (b"one-admin 'a b'why", "Add a space"), (b"one-admin \xe4 why", "not valid UTF-8")):
             with self.subTest(entry=entry):

@@ -752,7 +752,7 @@ class Rules(Case):
         self.assertEqual(check(self.estate)["counts"]["warning"], 0)
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))
-        self.repair(self.finds("no-quorum", "advice", says="bypass the quorum for user management"))
+        self.repair(self.finds("no-quorum", "advice", says="could lower the number of approvals"))
 
     def test_no_mtls_quorum(self):
         self.on("three")

@@ -135,7 +135,7 @@ class ParityTest(LabTest):
                 (header + first + first, "line 3: The file contains two results"),
                 (self.text * 2, "more than one run of the probe"), (header + many, "more than 4000 commands"),
                 (header + " " * 2 ** 24, "too large"), (header + '{"step":"a"}', "missing the required field 'words'"),
-                (self.text.replace('"format":1', '"format":2'), "has format version 2"),
+                (self.text.replace('"format":1', '"format":2'), "uses format 2"),
                 (self.text.replace('"simulated":true,', ""), "missing the required field 'simulated'"),
                 (self.text.replace('"hsms":2', '"hsms":29'), "'hsms' has an invalid value"),
                 (self.text.replace('"mode":"FIPS"', '"mode":"$(touch ran)"'), "'mode' has an invalid value"),

@@ -143,7 +143,7 @@ class StatusTest(LabTest):
     def test_the_headline_counts_every_cluster_that_it_lists(self):
         self.estate.lab_command("up", "--name", "second", "--admin-password", PASSWORD)
         self.fault(self.hsms[0], "refuses")
-        self.assertIn("1 of 2 clusters needs attention. One other cluster has less serious problems.", self.page())
+        self.assertIn("1 of 2 clusters needs attention. One other cluster also has problems,", self.page())
 
     def rows(self, section):
         """The texts of the cells of a table of the page."""
@@ -174,8 +174,8 @@ class StatusTest(LabTest):
         events = [row[2:] for row in self.rows("events") if row[1] == self.cluster]
         self.assertEqual(events[:4], [
             ["admin", "user created", "dave", "ok"],
-            *[["admin", "user created", "carol", "applied to only 1 of 2 HSMs"]] * 2,
-            ["alice", "key generated", f"charlie {key}", "applied to only 1 of 2 HSMs"]])
+            *[["admin", "user created", "carol", "only 1 of 2 HSMs applied the change"]] * 2,
+            ["alice", "key generated", f"charlie {key}", "only 1 of 2 HSMs applied the change"]])
         self.assertEqual([(what, subject.split()[0], result) for _, what, subject, result in events[4:6]],
                          [("key generated", "alpha", "ok"), ("key generated", "echo", "ok")])
 
@@ -211,7 +211,7 @@ class StatusTest(LabTest):
         self.estate = self.lab.estate("listed")
         self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD)
         self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.*: This cluster is a local replica')
-        self.assertIn("This is a local replica (twin)", self.screen("--region", "eu-west-1"))
+        self.assertIn("This cluster is a local replica", self.screen("--region", "eu-west-1"))
 
     def test_a_locked_user_is_named(self):
         self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 11)

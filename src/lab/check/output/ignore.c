@@ -16,6 +16,8 @@
 
 #define FILE_MAX ((size_t)16 << 20)
 #define BLANKS " \t"
+#define ENTRY_FORMAT                                                                               \
+	"Use the format RULE RESOURCE REASON, where RESOURCE can be * to match all resources"
 
 /* Parses the entry's severity limit. If 'name' is NULL, the entry ignores every severity. */
 static int read_severity(const char *name, struct check_ignore *entry, struct error *err)
@@ -83,12 +85,13 @@ static int read_subject(char *at, struct check_ignore *entry, struct error *err)
 	entry->reason = *end == '\0' ? end : end + 1 + strspn(end + 1, BLANKS "#");
 	*end = '\0';
 	entry->subject = read_cluster(subject + is_quoted, entry);
-	if (*entry->subject == '\0' || *entry->reason == '\0')
+	if (*entry->subject == '\0')
 		return error_raisef(err, ERR_LAB,
-		    "%s. Use the format RULE RESOURCE REASON, where RESOURCE can be * to match all "
-		    "resources",
-		    *entry->subject == '\0' ? "The entry has no resource"
-					    : "The entry has no reason");
+		    "This line of the ignore file is missing a resource name. " ENTRY_FORMAT);
+	if (*entry->reason == '\0')
+		return error_raisef(err, ERR_LAB,
+		    "This line of the ignore file is missing your reason for ignoring the "
+		    "finding. " ENTRY_FORMAT);
 	number =
 	    strtoull(entry->subject, &end, strncasecmp(entry->subject, "0x", 2) == 0 ? 16 : 10);
 	if (isdigit((unsigned char)*entry->subject) && *end == '\0')

@@ -216,8 +216,8 @@ void check_write_page(
     struct bytes *out, const struct check_result *result, struct page_medium medium)
 {
 	static const char *const headings[] = {NULL, "Ignored findings",
-	    "Rules that weren't checked because data is missing",
-	    "Rules that weren't checked because localhsm can't access the required data",
+	    "Rules that were skipped because data is missing",
+	    "Rules that were skipped because localhsm can't access the required data",
 	    "Unused entries in the ignore file"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];

@@ -132,9 +132,9 @@ static bool has_quota(struct checker *checker)
 	if (fits && quotas->used_in_region + planned + added < quotas->per_region)
 		return true;
 	if (added > 0) {
-		advise(checker,
-		    " Another finding for this cluster already includes a 'create-hsm' command. "
-		    "Run that command only once, because your quota doesn't allow two more HSMs.");
+		advise(checker, " Another finding for this cluster already includes a 'create-hsm' "
+				"command. Add only one HSM for both findings, because a second new "
+				"HSM would exceed your quota.");
 		return false;
 	}
 	if (cluster->n_hsms >= quotas->per_cluster)
@@ -144,9 +144,9 @@ static bool has_quota(struct checker *checker)
 		    (size_t)quotas->per_cluster, plural(quotas->per_cluster, "", "s"));
 	else if (fits)
 		advise(checker,
-		    " No repair command is shown, because another HSM would exceed this Region's "
-		    "quota of %zu HSM%s. The HSMs that this report recommends for other clusters "
-		    "would use up the remaining quota.",
+		    " No repair command is shown, because adding another HSM would exceed this "
+		    "Region's quota of %zu HSM%s. This report already recommends adding HSMs to "
+		    "other clusters, which would use up the remaining quota.",
 		    (size_t)quotas->per_region, plural(quotas->per_region, "", "s"));
 	else if (cluster->is_from_lists)
 		advise(checker,
@@ -562,8 +562,8 @@ void repair_by_replacement(struct checker *checker)
 		    impact.effects.count - NAMES_MAX,
 		    plural(impact.effects.count - NAMES_MAX, "", "s"));
 	advise_names(checker,
-	    "The following users or keys were already deleted from the working HSMs, and will be "
-	    "gone permanently after you delete the affected HSMs:",
+	    "An earlier deletion of some users or keys didn't reach the affected HSMs. Deleting "
+	    "those HSMs will permanently remove the last copies of the following users or keys:",
 	    &impact.leftovers);
 	if (count_losses(&impact) + impact.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");

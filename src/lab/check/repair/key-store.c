@@ -106,7 +106,8 @@ void repair_kms_login(struct checker *checker, bool connects)
 	    "keys in the key store are unavailable during the repair.");
 	if (checker->cluster->is_from_lists)
 		advise(checker, " If a step fails because the key store is still disconnecting, "
-				"collect the inventory and run the check again.");
+				"wait until it is disconnected. Then collect a new inventory, and "
+				"run 'localhsm check' again to get the remaining steps.");
 	if (repair_run_as_admin(checker, QUORUM_USER))
 		write_steps(checker, user, connects);
 }

@@ -90,10 +90,10 @@ static void finish_deletion(
 	if (is_only_copy &&
 	    (needs_session || cluster->client_has_other_clusters || !cluster->client.is_known)) {
 		advise(checker,
-		    " Only one HSM still has the key. By default, a client can delete a key only "
-		    "if at least two HSMs have it. To remove that requirement, run 'configure-cli "
-		    "--disable-key-availability-check' on a client that has no other clusters "
-		    "configured. Then log in as user %s to delete the key.",
+		    " Only one HSM still has the key. By default, the client refuses to use or "
+		    "delete a key that exists on only one HSM. To turn off this check, run "
+		    "'configure-cli --disable-key-availability-check' on a client that has no "
+		    "other clusters configured. Then log in as user %s to delete the key.",
 		    key->owner);
 		return;
 	}
@@ -239,8 +239,8 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 	if (!repair_run_as_owner(checker, key, true))
 		return;
 	if (attributes & (ENDS_FALSE | ENDS_TRUE))
-		advise(checker, " This repair can't be undone, because it restricts exporting or "
-				"modifying the key on all HSMs.");
+		advise(checker, " This repair can't be undone. It permanently restricts how the "
+				"key can be exported or modified on all HSMs.");
 	set_shares(checker, key, model_hsm, has_quorum);
 	set_shares(checker, key, model_hsm, !has_quorum);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {

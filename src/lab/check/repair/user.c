@@ -158,8 +158,8 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 		    check_key_spread(checker->cluster, key)->is_deleted
 			? " An earlier attempt to delete the user's key didn't reach all HSMs. "
 			  "Delete the remaining copies of the key first. " NEXT_CHECK
-			: " If you need the user's keys, create the user again. If you don't need "
-			  "the keys, log in as the user and delete them.");
+			: " If you need the user's keys, create the user again. Otherwise, delete "
+			  "the keys while you are logged in as that user.");
 		return;
 	}
 	advise(checker, " Delete the user again.");

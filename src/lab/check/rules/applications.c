@@ -117,8 +117,9 @@ void rule_duplicates(struct checker *checker)
 			    "Any user who searches by that attribute might find the wrong key.",
 			    duplicates[i].count, key_attribute_name(attribute));
 		advise(checker,
-		    "Decide which of these keys your applications need. Then give each of the "
-		    "other keys a unique '%s' value. Only a key's owner can make that change.",
+		    "Decide which key your applications should find. Then change the '%s' "
+		    "attribute of each remaining key to a unique value. Only a key's owner can "
+		    "make that change.",
 		    key_attribute_name(attribute));
 	}
 	checker_note_unknown_keys(checker, unknown);

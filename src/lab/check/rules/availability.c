@@ -27,11 +27,11 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	advise(checker, "Clear the injected fault.");
 	if (locked) {
 		advise(checker,
-		    " No repair command is shown, because clearing the fault would lock out a "
-		    "user. The account of user %s is locked on the following HSMs: %s. The lock "
-		    "has no effect while those HSMs are unreachable, but it will block the user's "
-		    "logins after you clear the fault. Run 'localhsm fault clear' when an admin is "
-		    "available to unlock the account. " NEXT_CHECK,
+		    " No repair command is shown, because a user would be locked out as soon as "
+		    "the HSMs became reachable again. The account of user %s is locked on the "
+		    "following HSMs: %s. The lock has no effect while those HSMs are unreachable, "
+		    "but it will block the user's logins after you clear the fault. Run 'localhsm "
+		    "fault clear' when an admin is available to unlock the account. " NEXT_CHECK,
 		    locked->name, checker_hsm_names(checker, locked->locked_on));
 		return;
 	}

@@ -101,9 +101,10 @@ void rule_inconsistent_policy(struct checker *checker)
 	if (anchors_differ) {
 		finding_begin(checker, "trust-anchors");
 		say(checker, "The HSMs have different mutual TLS trust anchors.");
-		advise(checker, "Run 'cluster mtls list-trust-anchors' to find the inconsistent "
-				"trust anchor. Then, as an admin, register or deregister it again "
-				"while all HSMs are reachable.");
+		advise(checker,
+		    "Run 'cluster mtls list-trust-anchors' to find the inconsistent trust anchor. "
+		    "Make sure that all HSMs are reachable, and log in as an admin. Then register "
+		    "the trust anchor again if you need it, or deregister it if you don't.");
 	}
 	if (cluster->mtls_level == MTLS_INCONSISTENT) {
 		finding_begin(checker, "mtls-enforcement");
@@ -176,16 +177,18 @@ static void examine_key_access(
 	if (check_count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "To use this key, the owner must log in to at least two HSMs that have the "
-		    "key. The login might fail, because those HSMs might have different passwords "
-		    "for user %s.",
+		    "The password for user %s might differ between the HSMs that have this key. "
+		    "The user can use the key only if at least two of those HSMs accept the same "
+		    "password.",
 		    key->owner);
 		repair_user(checker, owner);
 		return;
 	}
-	say(checker, usable_on != 0 ? "Only one reachable HSM has both the key and the owner's "
-				      "account. By default, the client needs two HSMs to use a key."
-				    : "No reachable HSM has both the key and its owner's account.");
+	say(checker, usable_on != 0
+			 ? "The key's owner can access the key on only one reachable HSM. The "
+			   "other reachable HSMs are missing either the key or the owner's "
+			   "account. By default, the client needs two HSMs to use a key."
+			 : "Every reachable HSM is missing either the key or its owner's account.");
 	if (spread->missing_on != 0)
 		load_key_repair(checker, spread);
 	else

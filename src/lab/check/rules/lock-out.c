@@ -72,8 +72,9 @@ void rule_admins_locked(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_any_missing |= cluster->users[i].admin_on != 0 && !cluster->users[i].is_locked;
 	finding_begin(checker, NULL);
-	say(checker, is_any_missing ? "Every admin's account is locked or missing on at least one "
-				      "HSM, so you can't make cluster-wide changes to users."
+	say(checker, is_any_missing ? "No admin can log in to all of the cluster's HSMs, because "
+				      "their accounts are locked or missing on some HSMs. As a "
+				      "result, you can't make cluster-wide changes to users."
 				    : "Every admin is locked, so nobody can manage users.");
 	if (admin && refused_on(cluster, admin) != cluster->serving)
 		say(checker,
@@ -96,9 +97,9 @@ void rule_admin_password(struct checker *checker)
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "A password change failed to reach all HSMs for every admin who can still log "
-		     "in. If those admins' passwords now differ between HSMs, you can't make "
-		     "cluster-wide changes to users.");
+	say(checker, "Each admin who can still log in had a password change that didn't reach some "
+		     "HSMs. To manage users on the whole cluster, you need an admin whose password "
+		     "is the same on all HSMs.");
 	repair_user(checker, admin);
 }
 

@@ -24,9 +24,9 @@ void rule_no_quorum(struct checker *checker)
 			     "another admin's approval.");
 	else
 		say(checker,
-		    "Managing users requires %u approvals, but changing a quorum value requires "
-		    "only %u. The smaller group of admins could therefore bypass the quorum for "
-		    "user management by lowering its value.",
+		    "Managing users requires %u approvals, but a quorum value can be changed with "
+		    "fewer approvals (%u). As a result, a few admins could lower the number of "
+		    "approvals that user management requires.",
 		    value, quorum[QUORUM_QUORUM]);
 	/*
 	 * Don't offer to set a quorum unless there is a spare approver, because losing one admin
@@ -39,8 +39,8 @@ void rule_no_quorum(struct checker *checker)
 		    value + 1);
 		return;
 	}
-	advise(checker, "Set the quorum values for the 'user' and 'quorum' services. Enough admins "
-			"have already registered a signing key.");
+	advise(checker, "Set the quorum values for the 'user' and 'quorum' services. The cluster "
+			"already has enough admins with signing keys to meet these quorums.");
 	/*
 	 * Setting a quorum would break the report's other repair commands, which don't request
 	 * approval.
@@ -441,9 +441,9 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 	    !key_flag(key, ATTR_UNWRAP_TEMPLATE)) {
 		(void)advise_change(checker, key,
 		    "First make sure that the key has an unwrap template, or set its 'unwrap' "
-		    "attribute to false. Then set its 'modifiable' attribute to false. No repair "
-		    "command is shown, because you can't change the 'unwrap' attribute after you "
-		    "make the key unmodifiable.");
+		    "attribute to false. Then set the key's 'modifiable' attribute to false. No "
+		    "repair command is shown, because you can't change the 'unwrap' attribute "
+		    "after you make the key unmodifiable.");
 	} else if (!can_export) {
 		if (advise_change(checker, key,
 			"Set the key's 'modifiable' attribute to false. " IRREVERSIBLE) &&
@@ -486,10 +486,10 @@ static void examine_unwrap(struct checker *checker, const struct key_record *key
 	}
 	finding_begin_key(checker, key);
 	say_trusted(checker, key);
-	say(checker, " This key can unwrap other keys, but has no unwrap template. Without a "
-		     "template, a user can wrap and unwrap a protected key to create a copy that "
-		     "has 'wrap-with-trusted' set to false. The new copy can then be exported with "
-		     "any wrapping key.");
+	say(checker, " This key can unwrap other keys, but has no unwrap template. A user could "
+		     "copy a protected key by wrapping it and then unwrapping it. Without a "
+		     "template, the user can set 'wrap-with-trusted' to false on the copy. The new "
+		     "copy can then be exported with any wrapping key.");
 	advise(checker, "Use PKCS #11 to create a replacement key whose CKA_UNWRAP_TEMPLATE sets "
 			"CKA_WRAP_WITH_TRUSTED to true. Alternatively, if you never need to unwrap "
 			"with this key, set its 'unwrap' attribute to false.");

@@ -118,9 +118,10 @@ static void downgrade_if_uncertain(struct checker *checker, enum quorum_service 
 	if (!approvers_suffice(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
-	say(checker, " Some HSMs are missing an approver's account or signing key. Those HSMs will "
-		     "reject any operation that needs that user's approval. However, each HSM "
-		     "stores its own quorum value, so those HSMs might not require any approvals.");
+	say(checker, " Some HSMs are missing an approver's account or signing key. An HSM can't "
+		     "accept an approval unless it has the approver's account and signing key. "
+		     "Each HSM stores its own quorum value, so the quorum might not be enabled on "
+		     "the affected HSMs. In that case, the quorum can still be met.");
 	checker_note_limit(checker, "The inventory doesn't show each HSM's own quorum value.");
 }
 
@@ -203,8 +204,8 @@ void rule_key_quorum(struct checker *checker)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)
 		checker_note_missing(checker, "keys",
-		    "The inventory is missing a key's quorum values or a user's signing key "
-		    "status.");
+		    "The inventory doesn't show the quorum values of every key, or doesn't show "
+		    "which users have registered a signing key.");
 	checker_for_each_key(checker, 0, examine_key);
 }
 

@@ -32,9 +32,9 @@
 	"second-run", "The command can't resume after a failure",                                  \
 	    "Skip each step that is already complete, so that a rerun can finish the remaining "   \
 	    "work."
-#define LAG "lag", "A rerun doesn't wait for the first run's background operations to finish"
-#define DUPLICATE "doubled", "A retry creates a duplicate"
-#define COVERAGE "coverage", "A change doesn't reach every HSM"
+#define LAG "lag", "The command fails to wait for operations that an earlier run started"
+#define DUPLICATE "doubled", "Retrying the command creates a duplicate resource"
+#define COVERAGE "coverage", "The command's change isn't applied to every HSM"
 
 /* The first matching row is used. RESOURCE_OTHER matches every type of resource. */
 static const struct row {
@@ -51,7 +51,7 @@ static const struct row {
 	    "Don't parse error messages. Check the current state with a list command instead.",
 	    CREATE_IF_MISSING}},
     {PROBLEM_ORDER, RESOURCE_OTHER,
-	{"order", "The command relies on the order of a list",
+	{"order", "The command relies on the order in which resources are listed",
 	    "Select items by label or ID, not by their position in a list.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {PROBLEM_GUESS, RESOURCE_OTHER,
@@ -98,7 +98,8 @@ static const struct row {
     {PROBLEM_READ, RESOURCE_OTHER, {FAILED_READ, CREATE_IF_MISSING}},
     {PROBLEM_DELETED, RESOURCE_OTHER,
 	{"deleted-early", "A key is deleted before its copy has been verified",
-	    "Before you delete a key, use 'key list' to confirm that its copy exists on every HSM.",
+	    "Before you delete the original key, use 'key list' to confirm that the new copy "
+	    "exists on every HSM.",
 	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
     {PROBLEM_DUPLICATE, RESOURCE_CLUSTER,
 	{DUPLICATE,
@@ -117,7 +118,7 @@ static const struct row {
 	    "already exists before each attempt to create it.",
 	    CREATE_IF_MISSING}},
     {PROBLEM_SINGLE_COPY, RESOURCE_OTHER,
-	{"single-copy", "A key is left behind on one HSM",
+	{"single-copy", "A deleted key still exists on one HSM",
 	    "By default, cloudhsm-cli can't delete a key that exists on only one HSM. Run "
 	    "'configure-cli --disable-key-availability-check', delete the key, and then enable the "
 	    "check again.",
@@ -126,22 +127,22 @@ static const struct row {
     {PROBLEM_COVERAGE, RESOURCE_USER,
 	{COVERAGE,
 	    "After you change a user, run 'user list', and repeat the change if the user is "
-	    "inconsistent. The output of 'user list' doesn't show whether an HSM missed a password "
-	    "change. To be safe, run each password change twice. To change an admin's password, "
-	    "log in as a different admin. That way, you can still log in if some HSMs miss the "
-	    "change.",
+	    "inconsistent. The output of 'user list' doesn't show whether a password change "
+	    "reached every HSM. To be safe, run each password change twice. To change an admin's "
+	    "password, log in as a different admin. That way, you can still log in if the change "
+	    "doesn't reach some HSMs.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {PROBLEM_COVERAGE, RESOURCE_POLICY,
 	{COVERAGE,
-	    "Set each quorum value twice, in case an HSM misses the first request. You can't tell "
-	    "whether an HSM missed the change, because cloudhsm-cli doesn't show each HSM's quorum "
-	    "value separately.",
+	    "Set each quorum value twice, in case the first request doesn't reach every HSM. You "
+	    "can't tell whether every HSM applied the change, because cloudhsm-cli doesn't show "
+	    "each HSM's quorum value separately.",
 	    "set_value || exit 1\n"
 	    "set_value || exit 1\n"}},
     {PROBLEM_COVERAGE, RESOURCE_OTHER,
 	{COVERAGE,
-	    "After each change, check the 'cluster-coverage' field, and repeat the change if an "
-	    "HSM missed it.",
+	    "After each change, check the 'cluster-coverage' field, and repeat the change if it "
+	    "wasn't applied to every HSM.",
 	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
     {PROBLEM_IGNORED, RESOURCE_OTHER,
 	{"ignored-failure", "The command ignores a failed step",
@@ -154,15 +155,15 @@ static const struct row {
 	    "temporary resources that an earlier run left behind.",
 	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},
     {PROBLEM_SKIPPED, RESOURCE_OTHER,
-	{"skipped-step", "A rerun skips unfinished steps",
+	{"skipped-step", "When the command is rerun, it wrongly skips unfinished steps",
 	    "Before each step, check whether that step is already complete. An earlier run might "
 	    "have stopped between two steps.",
 	    "has_key || make_key\n"
 	    "is_shared || share_key\n"}},
     {PROBLEM_GAP, RESOURCE_OTHER,
 	{"gap", "A resource is removed before its replacement exists",
-	    "Create the replacement before you delete the original, and make sure that a rerun can "
-	    "resume between the two steps.",
+	    "Create the replacement before you delete the original. If the script stops after it "
+	    "creates the replacement, a rerun must still delete the original.",
 	    "has_new || make_new\n"
 	    "if has_new && has_old; then remove_old; fi\n"}},
     {PROBLEM_SECOND_RUN, RESOURCE_USER, {SECOND_RUN, FIND_USER}},

@@ -190,8 +190,9 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 	if (trial->verdict != DRILL_STUCK)
 		return;
 	if (drill_has_damage(trial))
-		page_say(page, "A resource was duplicated, deleted, or made inaccessible, and "
-			       "rerunning the command didn't undo the damage.");
+		page_say(page,
+		    "The command caused damage, such as a duplicate, deleted, or "
+		    "inaccessible resource. Rerunning the command didn't undo the damage.");
 	else if (trial->differences.count > 0)
 		page_say(page, "The command didn't finish its work, but no resource was "
 			       "duplicated, deleted, or made inaccessible.");
@@ -377,10 +378,10 @@ static void put_section(
 
 	if (count > 0 && of_guesses)
 		page_put(page, PAGE_HEADING,
-		    "Problems that occur only if localhsm's assumptions about AWS are wrong");
+		    "Problems that could occur if AWS behaves differently from localhsm");
 	else if (count > 0 && count < numbering->total)
 		page_put(page, PAGE_HEADING,
-		    "Problems that occur with localhsm's default simulation of AWS");
+		    "Problems that occur if AWS behaves the same way as localhsm");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
 		const unsigned severity = page->is_screen ? rank : DRILL_LOST - rank;
 

@@ -33,13 +33,13 @@ static const struct mark {
     [DRILL_RECOVERED] = {"recovered", "recov.", PAGE_GOOD,
 	"The command failed, but a rerun produced the correct result."},
     [DRILL_STUCK] = {"stuck", "STUCK", PAGE_WARNING,
-	"The command failed again when rerun, but caused no damage."},
+	"The command and its rerun both failed, but caused no damage."},
     [DRILL_SILENT] = {"silent", "SILENT", PAGE_BAD,
 	"The command reported success, but the result was wrong."},
     [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "The command destroyed the last copy of a key."},
     [MARK_DAMAGE] = {"damage", "DAMAGE", PAGE_BAD,
-	"The command failed again when rerun, and it duplicated a resource, deleted one, or made "
-	"one inaccessible."},
+	"The command and its rerun both failed. A resource was duplicated, deleted, or made "
+	"inaccessible."},
     [MARK_HANG] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
     [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
 	"The command didn't send the request, so no fault was injected."},
@@ -48,8 +48,8 @@ static const struct mark {
 };
 
 static const char *const fault_meanings[TRIAL_FAULTS] = {
-    [TRIAL_UNREACHABLE] =
-	"One HSM is unreachable. For read-only requests, all HSMs are unreachable.",
+    [TRIAL_UNREACHABLE] = "This fault makes one HSM unreachable during a change, or all HSMs "
+			  "unreachable during a read-only request.",
     [TRIAL_REFUSES] = "One HSM rejects the change.",
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
@@ -332,12 +332,12 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 		has_at_once = has_at_once || trials[i].variant == VARIANT_AT_ONCE;
 		has_rerun = has_rerun || trials[i].variant == VARIANT_RERUN;
 	}
-	page_say(page, "Some trials were repeated with a variation, such as different timing. A "
-		       "suffix in the trial's name identifies the variation.");
+	page_say(page, "Some trials were repeated with a variation, such as different timing. Each "
+		       "variation adds a suffix to the trial's name.");
 	if (has_guess)
 		page_say(page,
-		    " An uppercase suffix is the name of an assumption that localhsm makes "
-		    "about AWS. The trial shows what happens if that assumption is wrong.");
+		    " Some variations show what happens if one of localhsm's assumptions about AWS "
+		    "is wrong. Their suffix is the name of the assumption, in uppercase.");
 	if (has_at_once)
 		page_say(page, " In a trial with the suffix '+at-once', the command is rerun "
 			       "immediately, while background operations such as key "

@@ -15,9 +15,9 @@ static void put_sample(struct page *page, const struct drill *drill)
 
 static void put_varying(struct page *page, const struct drill *drill)
 {
-	page_say(page,
-	    "Some resource names contain a part that changes in every run, such as a timestamp. "
-	    "The drill ignored that part when it compared results. The affected names are ");
+	page_say(page, "Some resource names contain a part that changes in every run, such as a "
+		       "timestamp. The drill ignored that part when it compared results. The "
+		       "following names are affected: ");
 	for (size_t i = 0; i < drill->n_varying && i < VARYING_MAX; i++) {
 		page_say(page, "%s", i > 0 ? ", " : "");
 		page_quote(page, drill->varying[i]);
@@ -40,7 +40,7 @@ static void put_caveats(struct page *page, const struct drill *drill)
 	}
 	if (count > CAVEATS_MAX + 1)
 		page_put(page, PAGE_PARAGRAPH,
-		    "To see the remaining notes (%zu more), use --output json.",
+		    "This report omits %zu of the notes. To see all notes, use --output json.",
 		    count - CAVEATS_MAX - 1);
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
@@ -90,12 +90,12 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "These failures can occur only if AWS behaves differently than localhsm "
-		    "assumes.");
+		    "These failures occurred only when the drill simulated AWS behavior that is "
+		    "possible but unconfirmed.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "%zu of these failures can occur only if localhsm's assumptions about AWS are "
-		    "wrong.",
+		    "%zu of these failures occurred only when the drill simulated AWS behavior "
+		    "that is possible but unconfirmed.",
 		    n_guessed);
 }
 
@@ -104,9 +104,9 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "In the test cases that are marked 'stuck', the command failed and then failed "
-		    "again when rerun, but it caused no damage. To treat these test cases as "
-		    "failures, add '--fail-on stuck'.");
+		    "In the test cases that are marked 'stuck', the command and its rerun both "
+		    "failed, but caused no damage. To treat these test cases as failures, add "
+		    "'--fail-on stuck'.");
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 
@@ -152,9 +152,9 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 		put_banner(&page, view);
 	if (view->drill->n_trials > 0)
 		page_put(&page, PAGE_PARAGRAPH,
-		    "In each test case (trial), the drill injects one fault and reruns the command "
-		    "if it fails. The drill then compares the users, keys, and clusters with those "
-		    "from a run without faults (the baseline).");
+		    "Each trial is a test case that injects one fault. If the command fails, the "
+		    "drill reruns it. The drill then compares the users, keys, and clusters with "
+		    "those from a baseline run that had no faults.");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);

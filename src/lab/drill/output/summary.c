@@ -132,10 +132,12 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 		bytes_append_text(out, "Drill failed: the command was not tested, because the "
 				       "drill couldn't inject a fault into any of its requests.");
 	} else {
+		const size_t n_untested = drill_count_untested(drill);
+
 		bytes_append_format(out,
-		    "Drill failed: %zu %s could not be tested, because the command doesn't send "
-		    "the same requests in every run.",
-		    COUNTED(drill_count_untested(drill), "request"));
+		    "Drill failed: %zu request%s could not be tested, because your command sends "
+		    "different requests each time it runs.",
+		    n_untested, plural(n_untested, "", "s"));
 	}
 }
 
@@ -159,7 +161,7 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 	} else {
 		bytes_append_format(out,
 		    "Drill %s: the command produced no wrong results in %zu %s. No trials were "
-		    "stuck ('stuck' means that the command failed, and a rerun also failed).",
+		    "stuck: whenever the command failed, a rerun succeeded.",
 		    result, COUNTED(drill->n_trials, "trial"));
 	}
 }
@@ -231,9 +233,8 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 
 	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
-		    "Even when no fault is injected, the command leaves no admin who can log in to "
-		    "the cluster '%s'. The drill therefore doesn't report admin lockouts in that "
-		    "cluster.",
+		    "The command locks all admins out of cluster '%s', even when no fault is "
+		    "injected. The drill therefore doesn't report admin lockouts in that cluster.",
 		    drill->locked_clusters.items[index]);
 	else if (user < drill->untraced_users.count)
 		bytes_append_format(out,
@@ -242,8 +243,8 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 		    drill->untraced_users.items[user]);
 	else if (user == drill->untraced_users.count && drill->obstacle)
 		bytes_append_format(out,
-		    "The results may be incomplete. One of the command's operations failed because "
-		    "the drill restricts file and network access, and the command ignored the "
+		    "The results may be incomplete. The drill restricts file and network access, "
+		    "which caused one of the command's operations to fail. The command ignored the "
 		    "error. %s",
 		    drill->obstacle);
 	else

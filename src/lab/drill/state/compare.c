@@ -98,8 +98,8 @@ static void report_pair(
 		bytes_append_text(&c->detail, *is ? is : "is consistent across HSMs");
 		if (*was)
 			bytes_append_format(&c->detail,
-			    ". A run without faults leaves this resource inconsistent across HSMs "
-			    "(it %s)",
+			    ". A run without faults leaves this resource inconsistent across HSMs. "
+			    "After that run, the resource %s",
 			    was);
 		report(c, *was ? DIFF_CHANGED : DIFF_INCONSISTENT, item,
 		    classify_change(c, baseline, item));

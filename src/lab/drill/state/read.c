@@ -325,8 +325,9 @@ static void add_backup(struct state_reader *r, const struct backup_row *row)
 		state_add_item(r, RESOURCE_OTHER, "the copy of backup %s in Region %s",
 		    row->source_backup, row->region);
 	else if (*row->source_backup)
-		state_add_item(r, RESOURCE_OTHER, "the backup of %s that was copied to Region %s",
-		    name_cluster(r, row->source_cluster, name), row->region);
+		state_add_item(r, RESOURCE_OTHER,
+		    "the new backup in Region %s (copied from a backup of %s)", row->region,
+		    name_cluster(r, row->source_cluster, name));
 }
 
 static int set_kms_materials(struct state_reader *r, const struct kms_key *key)

@@ -70,6 +70,36 @@ static bool has_findings(const struct status *status, const struct status_cluste
 	return check_next_group(&status->checks, cluster->cluster_id, &group);
 }
 
+/* Says that 'count' of 'all' clusters are in a condition, such as "are not ready". */
+static void say_condition(struct page *page, size_t count, size_t all, const char *condition)
+{
+	if (all == 1)
+		page_say(page, "The cluster %s.", condition);
+	else if (count == all && all == 2)
+		page_say(page, "Both clusters %s.", condition);
+	else if (count == all)
+		page_say(page, "All %zu clusters %s.", all, condition);
+	else
+		page_say(page, "%zu of %zu clusters %s.", count, all, condition);
+}
+
+/*
+ * Says that 'count' of 'all' clusters are usable but have warnings. These sentences are worded
+ * separately, because "1 of 3 clusters is usable" would suggest that the others aren't.
+ */
+static void say_warnings(struct page *page, size_t count, size_t all)
+{
+	if (all == 1)
+		page_say(page, "The cluster is usable, but has warnings.");
+	else if (count == all)
+		page_say(page, "All clusters are usable, but they have warnings.");
+	else if (count == 1)
+		page_say(page, "1 of %zu clusters has warnings, but is still usable.", all);
+	else
+		page_say(
+		    page, "%zu of %zu clusters have warnings, but are still usable.", count, all);
+}
+
 /*
  * Writes a headline about the clusters that are in the worst condition, and returns its tone. The
  * headline also counts the other clusters that have findings, because the banner lists them too.
@@ -79,12 +109,11 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 	static const struct {
 		enum page_tone tone;
 		bool is_usable; /* True if the cluster is usable, even if it has warnings. */
-		const char *singular, *plural_form;
+		const char *singular, *plural_form; /* NULL to use say_warnings(). */
 	} ranks[] = {{PAGE_BAD, false, "cannot be used", "cannot be used"},
 	    {PAGE_WARNING, false, "needs attention", "need attention"},
 	    {PAGE_NEUTRAL, false, "is not ready", "are not ready"},
-	    {PAGE_WARNING, true, "is usable, but has warnings", "are usable, but have warnings"},
-	    {PAGE_GOOD, true, "is healthy", "are healthy"}};
+	    {PAGE_WARNING, true, NULL, NULL}, {PAGE_GOOD, true, "is healthy", "are healthy"}};
 	const size_t all = status->n_clusters;
 
 	for (size_t rank = 0; rank < ARRAY_LENGTH(ranks); rank++) {
@@ -101,20 +130,18 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 		}
 		if (count == 0)
 			continue;
-		if (all == 1)
-			page_say(page, "The cluster");
-		else if (count == all && all == 2)
-			page_say(page, "Both clusters");
-		else if (count == all)
-			page_say(page, "All %zu clusters", all);
+		if (ranks[rank].singular)
+			say_condition(page, count, all,
+			    plural(count, ranks[rank].singular, ranks[rank].plural_form));
 		else
-			page_say(page, "%zu of %zu clusters", count, all);
-		page_say(
-		    page, " %s.", plural(count, ranks[rank].singular, ranks[rank].plural_form));
+			say_warnings(page, count, all);
 		if (others == 1)
-			page_say(page, " One other cluster has less serious problems.");
+			page_say(page,
+			    " One other cluster also has problems, but they are less serious.");
 		else if (others > 1)
-			page_say(page, " %zu other clusters have less serious problems.", others);
+			page_say(page,
+			    " %zu other clusters also have problems, but they are less serious.",
+			    others);
 		return ranks[rank].tone;
 	}
 	page_say(page, "There are no clusters yet.");
@@ -142,7 +169,7 @@ static void put_cluster_problems(
 		}
 		page_say(page, "%s.", plural_and_more(group.count, 1).text);
 	} while (check_next_group(&status->checks, cluster->cluster_id, &group));
-	page_say(page, " For details and fixes, run ");
+	page_say(page, " For details and fixes, run this command: ");
 	page_quote(page, "localhsm check");
 	page_put(page, PAGE_ITEM, ".");
 }
@@ -181,7 +208,7 @@ static void put_verdict(struct page *page, const struct status *status)
 		tone = tone == PAGE_BAD ? PAGE_BAD : PAGE_WARNING;
 	page_banner(page, tone);
 	if (status->n_clusters == 0) {
-		page_say(page, "To create a cluster, run ");
+		page_say(page, "To create a cluster, run this command: ");
 		page_quote(page, "localhsm up");
 		page_put(page, PAGE_PARAGRAPH, ".");
 	}

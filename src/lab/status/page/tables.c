@@ -152,7 +152,7 @@ void status_page_events(struct page *page, const struct status *status)
 		page_say(page, "%s", event->label[0] != '\0' ? " " : "");
 		page_put_quoted(page, event->subject);
 		if (event->missed > 0)
-			page_say(page, "applied to only %u of %u HSMs", event->hsms,
+			page_say(page, "only %u of %u HSMs applied the change", event->hsms,
 			    event->hsms + event->missed);
 		else
 			page_say(page, "%s", event->failure[0] != '\0' ? "failed: " : "ok");

@@ -135,12 +135,13 @@ START_TEST(findings_come_worst_first_and_once_for_each_cause)
 
 	add_each_verdict();
 	text = find(page(PAGE_TEXT), "Drill failed: the command produced a wrong result in 3 of 7");
-	text =
-	    find(find(text, "the drill injects one fault"), "  2 silent      The command reported");
+	text = find(find(text, "a test case that injects one fault"),
+	    "  2 silent      The command reported");
 	text = find(find(text, "Problem 1 of 3: "), "CreateHsm:1:lost-answer (lost)\n");
-	text = find(text, "Problem 2 of 3: A change doesn't reach every HSM (2 trials)\n\n"
-			  "  Trial         user-create:1:lost-write (silent)\n"
-			  "  Request       cloudhsm-cli user create --username alice\n");
+	text = find(text,
+	    "Problem 2 of 3: The command's change isn't applied to every HSM (2 trials)\n\n"
+	    "  Trial         user-create:1:lost-write (silent)\n"
+	    "  Request       cloudhsm-cli user create --username alice\n");
 	text = find(text, "  Outcome       The command exited with status 0.\n"
 			  "  Final state   The user <alice> is on 2 of 3 HSMs.\n"
 			  "  Other trials  user-create:2:lost-write\n"
@@ -159,7 +160,7 @@ START_TEST(faults_that_double_one_thing_are_one_finding)
 	    &second_key;
 	add("CreateHsm:1:killed", 2, TRIAL_KILLED, DRILL_RECOVERED);
 	find(page(PAGE_TEXT), "Other trials  CreateHsm:1:lost-answer\n");
-	find(page(PAGE_TEXT), "Problem 1 of 1: A retry creates a duplicate");
+	find(page(PAGE_TEXT), "Problem 1 of 1: Retrying the command creates a duplicate");
 	view.fail_on = DRILL_RECOVERED;
 	find(find(page(PAGE_TEXT), "Problem 2 of 2: "), "CreateHsm:1:killed (recovered)");
 }
@@ -179,9 +180,9 @@ START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 	trials[1].original_severity = trials[2].original_severity = DRILL_STUCK;
 	find(page(PAGE_TEXT),
 	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
-	text = find(page(PAGE_TEXT), "These failures can occur only if");
+	text = find(page(PAGE_TEXT), "These failures occurred only when");
 	text = find(text, "Other trials  user-create:1:killed+REFUSAL_TEXTS\n");
-	text = find(find(text, "\nProblems that occur only if"), "Problem 2 of 2: ");
+	text = find(find(text, "\nProblems that could occur if"), "Problem 2 of 2: ");
 	text = find(text, "CreateHsm:1:killed+CLI_EXIT_STATUS (lost)\n");
 	find(text, "Other trials  user-create:1:killed+CLI_EXIT_STATUS\n");
 }
