@@ -1,7 +1,9 @@
-# What a transcript cannot show of each feature. key/paging.py is the test key-paging.
+# Feature tests cover behavior that transcripts can't show. Each test is named after its path, so key/paging.py is the
+# test key-paging.
 
-# Long tests do the same things many times, so CI runs only a few of them under the sanitizers. README's command
-# leaves out the suite thorough, which has the long tests and others that take more than a few seconds.
+# The table below maps each test to its extra suites. Tests in the 'long' suite repeat the same operations many times,
+# so CI runs only a few of them under the sanitizers. The README's test command skips the 'thorough' suite, which
+# contains the long tests and others that take more than a few seconds.
 feature_tests = {
   'apply/schema': ['thorough'],
   'audit/logs': ['thorough'],

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A date is right when it is first shown, and stays the same whatever happens to the clocks."""
+"""Tests that a resource's dates are correct when first shown, and that later clock changes don't alter them."""
 
 import datetime
 import re
@@ -27,7 +27,10 @@ class DatesTest(lab.LabTest):
         return clock_of(path)
 
     def make_resources(self):
-        """Commands that show dates, each with how many days its dates are ahead."""
+        """Creates resources that have dates, and returns the commands that show those dates.
+
+        The result maps each command to its date fields, and each field to the expected number of days from now.
+        """
         key, doomed = (self.ask("kms create-key --query KeyMetadata.KeyId --output text") for _ in range(2))
         cluster = self.estate.up("source", "--hsm-type", "hsm1.medium")["cluster-id"]
         self.ask(f"cloudhsmv2 modify-cluster --cluster-id {cluster} --hsm-type hsm2m.medium")

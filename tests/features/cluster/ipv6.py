@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A client reaches the HSMs of a DUALSTACK cluster by their IPv6 addresses, and no others."""
+"""Tests that a client can reach an HSM by IPv6 address only if the cluster's network type is DUALSTACK."""
 
 import ipaddress
 

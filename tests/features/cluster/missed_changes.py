@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""HSMs that missed something while they were joining or out of reach: who changes anything is told which, and a
-migration loses nobody whom one of them lacks."""
+"""Tests HSMs that miss a change because they are unreachable or still joining the cluster.
+
+The command that makes the change must warn about the HSMs that missed it. Changing the cluster's HSM type must not lose
+a user or key that is missing from one HSM.
+"""
 
 import json
 
@@ -49,7 +52,7 @@ class WarningTest(Lacking):
         self.first, self.second = hsm_ids(self.estate)
 
     def join(self):
-        """An HSM whose snapshot has been taken, and that does not serve yet; its id."""
+        """Adds an HSM and returns its ID. The HSM has copied the cluster's contents, but isn't active yet."""
         before = set(hsm_ids(self.estate))
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.estate.clusters["source"],
@@ -61,7 +64,7 @@ class WarningTest(Lacking):
         self.estate.lab_command("clock", "advance", "--by", span)
 
     def expect(self, text, start, *parts):
-        """One warning, that begins so and has these parts."""
+        """Asserts that 'text' is a single warning that begins with 'start' and contains all the 'parts'."""
         self.assertEqual(text.count("Warning: "), 1, text)
         self.assertTrue(text.startswith(start), text)
         for part in parts:
@@ -73,7 +76,7 @@ class WarningTest(Lacking):
         self.expect(result.stderr, CHANGED, f"{self.second} cannot be reached", "run the command again")
         self.assertEqual(result.data, {"username": "carol", "role": USER_ROLE})
         self.assertIn(result.stderr.removeprefix("Warning: ").strip(), self.estate.log())
-        # Who only reads is not told at each command.
+        # Read-only commands don't warn about the unreachable HSM.
         self.assertEqual(self.estate.cli("key", "list", as_user=ALICE, check=True).stderr, "")
         self.find()
         self.assertEqual(self.estate.cli(*create("carol"), as_user=ADMIN, check=True).stderr, "")
@@ -94,7 +97,7 @@ class WarningTest(Lacking):
         self.lose(self.second)
         self.estate.ask(*create("carol"), as_user=ADMIN)
         self.find()
-        # The HSM that is asked first decides.
+        # Only one HSM has carol. The login succeeds only if the client tries that HSM first, so try several times.
         results = [self.estate.cli("key", "list", as_user=signing.pin("carol")) for _ in range(12)]
         entered = [result.stderr for result in results if result.status == 0]
         for text in entered:
@@ -202,7 +205,7 @@ class MigrationTest(Lacking):
         self.assertEqual([(clusters[0]["State"], clusters[0]["HsmType"])], [("ACTIVE", hsm_type)])
 
     def expect_all(self):
-        """Everybody logs in, whichever HSM is asked first, and has the keys; alice shares one with bob."""
+        """Asserts that alice and bob can log in to every HSM and see their keys, including the shared one."""
         for name, labels in ("alice", {"alices"}), ("bob", {"alices", "bobs"}):
             for _ in range(6):
                 result = self.estate.cli("key", "list", as_user=signing.pin(name), check=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each HSM is on its own: a change can fail on one of them, and any of them serves the use of a key."""
+"""Tests that HSMs act independently: one HSM can reject a change, and any HSM can handle an operation with a key."""
 
 import contextlib
 import json
@@ -87,7 +87,7 @@ class RefusalTest(ThreeHsmsTest):
         unknown = self.estate.cli(*delete_bob, as_user=ADMIN).data
         self.estate.lab_command("fault", "set", "--hsm-id", self.hsms[1], "--kind", "refuses", "--requests", "2")
         self.assertRefused(self.estate.cli(*delete_bob, as_user=ADMIN), unknown)
-        # The second time, only the HSM with the fault has something to do.
+        # In the second attempt, only the faulty HSM still needs to create the user.
         for _ in range(2):
             self.assertRefused(self.estate.cli(*CREATE_BOB, as_user=ADMIN), FAILED)
             self.assertEqual([item["missing-on"] for item in self.items()], [[self.hsms[1]]])
@@ -150,7 +150,7 @@ class RepairTest(ThreeHsmsTest):
                 self.estate.lab_command("set", "strict", "on")
                 with self.fault(self.hsms[0]):
                     self.alice(*setting(name, "false"))
-                # The HSM that missed it is now the only one that has missed no later change.
+                # The first HSM missed that change. Now make the other two HSMs miss a later change.
                 self.estate.lab_command("fault", "set", "--hsm-id", self.hsms[1], "--kind", "unreachable")
                 with self.fault(self.hsms[2]):
                     self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
@@ -195,7 +195,7 @@ class RepairTest(ThreeHsmsTest):
 
 
 class UseTest(ThreeHsmsTest):
-    # One of three HSMs is left out of 80 calls once in 10^13 runs.
+    # With 80 calls, the chance that one of the three HSMs receives none is less than 1 in 10^13.
     CALLS = 80
     WRAP = "key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek"
 

@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""Keys and users on which HSMs disagree: what the lists show, and the repairs of AWS's guide. The limit of sharees."""
+"""Tests keys and users that differ between the HSMs of a cluster.
+
+The list commands must show the inconsistency, and the repairs in AWS's user guide must fix it. This file also tests the
+limit on the number of users that a key can be shared with.
+"""
 
 import contextlib
 import json
@@ -16,7 +20,7 @@ BOTH = {**ADMIN, **{f"DESTINATION_{name}": value for name, value in ADMIN.items(
 
 
 def make_estate(estate):
-    """A cluster of three HSMs with a key of alice's, and a clone without the key."""
+    """Creates a three-HSM cluster in which alice owns a key, and a clone that doesn't have the key."""
     recipes.fast(estate)
     estate.up("source", "--hsms", "3")
     estate.make_users("alice", *USERS)
@@ -79,7 +83,7 @@ class RepairTest(ClonesTest):
             key = self.listed(*conditions)
             self.assertEqual({name for name, value in key["attributes"].items() if value == "inconsistent"}, {*values})
             self.assertNotIn("inconsistent", json.dumps(key["key-info"]))
-        # Only one HSM knows the key by its old label.
+        # Only one HSM still has the key under its old label.
         self.check_repair(("set-attribute", "--filter", "attr.label=k", "--name", "label", "--value", "new"),
                           *changes[1:])
 

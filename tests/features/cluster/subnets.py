@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A cluster takes subnet ids that the user makes up or declares, and each keeps its zone."""
+"""Tests that clusters accept made-up and declared subnet IDs, and that each subnet keeps its Availability Zone."""
 
 import json
 
@@ -14,7 +14,7 @@ VPC, OTHER_VPC, GROUP, OTHER_GROUP = "vpc-1a2b3c4d", "vpc-0123456789abcdef0", "s
 
 
 def network(vpc, zones, group=None):
-    """zones: the zone of each subnet."""
+    """Returns a network declaration for 'localhsm apply'. 'zones' maps subnet IDs to Availability Zones."""
     subnets = [{"subnet-id": subnet, "availability-zone": zone} for subnet, zone in zones.items()]
     return {"vpc-id": vpc, "subnets": subnets, **({"security-group": group} if group else {})}
 
@@ -31,7 +31,7 @@ class Subnets(LabTest):
         return self.call("create-cluster", "--hsm-type", "hsm2m.medium", "--mode", "FIPS", "--subnet-ids", *words)
 
     def zones(self, *words):
-        """The subnets of a new cluster, by the letters of their zones."""
+        """Creates a cluster, and returns its subnet IDs, keyed by the last letter of their Availability Zones."""
         made = self.create(*words)
         self.assertEqual(made.status, 0, str(made))
         return {zone[-1]: subnet for zone, subnet in made.answer["Cluster"]["SubnetMapping"].items()}
@@ -59,14 +59,14 @@ class SubnetTest(Subnets):
     def test_one_subnet_in_each_zone(self):
         self.assertInvalid(self.create(*NEW), "us-east-1 has 6 Availability Zones")
         self.assertInvalid(self.create(*NEW[:4], "--region", "eu-west-1"), "eu-west-1 has 3 Availability Zones")
-        # The refused calls have placed nothing.
+        # The rejected calls must not have assigned any subnet to a zone.
         self.assertEqual(self.zones(*NEW[1:]), dict(zip("abcdef", NEW[1:])))
         self.assertInvalid(self.create(STANDARD_A, NEW[1]), "are both in us-east-1a")
 
     def test_a_repeated_subnet_counts_once(self):
         self.assertEqual(self.zones(STANDARD_A, STANDARD_A), {"a": STANDARD_A})
         self.assertEqual(self.zones(*NEW[:2] * 5), {"a": NEW[0], "b": NEW[1]})
-        # The model's limit is one of the list.
+        # The API's limit of 10 subnets applies to the length of the list, including duplicates.
         self.assertInvalid(self.create(*[NEW[0]] * 11), "Member must have length less than or equal to 10")
 
     def test_each_length_of_the_api_model(self):
@@ -75,7 +75,7 @@ class SubnetTest(Subnets):
     def test_ids_that_are_no_subnets_here(self):
         self.zones(NEW[0])
         self.assertMissing(self.create(NEW[0], "--region", "eu-west-1"), NEW[0])
-        # The standard subnet of a region that nobody has used yet.
+        # This ID belongs to a built-in subnet of another Region, which hasn't been used yet.
         self.assertMissing(self.create("subnet-0000000000000031a"), "subnet-0000000000000031a")
         self.assertInvalid(self.create("subnet-private1"), "subnetIds")
 
@@ -170,7 +170,7 @@ class DeclaredTest(Subnets):
         vpc, group, zones = self.place_of(self.estate.up("second")["cluster-id"])
         self.assertEqual((vpc, zones), (OTHER_VPC, {"us-east-1a": NEW[3]}))
         self.assertNotEqual(group, GROUP)
-        # The clusters of a file are in its own VPC, and a plan stays in the VPC of its source.
+        # A declared cluster uses the VPC from the same file, and a migration plan uses the source cluster's VPC.
         made = self.apply(network(VPC, self.ZONES), clusters=[{"name": "third", "admin-password": PASSWORD}])
         third = made.data["clusters"][0]["cluster-id"]
         self.assertEqual(self.place_of(third), (VPC, GROUP, self.CHOSEN))

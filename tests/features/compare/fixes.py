@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""The commands that localhsm compare shows, run round after round as they stand, make two clones the same
-that differ in all that commands can fix. None of them fails, and what none can fix does not bring one up for ever."""
+"""Tests the repair commands that 'localhsm compare' suggests.
+
+Two clones differ in every way that a command can fix. Running the suggested commands unchanged, for a few rounds, must
+make the clones equal. No command may fail, and a difference that can't be fixed must not keep producing commands.
+"""
 
 import contextlib
 import itertools
@@ -27,7 +30,7 @@ class FixingTest(LabTest):
         self.source, self.destination = (self.estate.clusters[name] for name in ("source", "destination"))
 
     def must(self, cluster, name, *lines):
-        """What somebody does in one cluster."""
+        """Runs the command lines as user 'name' in one cluster, and asserts that they all succeed."""
         role = "admin" if name == "admin" else "crypto-user"
         answers = self.estate.session(login(name, role), *lines, words=["--cluster-id", cluster]).answers
         self.assertEqual([0] * (1 + len(lines)), [answer["error_code"] for answer in answers], (lines, answers))
@@ -45,7 +48,7 @@ class FixingTest(LabTest):
         return f"user change-password --username {name} --role crypto-user --password {OTHER_PASSWORD}"
 
     def make_baseline(self):
-        """What both have."""
+        """Creates the users and keys that both clusters start with."""
         cluster = self.estate.clusters["source"]
         self.must(cluster, "admin", *map(self.make, ("carol", "gus", "hal", "jon", "kim", "leo")),
                   self.make("officer1", "admin"), self.make("officer2", "admin"))
@@ -57,7 +60,7 @@ class FixingTest(LabTest):
 
     @contextlib.contextmanager
     def lost(self, cluster):
-        """One HSM of a cluster does not answer."""
+        """Makes one HSM of the cluster unreachable for the duration of the 'with' block."""
         clusters = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
         hsm = next(entry for entry in clusters if entry["ClusterId"] == cluster)["Hsms"][0]["HsmId"]
         self.estate.sql("INSERT INTO fault (hsm_id, kind) VALUES (?, 'unreachable')", hsm)
@@ -95,7 +98,7 @@ class FixingTest(LabTest):
         self.register_as(self.destination, "leo", "crypto-user", "alice")
         with self.lost(self.destination):
             self.must(self.destination, "admin", self.drop("hal"))
-        for _ in range(11):  # more than five at one of two HSMs
+        for _ in range(11):  # Lock kim out: at least one of the two HSMs sees more than five failed logins.
             self.estate.session(login("kim").replace(PASSWORD, OTHER_PASSWORD),
                                 words=["--cluster-id", self.destination])
         self.must(self.destination, "admin", "quorum token-sign set-quorum-value --service user --value 2")
@@ -106,13 +109,16 @@ class FixingTest(LabTest):
 
     @staticmethod
     def actor(difference):
-        """Who runs a command: of keys, the owner."""
+        """Returns the user who must run the suggested command: the owner for a key command, otherwise the admin."""
         if not difference["command"].startswith("key "):
             return "admin"
         return {"erins": "erin", "fays": "fay", "guss": "gus", "bobs": "bob"}.get(difference["label"], "alice")
 
     def run_commands(self, actor, commands):
-        """Logged in wherever they can; passwords are asked for where a command makes or changes one."""
+        """Runs the commands as 'actor', after trying to log in to both clusters.
+
+        Adds --password to the commands that would otherwise prompt for a password.
+        """
         role = "admin" if actor == "admin" else "crypto-user"
         lines = [line + (f" --password {PASSWORD}" if " create " in line or "change-password" in line else "")
                  for line in commands]
@@ -124,7 +130,7 @@ class FixingTest(LabTest):
             self.assertEqual(answer["error_code"], 0, f"{line}: {answer['data']}")
 
     def fix(self):
-        """What is left when no command is, in few rounds."""
+        """Runs the suggested commands for a few rounds, asserts that none remain, and returns the last comparison."""
         for _ in range(ROUNDS):
             differences = self.compare()["differences"]
             todo = {each["command"]: self.actor(each) for each in differences if "command" in each}
@@ -144,7 +150,7 @@ class FixingTest(LabTest):
         self.assertTrue(left["equal"], left)
 
     def test_what_no_command_fixes_is_left(self):
-        """A user with keys: the registration goes, and the password record stays another."""
+        """For a user who owns keys, commands can fix the registered signing key, but not the password."""
         self.register_as(self.destination, "alice", "crypto-user", "officer1")
         self.must(self.destination, "admin", self.change("alice"))
         self.register_as(self.source, "bob", "crypto-user", "officer2")
@@ -174,7 +180,7 @@ class ClientEntryTest(LabTest):
 
 
 class ValuesTest(LabTest):
-    """Settings that look the same when they are only counted."""
+    """Tests that 'localhsm compare' detects a replaced trust anchor or signing key, which counting would miss."""
 
     def clone(self, recipe):
         self.estate = self.lab.estate(recipe)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm compare finds keys that were wrapped into another cluster, and its commands for them work."""
+"""Tests that 'localhsm compare' matches wrapped keys with their originals, and that its repair commands work."""
 
 import lab
 from lab import PASSWORD, LabTest
@@ -10,7 +10,7 @@ TRANSPORT = ("transport-public", "transport-private")
 
 
 class MovingTest(LabTest):
-    """Two clusters, with a transport key of alice that bob may use too."""
+    """Provides two clusters and an RSA key pair for wrapping keys between them. Alice shares the pair with bob."""
 
     def prepare(self, recipe):
         self.estate = self.lab.estate(recipe)
@@ -24,7 +24,7 @@ class MovingTest(LabTest):
                                "--key-type-class rsa-public --attributes wrap=true")
 
     def must(self, cluster, *lines, user="alice"):
-        """Runs the lines in one session, and returns the data of their answers."""
+        """Runs the command lines in one session, asserts that they succeed, and returns each response's data."""
         role = "admin" if user == "admin" else "crypto-user"
         result = self.estate.session(f"login --username {user} --role {role} --password {PASSWORD}", *lines,
                                      words=["--cluster-id", cluster])
@@ -39,7 +39,7 @@ class MovingTest(LabTest):
                                f"--wrapping-filter attr.label=transport-public {RSA_AES} --path {label}.wrapped")
 
     def unwrap(self, wrapped, label, options="", *, kind="aes", user="alice"):
-        """Returns the new reference."""
+        """Unwraps a key into the destination cluster, and returns its new key reference."""
         line = (f"key unwrap rsa-aes --key-type-class {kind} --label {label} --filter attr.label=transport-private "
                 f"{RSA_AES} --data-path {wrapped}.wrapped {options}")
         return self.must(self.destination, line, user=user)[0]["key"]["key-reference"]
@@ -56,7 +56,7 @@ class MovingTest(LabTest):
         return [each for each in self.compare(*words)["differences"] if each.get("label") not in TRANSPORT]
 
     def fix(self):
-        """Runs every command once, and returns what is left."""
+        """Runs each suggested command once, and returns the remaining differences."""
         for each in self.differences():
             if "command" in each:
                 self.must(self.destination, each["command"], user=each.get("run-by", "admin"))
@@ -115,7 +115,7 @@ class UnrelatedTest(MovingTest):
                          [("owner", False), ("sharee", False)])
 
     def test_a_dropped_quorum_is_shown(self):
-        """The clusters change places, because wrapping a key with a quorum would need approvals."""
+        """Swaps the source and destination, because wrapping a key that has a quorum would require approvals."""
         self.make(f"{AES} data")
         self.move("data", "--share-crypto-users bob --manage-key-quorum-value 2 --use-key-quorum-value 2")
         self.source, self.destination = self.destination, self.source

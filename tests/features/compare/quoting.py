@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Labels that look like commands stay text in the commands that localhsm compare offers: run by bash, by zsh, and in a
-session, these do what they say and nothing else.
+"""Tests that 'localhsm compare' safely quotes key labels in the commands that it suggests.
 
-LOCALHSM_TEST_SEED chooses another walk.
+The labels are random strings of shell metacharacters and control characters. The commands must have only their intended
+effect in bash, in zsh, and in an interactive cloudhsm-cli session. Set LOCALHSM_TEST_SEED to get different labels.
 """
 
 import os
@@ -42,7 +42,7 @@ class HostileTextTest(LabTest):
         return list(dict.fromkeys(each["command"] for each in differences if "command" in each))
 
     def text(self):
-        """Of 127 characters at most, as labels are."""
+        """Returns a random label. Labels are limited to 127 characters."""
         text = "".join(self.random.choices(PIECES, k=self.random.randint(1, 6)))[:127]
         return text.encode("utf-8", "ignore").decode()
 
@@ -51,7 +51,7 @@ class HostileTextTest(LabTest):
         return {key["key-reference"]: key["attributes"]["label"] for key in keys["matched_keys"]}
 
     def rename_all(self):
-        """As single commands, which no shell reads."""
+        """Gives the source cluster's keys random labels without using a shell. Returns the labels by key reference."""
         wanted = {}
         for reference in list(self.labels(self.source))[:KEYS]:
             wanted[reference] = self.text()
@@ -60,7 +60,7 @@ class HostileTextTest(LabTest):
         return wanted
 
     def expect(self, wanted):
-        """The labels have come, and nothing else has."""
+        """Asserts that the destination's keys have the 'wanted' labels, and that the commands had no side effects."""
         self.assertEqual(wanted, {key: label for key, label in self.labels(self.destination).items() if key in wanted})
         self.assertEqual(self.users, [self.names(cluster) for cluster in (self.source, self.destination)])
         self.assertFalse(os.path.exists(self.estate.path("pwned")))

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Random changes to two clones, and then what localhsm compare says, round after round. Every command that it offers
-works, it ends, what is left has a reason, and no key is lost.
+"""Makes random changes to two clones, and then repeatedly runs the commands that 'localhsm compare' suggests.
 
-LOCALHSM_TEST_SEED chooses another walk; LOCALHSM_TEST_STEPS makes it longer.
+Every command must succeed, and the suggestions must eventually stop. Each remaining difference must have a reason, and
+no key may be lost. Set LOCALHSM_TEST_SEED to get different changes, and LOCALHSM_TEST_STEPS to get more of them.
 """
 
 import itertools
@@ -23,7 +23,7 @@ KINDS = ("generate-symmetric aes --key-length-bytes 32 --label {label}",
          "generate-asymmetric-pair ec --curve secp256r1 --public-label {label} --private-label {label}",
          "generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 --public-label {label}"
          " --private-label {label}")
-# Keys that a FIPS cluster of hsm2m.medium refuses come in by unwrapping.
+# An hsm2m.medium cluster in FIPS mode rejects 3DES keys. These commands wrap a payload to be unwrapped as one.
 DES3 = ("key generate-symmetric aes --key-length-bytes 32 --label lock --attributes wrap=true unwrap=true",
         "key generate-symmetric generic-secret --key-length-bytes 24 --label payload",
         "key wrap aes-zero-pad --payload-filter attr.label=payload --wrapping-filter attr.label=lock")
@@ -36,20 +36,20 @@ def login(name, cluster):
 
 
 class Clones:
-    """Two clones, what happens to them, and what they hold."""
+    """Runs commands on two cloned clusters, and reads their users and keys."""
 
     def __init__(self, test, source, destination):
         self.test, self.estate = test, test.estate
         self.source, self.destination = source, destination
 
     def ask(self, name, cluster, *lines):
-        """The answers to what somebody does in one cluster; None where the login is refused."""
+        """Runs the command lines as user 'name' in one cluster. Returns the responses, or None if the login fails."""
         result = self.estate.session(login(name, cluster), *lines, words=["--cluster-id", cluster], timeout=600)
         self.test.assertEqual(len(result.answers), 1 + len(lines), str(result))
         return result.answers[1:] if result.answers[0]["error_code"] == 0 else None
 
     def keys(self, cluster):
-        """Who owns each key, on any HSM."""
+        """Returns the owner of each key that exists on any HSM of the cluster, by key reference."""
         rows = self.estate.sql("SELECT handle, owner FROM key JOIN hsm USING (partition) WHERE cluster_id = ?", cluster)
         return {f"0x{handle:016x}": owner for handle, owner in rows}
 
@@ -62,7 +62,7 @@ class Clones:
                                        self.destination, *words).data["differences"]
 
     def follow_once(self, differences):
-        """Runs each command once, in their order, as who may."""
+        """Runs each suggested command once, in order, as the user that 'localhsm compare' specifies."""
         todo = {each["command"]: each.get("run-by", "admin") for each in differences if "command" in each}
         for actor, commands in itertools.groupby(todo, todo.get):
             self.run(actor, list(commands))
@@ -78,7 +78,7 @@ class Clones:
             self.test.assertEqual(answer["error_code"], 0, f"{line}: {answer['data']}")
 
     def follow(self, *words):
-        """What is left when no command is."""
+        """Runs the suggested commands until there are none, and returns the remaining differences."""
         for _ in range(ROUNDS):
             differences = self.compare(*words)
             if not any("command" in each for each in differences):
@@ -89,7 +89,7 @@ class Clones:
 
 
 class Chance:
-    """What people do at random. Much of it is refused, which is as good."""
+    """Runs random user and key commands on the clones. Many of the commands fail, which doesn't matter."""
 
     def __init__(self, clones, seed):
         self.clones, self.random, self.number = clones, random.Random(seed), 0
@@ -152,8 +152,11 @@ class FollowingTest(LabTest):
         return Clones(self, *(reversed(places) if backwards else places))
 
     def check(self, clones):
-        """By following, no key goes from any cluster, and nobody from the source; with --delete, only what the
-        source does not have."""
+        """Runs the suggested commands, first without --delete and then with it, and returns the remaining differences.
+
+        The source must keep all its users and keys. The destination may lose a key only with --delete, and only if the
+        source doesn't have that key.
+        """
         before = [clones.keys(cluster) for cluster in (clones.source, clones.destination)]
         users = clones.names(clones.source)
         for words in ((), ("--delete",)):
@@ -197,7 +200,7 @@ class FollowingTest(LabTest):
         self.walk(self.clones("hsm1_clones", backwards=True))
 
     def test_hsms_that_come_and_go(self):
-        """They miss what the others are told, so that users and keys differ among the HSMs of a cluster."""
+        """Unreachable HSMs miss changes, so users and keys also differ between the HSMs of one cluster."""
         clones = self.clones("hsm2m")
         config = self.estate.config()
         for entry in config["clusters"]:
@@ -220,7 +223,7 @@ class FollowingTest(LabTest):
             self.assertFalse(set(keys) - set(clones.keys(cluster)), "keys were lost")
 
     def test_a_full_destination(self):
-        """What has no room says so, and what is there is not given up for it."""
+        """A key that doesn't fit is reported with that reason, and no existing key is deleted to make space."""
         clones = self.clones("hsm1_clones", backwards=True)
         shared = [f"key generate-symmetric aes --key-length-bytes 16 --label shared-{i}" for i in range(2)]
         clones.ask("alice", clones.source, *shared)
@@ -231,7 +234,7 @@ class FollowingTest(LabTest):
                    "key set-attribute --filter attr.label=shared-0 --name id --value 0x07",
                    "key set-attribute --filter attr.label=shared-1 --name label --value renamed")
         left = {each["label"]: each["reason"] for each in self.check_default(clones)}
-        # One of two finds room, and the key that would have to be replaced keeps its own.
+        # Only one of the two new keys fits. Fixing the ID of shared-0 would require replacing it, so it stays.
         self.assertEqual(len({"more-0", "more-1"} & set(left)), 1)
         self.assertNotIn("renamed", left)
         self.assertIn("shared-0", left)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A verdict is the same in the exit status, in JSON and in JUnit XML. Python's parser reads the XML."""
+"""Tests that each tool reports the same result in its exit status, its JSON output, and its JUnit XML output."""
 
 import json
 import re
@@ -24,7 +24,7 @@ class VerdictTest(LabTest):
         return result.data
 
     def junit(self, estate, tool, *words, **more):
-        """{name: (result, text)} of the tests, and the JSON of the same command."""
+        """Runs a tool with JUnit and JSON output. Returns {test name: (result tag, text)} and the JSON data."""
         data = self.verdict(estate, tool, *words, **more)
         result = estate.run("localhsm", tool, "--output", "junit", *words, **more)
         root = ElementTree.fromstring(result.stdout.encode(errors="surrogateescape"))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""If a user does not see a key, the answer of cloudhsm-cli is AWS's, and the hint and the log name the cause."""
+"""Tests that when cloudhsm-cli can't find a key, it returns AWS's error, and the hint and the log explain why."""
 
 import sys
 

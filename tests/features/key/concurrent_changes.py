@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""A session keeps keys and what it knows of its HSMs from one command to the next: what another process changes in
-between, its very next command sees."""
+"""Tests that an interactive session's next command sees the changes that another process has made.
+
+A session caches keys and the state of its HSMs between commands, so each change must invalidate the cache.
+"""
 
 import lab
 from asker import Asker, not_single
@@ -24,7 +26,7 @@ class SeenTest(LabTest):
         return session
 
     def used(self, login=LOGIN_ALICE):
-        """A session that has used its keys twice."""
+        """Returns a session that has signed and wrapped twice, so that its keys are cached."""
         session = self.enter(login)
         for _ in range(2):
             session.data(*SIGN)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Keys with the longest label and id pass through every tool unchanged."""
+"""Tests that every tool preserves key labels and IDs of the maximum length."""
 
 import json
 import os
@@ -9,7 +9,7 @@ from key_rules import ID_MAX, LABEL_MAX
 from lab import ALICE, PASSWORD, LabTest
 
 LABEL = "\U0001f511" * (LABEL_MAX - 1)
-# A tool that cuts either short takes the two keys for one.
+# The two keys differ only at the end of the label and the ID, so a tool that truncates them confuses the keys.
 KEYS = {LABEL + letter: "0x" + "ab" * (ID_MAX - 1) + letter * 2 for letter in "cd"}
 
 

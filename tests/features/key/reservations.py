@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""With `set logs changes`, session keys are not logged, and logins reserve room for them in blocks."""
+"""Tests session keys after 'localhsm set logs changes'.
+
+With that setting, session keys aren't written to the audit log, and each login reserves key capacity in blocks.
+"""
 
 import re
 import time
@@ -19,7 +22,7 @@ PAIR = ("key", "generate-asymmetric-pair", "ec", "--public-label", "pair", "--pr
 
 
 class ReservationsTest(LabTest):
-    """The cluster has one HSM."""
+    """Tests capacity reservations in a cluster that has one HSM."""
 
     def setUp(self):
         self.estate = self.lab.estate("hsm2m")
@@ -39,7 +42,7 @@ class ReservationsTest(LabTest):
         return asker
 
     def leave_room(self, room, asymmetric=ASYMMETRIC):
-        """Bob's login claims the rest, which is faster than to make so many keys."""
+        """Leaves capacity for 'room' keys. Bob's login reserves the rest, which is faster than creating keys."""
         self.asker(LOGIN_BOB)
         self.estate.sql("UPDATE login SET keys = ?, asymmetric_keys = ? WHERE username = 'bob'", KEYS - room,
                         ASYMMETRIC - asymmetric)
@@ -57,7 +60,7 @@ class ReservationsTest(LabTest):
         asker.data("key", "delete", "--filter", f"key-reference={reference}")
 
     def fill(self, asker, words=AES):
-        """How often the command works."""
+        """Repeats the command until the HSM is full, and returns the number of successes."""
         count = 0
         while (answer := asker.answer(*words))["error_code"] == 0:
             count += 1
@@ -65,7 +68,7 @@ class ReservationsTest(LabTest):
         return count
 
     def race(self, askers):
-        """All make keys at the same time until each is refused. Returns how many each has made."""
+        """Creates keys in all sessions concurrently until the HSM is full. Returns the count for each session."""
         with ThreadPoolExecutor(len(askers)) as pool:
             return list(pool.map(self.fill, askers))
 
@@ -77,14 +80,14 @@ class ReservationsTest(LabTest):
         unused = self.reserved()[0] - 1
         self.assertIn(unused, range(1, room // 16 + 1))
         made = 1 + sum(self.race(busy))
-        # Whoever is refused has used up its own room.
+        # The busy sessions used up their reservations, so only the idle session's reservation is still unused.
         self.assertEqual((made, sum(self.reserved())), (room - unused, room))
         idle.process.kill()
         idle.end()
         self.assertEqual(self.fill_after_kill(busy[0], 1 + unused), 1 + unused)
 
     def fill_after_kill(self, asker, expected):
-        """A database server needs a moment to see that a client has gone."""
+        """Retries fill() for up to 10 seconds, because a database server is slow to notice a killed client."""
         count = self.fill(asker)
         for _ in range(200):
             if count >= expected:

@@ -1,18 +1,18 @@
 #!/bin/bash
-# Stands in for aws, cloudhsm-cli and openssl, with the habits that $QUIRKS names. It runs the next such program on
-# the PATH. See awkward_hosts.py.
+# Wraps aws, cloudhsm-cli, and openssl to simulate the quirks listed in $QUIRKS. This script runs the next program of
+# the same name on the PATH. See awkward_hosts.py.
 PATH=${PATH#*:}
 program=${0##*/}
 
 has() { [[ " $QUIRKS " == *" $1 "* ]]; }
 fail() { printf '%s\n' "${@:2}" >&2 && exit "$1"; }
 
-# setting VARIABLE NAME: prints the variable if it is set, and otherwise what the configuration of aws has.
+# setting VARIABLE NAME: prints the environment variable if it is set, or else setting NAME from the AWS config file.
 setting() {
 	printenv "$1" || sed -n "s/^$2 = //p" "$AWS_CONFIG_FILE"
 }
 
-# refuse CODE: in the error format of the user. An old aws has only the first.
+# refuse CODE: fails with an AWS error in the configured error format. Older AWS CLI versions have only one format.
 refuse() {
 	local text="An error occurred ($1) when calling the operation: Rate exceeded"
 	has new-aws || fail 255 '' "$text"
@@ -28,7 +28,7 @@ aws() {
 	[[ $* == *--output* || $1 == --version || ! $(setting AWS_DEFAULT_OUTPUT output) ]] || set -- "$@" --output table
 	! has throttled || [[ $2 != "$THROTTLED" || $* == *skeleton* ]] || ! mkdir "throttled-$2" 2>/dev/null ||
 		refuse ThrottlingException
-	# In text, aws applies a query to each page.
+	# With text output, the AWS CLI applies --query to each page separately.
 	! has small-pages || [[ $* != *'describe-clusters --query length'*'--output text'* ]] || exec printf '2\n2\n'
 	output=$(command aws "$@") || exit
 	! has strict-locale || [[ $LC_ALL != C || $*$output != *[^[:print:][:space:]]* ]] ||
@@ -45,7 +45,7 @@ client() {
 	! has log-lines || printf '%s\n' "${start[@]}" >&2
 	[[ $1 == interactive ]] || exec cloudhsm-cli "$@"
 	if has log-lines; then
-		# Before, after and within answers, and within their lines.
+		# Insert log lines before, after, and inside each response, and even in the middle of a line.
 		cloudhsm-cli "$@" 2>&1 | sed -u -E -e "/^\{/ s/.*/$log\naws-cloudhsm > &\n$log/; t" \
 			-e "/^\}/ s/.*/$log\n&\n$log/; t" -e "/(role|label|reference|data)\":/ s/\"../&$log\n/"
 	elif has history; then

@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""migrate.sh, collect and the probe do on awkward hosts what they do on a plain one, or say what the host lacks.
+"""Tests migrate.sh, collect, and probe on hosts with unusual tool versions or configurations.
 
-The programs of those hosts are stand-ins. LOCALHSM_TEST_REAL="jq-1.8=DIR old-aws=DIR" puts the real programs of a
-directory in their place, and LOCALHSM_TEST_HOSTS chooses hosts. LOCALHSM_TEST_FULL_SIZE=1 adds level 2 of the probe.
+Each script must behave as it does on an ordinary host, or report what the host is missing. The unusual programs are
+simulated, mostly by awkward-host.sh. These environment variables change the test:
+- LOCALHSM_TEST_REAL="jq-1.8=DIR old-aws=DIR" uses the real programs in each DIR instead.
+- LOCALHSM_TEST_HOSTS selects entries of HOSTS.
+- LOCALHSM_TEST_FULL_SIZE=1 also runs level 2 of the probe.
 """
 
 import collections
@@ -25,7 +28,8 @@ REAL = dict(pair.split("=") for pair in os.environ.get("LOCALHSM_TEST_REAL", "")
 PHRASE = "it's a $phrase"
 TAG = {"Key": "équipe", "Value": "鍵"}
 
-# jq reads ~/.jq. There 1.5 loses the functions of later versions, and 1.8 gets its stricter ones.
+# These definitions go in ~/.jq, which jq loads at startup. JQ_1_5 disables the functions that were added after jq 1.5,
+# and JQ_1_8 imitates the stricter functions of jq 1.8.
 JQ_1_5 = "".join(f'def {name}: error("jq 1.5 lacks {name}");\n' for name in (
     "IN(a)", "IN(a; b)", "INDEX(a)", "INDEX(a; b)", "walk(a)", "isempty(a)", "halt", "halt_error", "halt_error(a)",
     "utf8bytelength", "round", "pick(a)", "abs", "toarray", "trim", "add(a)"))
@@ -36,7 +40,8 @@ def leaf_paths: error("jq 1.8 lacks leaf_paths"); def recurse_down: error("jq 1.
 AWS_CONFIGURATION = ("[default]\ncli_pager = false\ncli_auto_prompt = on\noutput = table\ncli_error_format = json\n"
                      "cli_timestamp_format = wire\n")
 
-# route: the options of the plan; None is the other cluster. stop: what the preflight of migrate.sh must say.
+# 'route' contains the options for 'localhsm plan', or None to migrate to the second cluster. 'stop' is a pattern for
+# the error that the preflight checks of migrate.sh must report.
 Host = collections.namedtuple("Host", "quirks files variables route stop", defaults=("", {}, {}, None, None))
 TO_KMS = "--to", "kms", "--filter", "attr.label=two words"
 TO_NEW_CLONE = "--to", "cluster", "--region", "us-west-2"
@@ -53,13 +58,16 @@ HOSTS = {
 
 
 def answer_of(text):
-    """The JSON answer in the output of a step, or whether it has a usage error."""
+    """Returns the JSON response in a probe step's output. If there is none, returns whether it has a usage error."""
     start = re.search(r'\{\s*"error_code"', text)
     return json.JSONDecoder().raw_decode(text, start.start())[0] if start else "error:" in text
 
 
 class Case(RunbookTest):
-    """user0 has the keys. user1 has a second factor, so that collect needs a session. The source has TAG."""
+    """Provides a tagged source cluster in which user0 owns the keys.
+
+    Because user1 uses MFA, the collect script must log in through an interactive session.
+    """
 
     frozen = None
 
@@ -84,7 +92,7 @@ class Case(RunbookTest):
         self.keys_directory = pathlib.Path(self.estate.home, "user-keys")
 
     def become(self, host, real=None):
-        """Sets self.variables to the environment of that host."""
+        """Installs the programs and files that simulate 'host', and sets self.variables to its environment."""
         os.mkdir(self.estate.path("host"))
         for program in "aws", "cloudhsm-cli", "openssl":
             if host.quirks and not (real and os.path.exists(os.path.join(real, program))):
@@ -96,7 +104,7 @@ class Case(RunbookTest):
             for key in self.keys_directory.rglob("*.pem"):
                 key.write_bytes(signing.openssl("pkey", "-aes256", "-passout", f"pass:{PHRASE}", data=key.read_bytes()))
         self.variables = {"QUIRKS": host.quirks, "HOME": self.estate.work, **host.variables}
-        # localhsm run sets both, so they come after it.
+        # 'localhsm run' overwrites PATH and AWS_CONFIG_FILE, so set them in the command that it runs.
         self.prefix = (f'env PATH="$PWD/host:{real + ":" if real else ""}$PATH" AWS_CONFIG_FILE="$PWD/aws-config"')
 
     def run_script(self, command, **variables):
@@ -106,7 +114,7 @@ class Case(RunbookTest):
     def run_runbook(self, *options, status=0, route=None):
         if not os.path.exists(self.estate.path("the user's runbook")):
             self.make_plan(*route or ("--destination-cluster-id", self.other))
-            # What a plan does not know is absent.
+            # A plan omits attributes whose values are unknown, so the runbook must handle a missing attribute.
             del self.plan["keys"][0]["attributes"]["id"]
             (self.book / "plan.json").write_text(json.dumps(self.plan))
         result = self.run_script(f'bash "{self.book}/migrate.sh" --rehearsal --credentials people {" ".join(options)}',
@@ -115,14 +123,14 @@ class Case(RunbookTest):
         return result.stdout + result.stderr
 
     def collect(self, status=0):
-        """The lists, or the messages of a failure."""
+        """Runs the collect script. Returns the saved inventory, or the error output if 'status' is nonzero."""
         result = self.run_script(f"sh '{ROOT}/scripts/collect' --cluster-id {SOURCE} --region {REGION} --credentials "
                                  f"people --signing-keys '{self.keys_directory}' collected",
                                  THROTTLED="describe-backups")
         self.assertEqual(result.status, status, str(result))
         top = pathlib.Path(self.estate.path("collected"))
         lists = {str(path.relative_to(top)): json.loads(path.read_text()) for path in top.rglob("*.json")}
-        # The times have the form of each aws, and an old one lacks some members.
+        # Compare only IDs and tags, because AWS CLI versions format times differently and old ones omit fields.
         lists["clusters.json"] = [(each["ClusterId"], each.get("TagList") or [])
                                   for each in lists["clusters.json"]["Clusters"]]
         lists["backups.json"] = [each["BackupId"] for each in lists["backups.json"]["Backups"]]
@@ -130,7 +138,7 @@ class Case(RunbookTest):
         return result.stderr if status else lists
 
     def probe(self):
-        """The answer of each step, or at level 2 whether it is a success."""
+        """Runs the probe script, and returns each step's response. At level 2, returns only the error codes."""
         is_full_size = os.environ.get("LOCALHSM_TEST_FULL_SIZE")
         self.estate.write("admin", f"admin admin:{PASSWORD}\n")
         result = self.run_script(f"bash '{ROOT}/scripts/probe' " + (

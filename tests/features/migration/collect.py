@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""scripts/collect saves whole lists or names what is missing, and keeps passwords to itself."""
+"""Tests that scripts/collect saves a complete inventory or reports what is missing, and never leaks passwords."""
 
 import json
 import os
@@ -30,7 +30,8 @@ class Case(LabTest):
                 if path.is_file() and path.name not in ("gaps.json", "origin.json")}
 
     def wrap(self, program, script):
-        """Runs a script before each call of the program. In it, the program's name means the real one."""
+        """Wraps 'program' so that the shell code 'script' runs before each call. The script can call the real program.
+        """
         text = f'#!/bin/sh\nPATH=${{PATH#*:}}\n{script}\nexec {program} "$@"\n'
         os.makedirs(self.estate.path("bin"), exist_ok=True)
         os.chmod(self.estate.write(f"bin/{program}", text), 0o700)
@@ -61,14 +62,14 @@ class Case(LabTest):
         return [gap.get("keys-of") for gap in self.load(f"{directory}/gaps.json")["collect-gaps"]]
 
     def twin(self, directory="lists", *words):
-        """The answer of localhsm twin."""
+        """Runs 'localhsm twin' on the inventory in a new simulated account, and returns the response data."""
         twin = lab.Estate(self.lab, f"twin-{len(os.listdir(os.path.dirname(self.estate.dir)))}")
         twin.lab_command("set", "password-cost", "fast")
         return twin.lab_command("twin", self.estate.path(directory), "--password", PASSWORD, *words).data
 
 
 class CollectTest(Case):
-    """Each test begins with whole lists of a cluster where alice has three keys and bob has one."""
+    """Each test starts with a complete inventory of a cluster in which alice has three keys and bob has one."""
 
     @classmethod
     def setUpClass(cls):
@@ -298,7 +299,8 @@ class CollectTest(Case):
                                (f"{both}\nadmin admin:", False), (ALICE.replace("\n", "\r") + BOB, False)):
             with self.subTest(text):
                 by_collect = self.collect("--plan new", text)
-                # The lists are refused after the credentials, and at no cost.
+                # 'localhsm twin' validates the credentials first. It then rejects the inventory, which keeps the test
+                # fast.
                 by_twin = self.estate.run("localhsm", "twin", "lists", "--credentials", "people")
                 self.assertEqual((by_collect.status == 0, "people: line" not in by_twin.stdout), 2 * (is_taken,))
         self.estate.write("people", f"admin alice:short\n{ALICE}crypto-user bob:'{PASSWORD}'".encode("utf-16"))
@@ -334,7 +336,7 @@ class CollectTest(Case):
                          r"inode \d+, modified [-\d:.T]+\n\Z")
         marker.unlink()
         self.assertEqual([night()[1], night()[1]], [2, 2])
-        # Nothing shows whether the password in a pipe has changed.
+        # The script can't tell whether piped credentials have changed, so it doesn't retry the rejected login.
         self.assertEqual([night("cat nightly | sh '{}' --credentials /dev/stdin new")[1] for _ in range(2)], [3, 3])
         self.estate.write("nightly", ADMIN + ALICE + BOB)
         self.assertWhole(night()[0], "new")
@@ -430,7 +432,7 @@ class KeyStore(Case):
 
 
 class SecondFactor(Case):
-    """alice has one, a key, and a password that needs quotes."""
+    """Tests MFA logins. Alice uses MFA, owns a key, and has a password that needs quoting."""
     PASSWORD = "it's a \\ \"$x\" #1"
     ALICE = f"crypto-user alice:{PASSWORD}\n"
 

@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
-"""plan, compare and verify agree on which key is a copy of which, in an estate and in its lists.
+"""Tests that plan, compare, and verify agree on which destination key is a copy of which source key.
 
-Each world has two unrelated clusters whose keys share a few labels and materials. Its lists lose some check values,
-and show others as zeros. LOCALHSM_TEST_SEED chooses other worlds, and LOCALHSM_TEST_STEPS their number.
+Each random scenario (a "world") has two clusters that aren't clones, and whose keys share a few labels and key values.
+The tools run on both the live clusters and their inventories. In the inventories, some key check values are removed or
+replaced with zeros.
+
+Set LOCALHSM_TEST_SEED to get different scenarios, and LOCALHSM_TEST_STEPS to change their number.
 """
 
 import json
@@ -18,7 +21,7 @@ from lab import PASSWORD, LabTest
 WORLDS = int(os.environ.get("LOCALHSM_TEST_STEPS") or 5)
 SIDES = ("source", "destination")
 LISTED_IDS = dict(zip(SIDES, (lists.CLUSTER, lists.NEW_CLUSTER)))
-# A label, a type and a value. Several materials have one label.
+# Each entry has a label, a key type, and the key's value. Several different keys share one label.
 MATERIALS = [(label, kind, bytes([number]) * 32) for number, (label, kind) in enumerate(
     [("data", "aes")] * 3 + [("other", "aes")] + [("data", "generic-secret")] * 2, 1)]
 USERS = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
@@ -30,14 +33,14 @@ def both(source, destination):
 
 
 def copies_of_plan(plan):
-    """For each key with a copy: that copy, and whether it is certain."""
+    """Maps each source key that has a copy to the copy's key reference and whether the match is certain."""
     return {key["key-reference"]: (key.get("destination-reference") or key["may-be-same-as"],
                                    "destination-reference" in key)
             for key in plan["keys"] if "destination-reference" in key or "may-be-same-as" in key}
 
 
 def copies_of_verify(report):
-    """A key that has only taken the place of the copy is none."""
+    """Like copies_of_plan(), but for a 'localhsm verify' report. Ignores keys that were replaced by other keys."""
     return {key["old-reference"]: (key["new-reference"], bool(key.get("proof"))) for key in report["keys"]
             if key["old-reference"] and key["new-reference"] and
             not {"check-value", "key-type", "local"} & {each["name"] for each in key.get("differences", [])}}
@@ -66,7 +69,7 @@ class CopiesTest(LabTest):
         self.estate.freeze()
 
     def fill(self, side, draw):
-        """Returns the side's list, and notes the material of each key."""
+        """Creates random keys in one cluster, records their values in self.material, and returns the key list."""
         lines, materials = [], []
         for _ in range(draw.randint(6, 12)):
             number = draw.randrange(len(MATERIALS))
@@ -97,7 +100,10 @@ class CopiesTest(LabTest):
         return copies_of_verify(result.data)
 
     def assert_compare_pairs(self, estate, ids, keys, copies):
-        """compare names both keys of a pair only if they differ, and each key that has no partner."""
+        """Asserts that 'localhsm compare' pairs keys as in 'copies'.
+
+        Its report lists every unpaired key, but lists a pair only if the two keys differ.
+        """
         report = estate.lab_command("compare", *both(*ids)).data
         alone = {side: set() for side in SIDES}
         unknown = set()
@@ -135,10 +141,10 @@ class CopiesTest(LabTest):
         before, after = (self.estate.lab_command("plan", "--lists", each, *both(*ids)) for each in ("before", "lists"))
         copies = copies_of_plan(after.data)
         self.assert_certain_copies_are_true(copies)
-        # Whether the run has made the copies, or the plan has found them.
+        # A plan from before the copies existed must be verified with the same pairs that the later plan finds.
         self.assertEqual(self.verify(before.stdout, "lists"), copies)
         moving = {key["key-reference"] for key in after.data["keys"] if key["route"] == "wrap"}
-        # verify also names the copy of a key that stays, if it differs.
+        # 'localhsm verify' also lists the copy of a key that isn't migrated, if the two keys differ.
         found = self.verify(after.stdout, "lists")
         self.assertEqual(found, {key: copies[key] for key in (moving | set(found)) & set(copies)})
         twin = lab.Estate(self.lab, name)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A migration in place is reverted after recent use of Client SDK 3, and a rollback takes a backup first."""
+"""Tests in-place migration. Recent use of Client SDK 3 reverts it, and a rollback creates a backup first."""
 
 import lab
 import lists

@@ -13,7 +13,8 @@ from lab import PASSWORD
 from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
 
 ROLLBACK = f"aws cloudhsmv2 modify-cluster --cluster-id {SOURCE} --hsm-type hsm1.medium --region {REGION}"
-# After modify-cluster, this aws fails the first $FAILURES describe-clusters calls. $MODIFY replaces modify-cluster.
+# This aws wrapper fails the first $FAILURES describe-clusters calls that follow modify-cluster. It runs the shell code
+# in $MODIFY before the modify-cluster call.
 FAILING_AWS = """#!/bin/sh
 PATH=${PATH#*:}
 case $* in
@@ -146,7 +147,7 @@ class InPlaceTest(RunbookTest):
         lock = self.book / "state" / "lock.other"
         lock.parent.mkdir()
         os.mkfifo(lock)
-        # File permissions wouldn't stop root, so this causes another error.
+        # Make opening the lock fail. File permissions wouldn't stop root, so pass an invalid flag instead.
         self.edit_module("state", "os.O_WRONLY | os.O_NONBLOCK", "os.O_DIRECTORY | os.O_NONBLOCK")
         self.assertIn("Can't tell whether another run holds the lock", self.migrate(status=1).stderr)
         self.assertTrue(lock.exists())

@@ -16,7 +16,7 @@ class CatchUpTest(SmallEstate):
         row, = self.rows().values()
         self.estate.lab_command("kms", "update-key-description", "--key-id", row["new-reference"], "--description",
                                 "Payments", "--region", REGION)
-        # This key has the same reference, but comes from another cluster.
+        # Create a decoy KMS key that is tagged with the same key reference, but with a different cluster ID.
         self.aws("kms", "create-key", "--origin", "EXTERNAL", "--tags", "TagKey=cloudhsm-cluster-id,TagValue=other",
                  f"TagKey=cloudhsm-key-reference,TagValue={row['old-reference']}")
         shutil.rmtree(self.book)

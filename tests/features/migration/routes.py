@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A runbook moves keys on each route, once. The other tests of the runbook are in the suite thorough."""
+"""Runs the migration script once for each migration method. More runbook tests are in the 'thorough' suite."""
 
 import hashlib
 import random
@@ -32,7 +32,7 @@ class RoutesTest(RunbookTest):
         self.assertParsedBefore()
 
     def assertParsedBefore(self):
-        """The preflight has let aws parse each call that changes something, with each of its options."""
+        """Asserts that the preflight checks had the AWS CLI parse each modifying call, with all of its options."""
         changes = [call.split()[1:] for call in self.calls if call.startswith("aws") and not re.search(READING, call)]
         parsed = [line.split() for line in self.estate.read("calls.parsed").decode().splitlines()] if changes else []
         for words in changes:
@@ -40,7 +40,7 @@ class RoutesTest(RunbookTest):
             self.assertTrue(any(each[:2] == words[:2] and options <= set(each) for each in parsed), words)
 
     def assertLogged(self):
-        """The log has the tools, the digests, and each change that the programs got, with its result."""
+        """Asserts that the log records the tool versions, the file hashes, and every change with its result."""
         log, = (path.read_text() for path in self.book.glob("rehearsal-*.log"))
         self.assertRegex(log, r"\A(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ .*\n)+\Z")
         for name in "migrate.sh", "runbook/gate.py", "plan.json":

@@ -1,22 +1,24 @@
 #!/bin/bash
-# Stands in for aws and cloudhsm-cli. It appends each command to $CALLS, also those of a session, without passwords.
-# Calls that aws only parses go to $CALLS.parsed.
+# Wraps aws and cloudhsm-cli so that tests can observe and disrupt the migration script.
 #
-# It counts the commands that match $KILL_PATTERN, and kills $RUNBOOK before number $KILL_BEFORE or after $KILL_AFTER.
-# It runs the shell commands $BEFORE and $AFTER around the first $HOOK_TIMES commands that match $HOOK_PATTERN.
-# The output of $AFTER comes before the answer.
-# $PIPE says what a session does: it "fails", "holds" its answers until the end, or takes quotes "literally".
+# Each command, including those in an interactive session, is appended to the file $CALLS without its password. Calls
+# that the AWS CLI only parses are appended to $CALLS.parsed. These variables inject failures:
+# - KILL_BEFORE=N or KILL_AFTER=N kills process $RUNBOOK before or after the Nth command that matches $KILL_PATTERN.
+# - BEFORE and AFTER contain shell code to run around the first $HOOK_TIMES commands that match $HOOK_PATTERN. The
+#   output of $AFTER is printed before the command's response.
+# - PIPE makes interactive sessions misbehave: "fails" exits immediately, "holds" buffers all output until the session
+#   ends, and "literally" treats quotes as ordinary characters.
 set +x
 PATH=${PATH#*:}
 program=${0##*/}
 
-# is_among PATTERN FIRST LAST: whether the current command matches, and has such a number among those that do.
+# is_among PATTERN FIRST LAST: succeeds if the current command is the Nth match of PATTERN, with FIRST <= N <= LAST.
 is_among() {
 	local count
 	[[ $1 && $2 && $call =~ $1 ]] && count=$(grep -c -E -e "$1" "$CALLS") && ((count >= $2 && count <= $3))
 }
 
-# observe TEXT COMMAND...
+# observe TEXT COMMAND...: logs TEXT and runs COMMAND, along with any kill or hook that matches TEXT.
 observe() {
 	local call="$program ${1//$'\n'/}" status hooked=false
 	printf '%s\n' "${call%%--password*}" >>"$CALLS"
@@ -39,7 +41,7 @@ observe() {
 	return "$status"
 }
 
-# relay LINE: without hooks, nobody waits for the answer.
+# relay LINE: sends LINE to the interactive session. Waits for the response only if a kill or hook is configured.
 relay() {
 	local answer
 	printf '%s\n' "$1" >&7

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""A runbook that is planned on a twin moves the twin's keys, and then those of the original, which has other material.
+"""Tests a complete migration: first as a rehearsal on a local replica (twin), then on the original cluster.
 
-LOCALHSM_TEST_FULL_SIZE=1 gives the cluster 400 keys of 10 users.
+Both runs use the same runbook, although the two clusters have different key material. Set LOCALHSM_TEST_FULL_SIZE=1 to
+use 400 keys and 10 users.
 """
 
 import os
@@ -79,7 +80,7 @@ class TwinTest(RunbookTest):
         self.spoil_and_verify(there)
 
     def spoil_and_verify(self, there):
-        """verify names a key that is deleted, one that is weakened, and one that is swapped afterwards."""
+        """Deletes, weakens, and replaces migrated keys, and asserts that 'localhsm verify' reports all three."""
         cluster = self.new_cluster()
 
         def change(label, *words):

@@ -1,6 +1,6 @@
-"""What the tests of migrate.sh share: estates to migrate, a way to run it, and a judge of the outcome.
+"""Shared fixtures for the tests of migrate.sh: clusters to migrate, a way to run the script, and outcome checks.
 
-The judge asks the clusters and KMS, and never reads the script's CSV.
+The outcome checks query the clusters and KMS directly. They never rely on the script's own results CSV.
 """
 
 import base64
@@ -28,14 +28,17 @@ ODD_LABELS = ["same", "same", "same", "", "-dash", "=1+1", "+a", "@b", "it's \"s
               "two\nlines\n", "\ttab", "\x1b[31mred\x9b", "schlüssel 鍵", "a|b,c %41 \\n *", "localhsm-migrate-user0",
               "\"next_token\": \"1\"", "file://plan.json"]
 REGISTERED = [{"strategy": "token-sign", "status": "enabled"}]
-# What a key that is made anew cannot keep.
+# These attributes describe where a key was generated, so an unwrapped copy can't preserve them.
 ORIGIN = ("local", "always-sensitive", "never-extractable")
 OAEP = "--hash-function sha256 --mgf mgf1-sha256"
 SHIM = ROOT / "tests" / "features" / "migration" / "runbook-shim.sh"
 
 
 class Inventory:
-    """The users and keys of a cluster, as lists for localhsm twin. user0, user1 and user2 can approve."""
+    """Builds a cluster's users and keys as an inventory for 'localhsm twin'.
+
+    The first three crypto users have registered signing keys, so they can approve quorum operations.
+    """
 
     def __init__(self, chance, users=3, hsm_type="hsm1.medium", mode="FIPS"):
         self.chance, self.hsm_type, self.mode, self.keys = chance, hsm_type, mode, []
@@ -115,10 +118,10 @@ def owner_of(key):
 
 class RunbookTest(LabTest):
     strict = "off"
-    other = None  # The ID of an unrelated cluster that exists from the start, if there is one.
+    other = None  # The ID of a preexisting second cluster that isn't a clone, if the test has one.
 
     def make_estate(self, inventory=None, directory=None):
-        """A new estate, from an inventory or from the lists in a directory."""
+        """Creates a simulated account with a replica of the cluster in 'inventory', or in the saved 'directory'."""
         self.estate = estate = lab.Estate(self.lab, f"estate{len(os.listdir(self.lab.dir))}")
         if inventory:
             inventory.write(estate.path("lists"))
@@ -138,7 +141,7 @@ class RunbookTest(LabTest):
                                        *options).data["cluster-id"]
 
     def make_plan(self, *options):
-        """Writes the runbook into a directory with an awkward name, and notes the keys of the source."""
+        """Writes the runbook to a directory whose name needs quoting, and saves the source's keys in self.before."""
         self.book = pathlib.Path(self.estate.path("the user's runbook"))
         self.estate.lab_command("plan", "--source-cluster-id", SOURCE, *options, "--runbook", str(self.book))
         self.plan = json.loads((self.book / "plan.json").read_text())
@@ -146,10 +149,10 @@ class RunbookTest(LabTest):
         self.before = self.keys(SOURCE)
 
     def migrate(self, *options, status=0, credentials=None, env=None, wrapper=""):
-        """Runs the script under localhsm run. self.calls are then its commands: see runbook-shim.sh."""
+        """Runs migrate.sh under 'localhsm run', and saves the commands that runbook-shim.sh logged in self.calls."""
         calls = self.estate.write("calls", "")
         script = f'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec {wrapper} bash "$@"'
-        # The outer shell turns a kill into an exit status.
+        # The outer shell converts a fatal signal into an ordinary exit status.
         result = self.estate.run(
             "localhsm", "run", "--", "sh", "-c", f'sh -c \'{script}\' sh "$@"; exit $?', "sh",
             str(self.book / "migrate.sh"), "--rehearsal", "--credentials", "/dev/stdin", *options,
@@ -161,7 +164,7 @@ class RunbookTest(LabTest):
         return result
 
     def verify(self, output, status=0):
-        """Runs the command that a run has printed."""
+        """Runs the verification command that migrate.sh printed in 'output', and returns the response data."""
         command = re.search("^To verify the migration: (.*)", output.stdout, re.M)[1]
         result = self.estate.shell(command, check=False)
         self.assertEqual(result.status, status, str(result))
@@ -191,18 +194,21 @@ class RunbookTest(LabTest):
         return self.estate.lab_command(*words, "--region", region).answer
 
     def keys(self, cluster):
-        """All keys of a cluster, as their owners see them, by reference."""
+        """Returns the cluster's keys by key reference, as listed by their owners. Skips owners who use MFA."""
         users = self.estate.ask("user", "list", "--cluster-id", cluster)["users"]
         return {key["key-reference"]: key for user in users if user["role"] == "crypto-user" and not user["mfa"]
                 for key in self.estate.ask("key", "list", "--verbose", "--max-items", "9999", "--cluster-id", cluster,
                                            as_user=login(user["username"]))["matched_keys"]
                 if owner_of(key) == user["username"]}
 
-    # The judge
+    # The methods below check the outcome of a migration independently of the script.
 
     @contextlib.contextmanager
     def wrapping(self, cluster, public_key):
-        """Gives a function that wraps a key under a trusted public key, with approvals. It returns None if refused."""
+        """Yields a function that wraps a key under 'public_key', and returns None if the HSM rejects the request.
+
+        The function imports the public key as a trusted key, and gets any quorum approvals that it needs.
+        """
         sessions = {}
 
         def wrap(key, mechanism):
@@ -240,7 +246,7 @@ class RunbookTest(LabTest):
         return "--payload-approval token"
 
     def secrets(self, cluster, keys):
-        """The material of the secret keys that can be wrapped, by reference."""
+        """Returns the plaintext of each secret key that can be wrapped, by key reference."""
         pair = signing.ring_of(self.lab).of("judge")
         with self.wrapping(cluster, pair.public) as wrap:
             blobs = {key["key-reference"]: wrap(key, "rsa-oaep") for key in keys
@@ -251,7 +257,8 @@ class RunbookTest(LabTest):
                 for reference, blob in blobs.items() if blob}
 
     def portraits(self, cluster, keys, labels=None):
-        """Counts keys by everything that a copy must keep, material included."""
+        """Returns a Counter of key descriptions. Each includes everything that a copy must preserve, even the secret.
+        """
         secrets, found = self.secrets(cluster, keys), collections.Counter()
         for key in keys:
             attributes = {name: value for name, value in key["attributes"].items() if name not in ORIGIN}
@@ -265,7 +272,7 @@ class RunbookTest(LabTest):
         return [row for row in self.plan["keys"] if (row["route"] in MOVING) == moves]
 
     def new_cluster(self):
-        """The one cluster that the script has made."""
+        """Asserts that the script created exactly one cluster, and returns its ID."""
         region = self.plan["destination"]["region"]
         made = [cluster for cluster in self.aws("cloudhsmv2", "describe-clusters", region=region)["Clusters"]
                 if cluster["ClusterId"] not in (SOURCE, self.other)]
@@ -273,7 +280,7 @@ class RunbookTest(LabTest):
         return made[0]["ClusterId"]
 
     def assertMigrated(self, others=()):
-        """Plan and outcome agree. others: the references of what the destination had before."""
+        """Asserts that the outcome matches the plan. 'others' lists the keys that the destination already had."""
         self.assertEqual(self.keys(SOURCE), self.before)
         source = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={SOURCE}")["Clusters"][0]
         self.assertEqual({hsm["EniIp"] for hsm in source["Hsms"]}, {lists.hsm(number)["EniIp"] for number in range(2)})
@@ -327,7 +334,7 @@ class RunbookTest(LabTest):
                                  hmac.digest(secrets[reference], b"a", getattr(hashlib, f"sha{bits}")))
 
     def kms_parameters(self, key, algorithm):
-        """Writes the wrapping key as kms.pem, and returns the import token."""
+        """Saves the KMS wrapping key as kms.pem, and returns the import token."""
         answer = self.aws("kms", "get-parameters-for-import", *key, "--wrapping-algorithm", algorithm,
                           "--wrapping-key-spec", "RSA_2048")
         self.estate.write("kms.pem", signing.openssl("pkey", "-pubin", "-inform", "DER",
@@ -348,7 +355,7 @@ class RunbookTest(LabTest):
 
 
 class SmallEstate(RunbookTest):
-    """Each test begins with a source of a few keys, and an unrelated cluster."""
+    """Each test starts with a source cluster that has four keys, and a second cluster that isn't a clone."""
 
     frozen = None
 

@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
-"""No fault and no other answer of a guess makes migrate.sh end with 0 and another end, and a stuck run says what to do.
+"""Runs migrate.sh under 'localhsm drill', which injects failures and alternative AWS behaviors.
 
 usage: runbook_drill.py [--whole] [TEST...]
 
-It runs a few chosen trials of four routes. --whole runs the default drill of every route, in about an hour of processor
-time. LOCALHSM_TEST_FULL_SIZE=1 drills each change and each read, with more keys.
+The script must never report success with a wrong result. If it can't finish, it must say what to do next.
+
+By default, this test runs a few selected trials for four migration methods. --whole runs the default drill for every
+method, which takes about an hour of CPU time. LOCALHSM_TEST_FULL_SIZE=1 uses more keys, and injects failures at every
+change and every read.
 """
 
 import json
@@ -20,7 +23,7 @@ IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
 IS_WHOLE = IS_FULL_SIZE or "--whole" in sys.argv
 whole = unittest.skipUnless(IS_WHOLE, "it needs --whole")
 RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials", "people"
-# The trials that may be stuck, and the next step that their runs must name.
+# Maps the name prefix of each trial that is allowed to get stuck to the advice that the script must then print.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "to a clone instead",
           "login:": "To try the same password again, delete"}
 
@@ -41,7 +44,7 @@ class DrillTest(RunbookTest):
         self.estate.write("people", self.credentials)
 
     def drill(self, *options, command=RUNBOOK):
-        """Returns the trials by name."""
+        """Runs 'localhsm drill', checks the result of each trial, and returns the trials by name."""
         result = self.estate.run("localhsm", "drill", "--timeout", "20m", *options, "--", *command, timeout=36000)
         self.assertEqual(result.answer["error_code"], 0, str(result))
         trials = {trial["trial"]: trial for trial in result.data["trials"]}
@@ -56,7 +59,7 @@ class DrillTest(RunbookTest):
         return trials
 
     def drill_chosen(self, *chosen, command=RUNBOOK):
-        """The chosen trials are among those of the whole drill, and meet their faults."""
+        """Runs a drill that includes the 'chosen' trials, and asserts that their injected failures occurred."""
         options = ["--all"] if IS_FULL_SIZE else [] if IS_WHOLE else ["--only", ",".join(chosen)]
         trials = self.drill(*options, command=command)
         self.assertEqual([name for name in chosen if not trials[name].get("fault-met", True)], [])

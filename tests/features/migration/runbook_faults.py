@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""migrate.sh ends with 0 only after every HSM has shown the end state, in sessions and with single commands."""
+"""Tests that migrate.sh reports success only after it has confirmed the final state on every HSM.
+
+The tests cover both interactive cloudhsm-cli sessions and single commands.
+"""
 
 import pathlib
 import random
@@ -13,7 +16,7 @@ CLEAR = "localhsm fault clear >&2"
 
 
 class Estate(RunbookTest):
-    """A source with one owner, and an unrelated cluster of three HSMs."""
+    """Provides a source cluster with one key owner, and a three-HSM destination that isn't a clone."""
 
     frozen = None
 
@@ -35,7 +38,7 @@ class Estate(RunbookTest):
 
 class FaultTest(Estate):
     def migrate_with(self, pattern, kind, *, lasts=False, status=0):
-        """One HSM of the destination has the fault during the first command that matches."""
+        """Runs migrate.sh, and injects a fault into one destination HSM at the first command that matches 'pattern'."""
         hsm = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={self.other}", "--query",
                        "Clusters[0].Hsms[0].HsmId")
         return self.migrate(status=status, env={"HOOK_PATTERN": pattern, "AFTER": ":" if lasts else CLEAR,

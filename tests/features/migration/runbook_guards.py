@@ -14,7 +14,10 @@ NAMESPACE = ("unshare", "--user", "--map-root-user", "--net")
 
 
 class GuardTest(SmallEstate):
-    """Only our own programs and stubs run here. The stubs pass for AWS's programs, and use the estate."""
+    """Tests the checks for --real and --rehearsal.
+
+    No AWS program runs here. Stubs pose as AWS's programs, and forward their commands to the simulator.
+    """
 
     def stub(self, name, text):
         os.makedirs(self.estate.path("stubs"), exist_ok=True)
@@ -84,7 +87,7 @@ class GuardTest(SmallEstate):
         self.assertIn("has changed (key material)", output)
         self.assertIn("--policy-source-arn arn:aws:iam::444455556666:role/Mover ", self.estate.read("called").decode())
         self.disguise()
-        # The twin now stands for the real cluster.
+        # Copy the local replica's key attributes into the plan, so that the replica passes as the real cluster.
         for key in self.plan["keys"]:
             key["attributes"] = self.before[key["key-reference"]]["attributes"]
         (self.book / "plan.json").write_text(json.dumps(self.plan))
@@ -135,13 +138,13 @@ class DryRunWithQuorumTest(RunbookTest):
 
 
 class AwsCliTest(SmallEstate):
-    """Debian's AWS CLI, which is older than hsm2m.medium, in place of localhsm's own commands."""
+    """Runs the migration with Debian's AWS CLI, which predates hsm2m.medium, instead of localhsm's substitute."""
 
     def migrate_with_aws_cli(self):
         path = self.estate.environment()["PATH"].replace(f"{lab.TOOLS}:", "")
         self.migrate(env={"PATH": path})
         self.assertMigrated()
-        # collect comes last, and relies on localhsm run.
+        # Ignore the calls of the collect script, which runs last and gets its endpoint from 'localhsm run'.
         own = self.calls[:max(number for number, call in enumerate(self.calls) if "--endpoint-url" in call)]
         self.assertEqual([call for call in own if call.startswith("aws") and "--endpoint-url" not in call], [])
 

@@ -11,7 +11,7 @@ import recipes
 import sanitizers
 from runbook_case import REGION, SOURCE, Inventory, RunbookTest, SmallEstate, login
 
-# Fails the first calls of aws that have the word $FAIL_CALL.
+# This aws wrapper fails the first $FAIL_TIMES calls of the operation $FAIL_CALL with the error code $FAIL_WITH.
 FAILING_AWS = """#!/bin/sh
 PATH=${PATH#*:}
 [ "$3" != --generate-cli-skeleton ] || exec aws "$@"
@@ -26,7 +26,7 @@ ONE_KEY = "--filter", "attr.label=data"
 
 
 def newest_backup(test):
-    """Causes a backup of the source."""
+    """Triggers a backup of the source cluster by adding and deleting an HSM, and returns the backup ID."""
     hsm = test.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")["Hsm"]
     test.aws("cloudhsmv2", "delete-hsm", "--cluster-id", SOURCE, "--hsm-id", hsm["HsmId"])
     return test.aws("cloudhsmv2", "describe-backups", "--filters", f"clusterIds={SOURCE}")["Backups"][0]["BackupId"]
@@ -114,7 +114,7 @@ class RecoveryTest(SmallEstate):
         self.new_cluster()
 
     def kill_and_truncate(self, pattern, length, *names):
-        """Kills a run after a command, and leaves the files that match the names as a crash of the host might."""
+        """Kills migrate.sh after a matching command, and truncates its files as a host crash might."""
         self.migrate(status=137, env={"KILL_PATTERN": pattern, "KILL_AFTER": "1"})
         for name in "state/*/*", "*.csv", "*.txt", *names:
             for path in self.book.glob(name):
@@ -136,7 +136,7 @@ class RecoveryTest(SmallEstate):
         self.estate.lab_command("set", "quota-hsms", "--number", "9")
         self.migrate(status=137, env={"KILL_PATTERN": "create-hsm", "KILL_AFTER": "1"})
         record, = self.book.glob("state/*/extra-hsm")
-        record.write_text(lists.hsm(0)["EniIp"])  # A longer address, cut short.
+        record.write_text(lists.hsm(0)["EniIp"])  # Simulate a longer IP address that was truncated.
         self.assertIn("the file that identifies it is damaged", self.migrate(status=1).stdout)
         hsms = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={SOURCE}")["Clusters"][0]["Hsms"]
         self.assertLess({lists.hsm(0)["HsmId"], lists.hsm(1)["HsmId"]}, {hsm["HsmId"] for hsm in hsms})
@@ -165,7 +165,7 @@ class RecoveryTest(SmallEstate):
 
 class CloneTest(RunbookTest):
     def test_a_key_that_the_clone_refuses_is_wrapped(self):
-        """hsm1.medium takes no replica of an RSA key with derive=true."""
+        """An RSA key with derive=true can't be replicated to an hsm1.medium cluster."""
         inventory = Inventory(random.Random(6), users=1)
         inventory.add("old")
         self.make_estate(inventory)
@@ -188,7 +188,8 @@ class CloneTest(RunbookTest):
         self.make_estate(inventory)
         clone = self.add_cluster("--hsm-type", "hsm1.medium", "--source-backup-id", newest_backup(self))
         self.make_plan("--destination-cluster-id", clone)
-        self.plan["source"].update({"certificate-sha256": "", "twin": False})  # A twin's key material isn't compared.
+        # The script doesn't compare key material if the plan was made from a local replica (twin).
+        self.plan["source"].update({"certificate-sha256": "", "twin": False})
         self.plan["keys"][0]["attributes"]["check-value"] = "0x123456"
         (self.book / "plan.json").write_text(json.dumps(self.plan))
         self.estate.ask("key", "delete", "--filter", "attr.label=old", "--cluster-id", SOURCE, as_user=login("user0"))

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Each guard of a migration in place that AWS does not ask for has an override, which log and summary record.
+"""Tests the options that override the safety checks of an in-place migration.
 
-An override lets the run start. Whether the migration is complete is judged as ever, and verify agrees.
+Every check that AWS itself doesn't require has an override, whose use is recorded in the log and the summary. An
+override only allows the run to start. It doesn't change whether the migration counts as complete, and 'localhsm verify'
+must reach the same conclusion.
 """
 
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""migrate.sh compares the clusters with the plan before it changes anything, and takes the change from the plan."""
+"""Tests that migrate.sh compares the clusters with the plan before it changes anything, and then follows the plan."""
 
 import json
 import os
@@ -222,7 +222,7 @@ class InPlaceTest(RunbookTest):
                         "0ther-pass", as_user=login("admin"))
         self.estate.lab_command("fault", "clear")
         changed = self.credentials.replace(f"user1:{PASSWORD}", "user1:0ther-pass")
-        # The client asks one HSM first, by chance.
+        # Repeat the test, because the client randomly chooses which HSM to log in to first.
         for options in [], ["--single-commands"], [], ["--single-commands"]:
             self.assertRegex(self.migrate("--preflight", *options, status=1, credentials=changed).stdout,
                              "the password of user1|user1 can't log in")
@@ -248,7 +248,7 @@ class NewClusterTest(RunbookTest):
         output = self.migrate("--approval-timeout", "0", status=1, env=env).stdout
         cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
         self.assertRegex(output, f"aws ec2 modify-instance-attribute .* --groups {cluster['SecurityGroup']} ")
-        # The network opens while the script waits.
+        # Make the new cluster reachable while the script is waiting for it.
         self.verify(self.migrate(env={"HOOK_PATTERN": f"user list --cluster-id {cluster['ClusterId']}",
                                       "HOOK_TIMES": "2",
                                       "AFTER": "[ ! -e once ] || localhsm fault clear >&2; touch once"}))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a reviewer of the runbook relies on: the invariants that its package docstring states.
+"""Tests the invariants that the runbook package's docstring promises to someone who reviews its code.
 
 The invariants about passwords and about reading changes back are tested in runbook_safety.py and runbook_faults.py.
 """
@@ -35,7 +35,7 @@ class SourceTest(unittest.TestCase):
                          {"host"})
 
     def test_few_modules_run_aws_and_cloudhsm_cli_commands(self):
-        # guards and main ask for the version, and summary and in_place only print a command.
+        # guards.py and main.py only check the version, and summary.py and in_place.py only print a command.
         self.assertEqual(modules_matching(r'[\[(,] ?"aws", "?[^"]'), {"aws", "guards", "main", "summary", "in_place"})
         self.assertEqual(modules_matching(r"self\._cli\b|\[cli, |\(cli, "),
                          {"client", "password_commands", "guards", "main"})
@@ -75,7 +75,7 @@ class GateTest(RunbookTest):
         other_plan = (self.book / "plan.json").read_text()
         self.make_plan(*IN_PLACE)
         package = self.book / "runbook"
-        # The other modules only pass a change on to the gate.
+        # Only in_place.py starts a change. The other three modules just forward changes to gate.py.
         self.assertEqual(modules_matching(r"\.change\w*\(", package), {"in_place", "accounts", "aws", "client"})
         self.assertEqual(re.findall(r'\.change\w*\([^"]*"(\S+)", "(\S+)"', (package / "in_place.py").read_text()),
                          [("cloudhsmv2", "modify-cluster")])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""migrate.sh keeps passwords secret, labels text, and the user's things whole, and it waits for approvers."""
+"""Tests that migrate.sh keeps passwords secret, escapes labels, preserves user resources, and waits for approvals."""
 
 import concurrent.futures
 import hashlib
@@ -184,7 +184,7 @@ class ResumeTest(SmallEstate):
         shutil.move(self.book / "state", self.estate.path("state"))
         self.assertIn("temporary keys belong to another migration", self.migrate(status=1).stdout)
         self.assertEqual((self.results(), self.keys(self.other)), ({"localhsm-migrate-user0": "left"}, {}))
-        # The saved progress shows that an earlier plan in this directory has made the key.
+        # With the saved progress restored, the script can tell that an earlier plan here created the key.
         self.forget_progress()
         shutil.move(self.estate.path("state"), self.book / "state")
         self.migrate()
@@ -235,7 +235,7 @@ class ApprovalTest(SmallEstate):
                                 "-pkeyopt",
                                 "digest:sha256", "-in", str(token), "-out", str(token.parent / f"{name}.sig"))
             self.assertIn("user0 must register a quorum signing key", running.result().stdout)
-        # Nobody has registered on the destination, so the copy is unusable, and the migration is incomplete.
+        # No signing keys are registered on the destination, so the copy is unusable and the migration is incomplete.
         row, = (key for key in self.verify(running.result(), status=1)["keys"] if key["fails"])
         self.assertEqual([each["name"] for each in row["differences"]], ["registered-approvers"])
         self.assertIn("Another run", second.stderr)

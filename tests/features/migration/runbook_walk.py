@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""On random estates, with kill -9 at random commands, the outcome of a runbook agrees with its plan key by key.
+"""Migrates random clusters, kills migrate.sh at random commands, and checks every key's outcome against the plan.
 
-LOCALHSM_TEST_SEED chooses another walk; LOCALHSM_TEST_ROUNDS runs more seeds, from that one upwards.
+Set LOCALHSM_TEST_SEED to get a different scenario. Set LOCALHSM_TEST_ROUNDS to run that many consecutive seeds.
 """
 
 import os
@@ -40,7 +40,7 @@ class WalkTest(RunbookTest):
             when = {chance.choice(["KILL_BEFORE", "KILL_AFTER", "KILL_AFTER"]): str(chance.randint(1, 14))}
             result = self.migrate(status=None, env={"KILL_PATTERN": CHANGES, **when})
             self.assertIn(result.status, (0, 137), str(result))
-            # Only the saved progress tells the script's HSM from the user's.
+            # Keep the saved progress for a new clone, because only that record identifies the script's temporary HSM.
             if chance.random() < 0.3 and self.plan["destination"]["kind"] != "new-clone":
                 self.forget_progress()
         self.migrate()

@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""localhsm plan tells the whole change: what the runbook and verify read, the destination, and what people ran into."""
+"""Tests that 'localhsm plan' describes the whole migration.
+
+That includes the data that the runbook and 'localhsm verify' read, the destination's contents, and warnings about
+problems that CloudHSM users have encountered.
+"""
 
 import hashlib
 import json
@@ -159,7 +163,7 @@ class Destination(ChangeCase):
 
 
 class Situations(ChangeCase):
-    """Those of labels, ids and older backups are above."""
+    """Tests warnings about known migration problems. The Destination class covers labels, IDs, and old backups."""
 
     def test_each_route_has_its_warnings(self):
         self.start("--hsm-type", "hsm1.medium")

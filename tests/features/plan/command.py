@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""localhsm plan: the route of each kind of key to each kind of destination, the verdict, and the formats.
-The runbook's tests show that the routes work."""
+"""Tests 'localhsm plan': the migration method for each type of key and destination, the summary, and the formats.
+
+The tests in tests/features/migration check that the migration methods work.
+"""
 
 import csv
 import html.parser
@@ -22,7 +24,7 @@ def secret(kind, length, **attributes):
 
 
 def half(number, key_class, curve="secp256r1", **attributes):
-    """Halves of one number are a pair."""
+    """Returns the attributes of an EC public or private key. Keys with the same 'number' form a key pair."""
     return {"key-type": "ec", "class": key_class, "curve": curve, "ec-point": f"0x04{number:02x}",
             "sensitive": key_class == "private-key", **NO_USE, **attributes}
 
@@ -32,7 +34,8 @@ def rsa(number, bits=2048, **attributes):
             "public-exponent": "0x010001", **NO_USE, **attributes}
 
 
-# label: attributes, then the routes to an unrelated FIPS cluster and to KMS. The unit test plan-routes has more.
+# Maps each key label to the key's attributes and its expected migration methods: first to a FIPS cluster that isn't a
+# clone, then to KMS. The unit test plan-routes has more cases.
 TABLE = {
     "aes": (secret("aes", 32), "wrap", "kms"),
     "aes-128": (secret("aes", 16), "wrap", "stays"),
@@ -76,7 +79,8 @@ def said(plan, kind):
 
 class PlanCase(LabTest):
     def twin(self, keys, users=(), hsm_type="hsm1.medium", mode="FIPS", listed=None):
-        """An estate with a twin of these keys. Its users are admin, alice and those given."""
+        """Returns a simulated account with a cluster that has the given keys, and the users admin, alice, and 'users'.
+        """
         estate = lab.Estate(self.lab, f"{self._testMethodName}-{len(os.listdir(self.lab.dir))}")
         clusters = lists.clusters()
         clusters["Clusters"][0].update(HsmType=hsm_type, Mode=mode)
@@ -319,7 +323,7 @@ class Obstacles(PlanCase):
         for side in "source", "destination":
             estate = self.lab.estate("clones")
             estate.make_users("carol", cluster=estate.clusters["source"])
-            # Each HSM counts its own failures, and a login goes to any of them.
+            # Locking the admin out takes many attempts, because each login goes to a random HSM with its own counter.
             estate.session(*["login --username admin --role admin --password Wrong-one"] * 80,
                            words=["--cluster-id", estate.clusters[side]])
             plan = self.plan(estate, "--destination-cluster-id", estate.clusters["destination"])

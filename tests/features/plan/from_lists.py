@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm plan --inventory, and that no plan states as a fact what a twin has made up."""
+"""Tests 'localhsm plan --inventory'. A plan must never present a value that the inventory is missing as a fact."""
 
 import copy
 import json
@@ -34,7 +34,7 @@ def hmac(number, label, **attributes):
 
 
 def cluster_files(keys, cluster=CLUSTER, users=("alice",), **description):
-    """What collect saves of a cluster of hsm2m.medium. A member of its description that is None is left out."""
+    """Returns the inventory files of an hsm2m.medium cluster. Fields of 'description' that are None are omitted."""
     described = {**lists.clusters()["Clusters"][0], "ClusterId": cluster, "HsmType": "hsm2m.medium", "Mode": "FIPS",
                  "Certificates": {"ClusterCertificate": f"-----BEGIN CERTIFICATE-----\n{cluster[8:]}=\n"
                                                         "-----END CERTIFICATE-----\n"}, **description}
