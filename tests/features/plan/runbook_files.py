@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The files that plan --runbook writes, replaces, and keeps, and the launcher that starts them."""
+"""Tests which files 'localhsm plan --runbook' writes, replaces, and keeps, and tests the migrate.sh launcher."""
 
 import json
 import os
@@ -138,7 +138,7 @@ class LauncherTest(Case):
             (programs / name).symlink_to(shutil.which(name))
         before, env = self.files(), {"PATH": str(programs)}
         self.assertRegex(self.launch(1, env=env), "needs Python 3.7 or later.*Install Python.*Nothing was changed")
-        # An interpreter that is too old fails the launcher's probe.
+        # Simulate an outdated Python with a program that fails the launcher's version check.
         (programs / "python3").symlink_to(shutil.which("false"))
         self.assertIn("needs Python 3.7 or later", self.launch(1, env=env))
         (programs / "python3.12").symlink_to(sys.executable)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""What a plan says of findings, of the source's members and of IAM is what its runbook then does.
+"""Tests that a plan correctly predicts the findings, cluster settings, and IAM actions of its migration.
 
-The judges are localhsm check and describe-clusters before and after the run, and the calls of aws that it makes.
+Each prediction is compared with the output of 'localhsm check' and describe-clusters before and after the migration,
+and with the AWS CLI calls that the runbook makes.
 """
 
 import json
@@ -21,7 +22,7 @@ from lists import CLUSTER
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 DAY = 86400
-# It notes each call that would be sent.
+# This aws wrapper logs every call that would be sent to AWS.
 AWS = '#!/bin/sh\ncase $* in *--generate-cli-skeleton*) ;; *) echo "$*" >>"$CALLS" ;; esac\nexec localhsm "$@"\n'
 PREFIXES = {"cloudhsmv2": "cloudhsm", "kms": "kms", "iam": "iam", "service-quotas": "servicequotas"}
 CALL = re.compile(rf"(?<![\w-])({'|'.join(PREFIXES)}) ([a-z]+-[a-z-]+)")
@@ -41,7 +42,10 @@ def fates(plan):
 
 class Runs(ChangeCase):
     def make_neglected_source(self, *options):
-        """Its certificate has three weeks left. The clock ends a day ahead, where the run's new CA is valid."""
+        """Creates a source cluster with several problems, including a certificate that expires in three weeks.
+
+        The simulated clock ends up one day ahead of real time, so that a CA created during the migration is valid.
+        """
         self.estate = estate = lab.Estate(self.lab, self._testMethodName)
         estate.lab_command("set", "password-cost", "fast")
         estate.lab_command("clock", "set", "--time",
@@ -64,7 +68,7 @@ class Runs(ChangeCase):
     def describe(self, cluster, region="us-east-1"):
         found, = self.aws("describe-clusters", "--region", region, "--filters", f"clusterIds={cluster}")["Clusters"]
         found["TagList"] = [tag for tag in found["TagList"] if tag["Key"] != "localhsm-migrate"]
-        # The others are those of its first HSM.
+        # Compare only the cluster certificate. The other certificates belong to the cluster's first HSM.
         found["Certificates"] = found["Certificates"]["ClusterCertificate"]
         return found
 
@@ -80,7 +84,7 @@ class Runs(ChangeCase):
         there, source = plan["destination"], self.describe(self.source)
         self.assertEqual(there["kind"], kind)
         before = self.findings(self.source) | (self.findings(there["cluster-id"]) if kind == "cluster" else set())
-        # A real run takes the subnets of the source by itself.
+        # Pass the source's subnets explicitly. Only a real run uses them by default.
         options = ["--subnet-ids", ",".join(source["SubnetMapping"].values())]
         called = self.migrate(*(options if kind.startswith("new-") and there["region"] == "us-east-1" else []))
         self.assertIn("cloudhsm:DescribeClusters", called)
@@ -146,13 +150,13 @@ class Runs(ChangeCase):
                          ["DUALSTACK"] * 2)
 
     def test_each_call_in_the_scripts_has_an_action_on_some_route(self):
-        """Also those that only --real makes."""
+        """Scans the source code, so that the calls that only --real makes are also covered."""
         self.start("--hsm-type", "hsm1.medium")
         routes = ["cluster"], ["cluster", "--region", "eu-west-1"], ["cluster", "--unrelated"], ["kms"]
         planned = {action for words in routes for action in self.to(*words)["iam-actions"]}
         lines = [line for path in [*(ROOT / "scripts/migrate/runbook").glob("*.py"), ROOT / "scripts/collect"]
                  for line in path.read_text().splitlines() if not line.lstrip().startswith("#")]
-        # In Python, the service and the operation are adjacent strings.
+        # In the Python modules, the service and the operation are separate strings, so join them.
         called = actions_in(re.sub(r'",\s+"', " ", "\n".join(lines)))
         self.assertLessEqual({"iam:SimulatePrincipalPolicy", "kms:DescribeKey", "cloudhsm:DeleteHsm"}, called)
         self.assertLessEqual(called, planned)

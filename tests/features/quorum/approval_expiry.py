@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
-"""How long an approval lasts: until the request that it is for is done, and not a second longer than ten minutes,
-wherever the clocks are set meanwhile.
-"""
+"""Tests that a quorum approval lasts until it is used, but never more than ten minutes, even if clocks change."""
 
 import datetime
 import os
@@ -19,7 +17,7 @@ WRAP = ("key", "wrap", "aes-zero-pad", "--payload-filter", "attr.label=payload",
 
 
 def make_estate(estate):
-    """A key of alice's that bob and she must both approve to be managed, and one to wrap it under."""
+    """Creates a wrapping key, and a key that can be managed only with approvals from both alice and bob."""
     signing.small_cluster(estate, 2)
     members(estate, "alice", "bob", role=USER_ROLE)
     for words in (("payload", "--share-crypto-users", "bob", "--manage-key-quorum-value", "2",
@@ -36,7 +34,7 @@ class LastingTest(SharedLab):
         self.estate = self.lab.estate(LASTING)
 
     def alice(self):
-        """Her session, with a token for managing the key that both have approved."""
+        """Returns a session for alice, with a key-management token that she and bob have approved."""
         alice = Member(self.estate, "alice", USER_ROLE)
         self.addCleanup(alice.__exit__)
         path = alice.enter().token("key-management", "token", "attr.label=payload")
@@ -45,7 +43,7 @@ class LastingTest(SharedLab):
         return alice
 
     def wrappings(self):
-        """How often the audit log says that a key has left."""
+        """Returns the number of key wrap events in the audit log."""
         return self.estate.lab_command(
             "audit-log", "--cluster-id", self.estate.clusters["source"]).stdout.count("CN_WRAP_KEY")
 
@@ -72,7 +70,7 @@ class LastingTest(SharedLab):
 
 
 class ClockTest(SharedLab):
-    """A token that has a minute left to live, and a clock that is set back then."""
+    """Tests that setting a clock back doesn't extend the life of a token that has one minute left."""
 
     def setUp(self):
         self.estate = self.lab.estate(LASTING)

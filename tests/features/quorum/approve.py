@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""localhsm approve and scripts/sign-token sign what an open session can use at once, or fail and change nothing."""
+"""Tests 'localhsm approve' and scripts/sign-token.
+
+Each must either produce a token file that an open session can use immediately, or fail and leave the file unchanged.
+"""
 
 import os
 import shutil
@@ -17,7 +20,7 @@ SIGN_TOKEN = advice.ROOT / "scripts" / "sign-token"
 
 
 def make_officers(estate):
-    """The short way, and two keys that nobody has registered."""
+    """Creates a cluster with three admins and a quorum of two, plus two unregistered signing keys."""
     estate.lab_command("set", "password-cost", "fast")
     estate.up("source", "--admins", "3", "--quorum", "2")
     recipes.make_user_keys(estate, "alice", "bob")
@@ -36,7 +39,7 @@ class SigningTest(LabTest):
             self.session.must(line)
 
     def approve(self, *words):
-        """(who signed, how many signatures are still needed)"""
+        """Runs 'localhsm approve', and returns the users who signed and the number of signatures still needed."""
         data = self.estate.run("localhsm", "approve", *words, "token", check=True).data
         return data["signed-by"], data["still-needed"]
 
@@ -54,7 +57,7 @@ class SigningTest(LabTest):
         return os.path.join(self.estate.home, "user-keys", self.estate.clusters["source"], f"{name}.pem")
 
     def prompt(self, line):
-        """Types a line that writes the file token, and then waits for an answer."""
+        """Enters a command that prompts for a signature, and waits until the command has written its token file."""
         self.estate.shell("rm -f token")
         self.session.write(line)
         signing.wait_for(self.estate.path("token"))

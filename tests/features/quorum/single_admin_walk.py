@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A random walk: one admin alone never gets round a quorum that every HSM has, by whichever commands, and with
-approvals that are forged, borrowed or used up, while HSMs join, leave, fail and come back.
+"""Tests with random commands that a single admin can never bypass a quorum that every HSM enforces.
 
-LOCALHSM_TEST_SEED chooses another walk; LOCALHSM_TEST_STEPS makes it longer.
+The admin tries many commands with forged, copied, and already used approvals. Meanwhile, HSMs are added, deleted,
+broken, and restored. Set LOCALHSM_TEST_SEED to get different commands, and LOCALHSM_TEST_STEPS to run more of them.
 """
 
 import contextlib
@@ -20,7 +20,7 @@ OTHER_PASSWORD = "0therPassw0rd!"
 OFFICERS = ("second", "third")
 SERVICES = ("user", "cluster", "quorum")
 MOST_HSMS = 4
-ACTIVE = 1  # the number that the store has for the state of an HSM
+ACTIVE = 1  # The database's value for an HSM in the ACTIVE state.
 
 
 def create(name, role):
@@ -28,10 +28,12 @@ def create(name, role):
 
 
 def make_estate(estate):
-    """Three registered admins, two of whom approve what is guarded, and a clone from before that, where the user
-    admin can do everything alone, and has done so."""
+    """Creates a cluster with three registered admins and a quorum of two, and a clone from before the quorum.
+
+    In the clone, the user 'admin' needs no approvals, and has created one admin and changed another's password.
+    """
     signing.small_cluster(estate, 2)
-    # Nobody waits for a second HSM.
+    # Allow keys to be used even when only one HSM is available.
     estate.run("configure-cli", "--disable-key-availability-check", check=True)
     signing.members(estate, "admin", *OFFICERS)
     estate.make_users("alice", "bob")
@@ -52,7 +54,7 @@ ALONE = signing.recipe("alone", make_estate)
 
 
 class LoneMember(Member):
-    """The user admin, logged in to both clusters."""
+    """A session of the user 'admin' that is logged in to both clusters."""
 
     def __init__(self, estate):
         self.clusters = [estate.clusters[name] for name in ("source", "clone")]
@@ -73,16 +75,18 @@ class Walk:
         self.cluster = estate.clusters["source"]
         self.ring = signing.ring_of(estate.lab)
         self.sessions = [None, None]
-        self.used = []  # files with approvals of the officers, for something that has been done
+        self.used = []  # Token files that the other admins have signed, and that are no longer valid.
         self.number = 0
         self.succeeded = self.refused = 0
         self.held = self.look()
 
-    # What is guarded
+    # These methods check the state that the quorum protects.
 
     def look(self):
-        """What each HSM of the cluster holds that takes approvals to be changed: values, anchors and users, but for
-        what the lone admin may change of their own."""
+        """Returns each HSM's quorum-protected state: its quorum values, trust anchors, and users.
+
+        Only the role is included for the user 'admin', who may change their own credentials without approval.
+        """
         with contextlib.closing(sqlite3.connect(self.estate.database())) as database:
             def rows(sql, *values):
                 return database.execute(sql, values).fetchall()
@@ -101,7 +105,7 @@ class Walk:
             return held
 
     def check(self, may_change=()):
-        """No HSM has changed, but for these users; one that has come has what another one had."""
+        """Asserts that no HSM changed except as 'may_change' allows, and that new HSMs have only known users."""
         now, known = self.look(), {}
         for hsm in self.held.values():
             for name, user in hsm["users"].items():
@@ -117,7 +121,7 @@ class Walk:
                 continue
             before = self.held[partition]
             if not hsm["users"] and hsm["state"] != ACTIVE:
-                continue  # it was tampered with
+                continue  # A tamper fault erased this HSM.
             for what, old, new in (
                     ("users", {name: user for name, user in before["users"].items() if name not in may_change}, users),
                     ("values", before["values"], hsm["values"]), ("anchors", before["anchors"], hsm["anchors"])):
@@ -125,14 +129,14 @@ class Walk:
                     raise AssertionError(f"{what} were changed by one admin alone: {old} {new}")
         self.held = now
 
-    # The lone admin
+    # These methods run commands as the single admin.
 
     def lone(self):
         place = self.chance.randrange(len(self.sessions))
         if self.sessions[place] is None:
             self.sessions[place] = LoneMember(self.estate).enter()
         member = self.sessions[place]
-        # A login ends with the last HSM that knew it.
+        # Log in again if all the HSMs that accepted the login are gone.
         if member.answer("cluster", "mtls", "get-enforcement")["error_code"] != 0:
             member.enter()
         return member
@@ -143,7 +147,7 @@ class Walk:
         return answer
 
     def token(self, member, service):
-        """The path of a new token, or None."""
+        """Generates a token, and returns the path of its file, or None if the command fails."""
         path = self.estate.path(f"{self.number}.token")
         self.number += 1
         self.ask(member, "quorum", "token-sign", "delete", "--scope", self.chance.choice(("user", "all")))
@@ -151,7 +155,7 @@ class Walk:
         return path if answer["error_code"] == 0 else None
 
     def forge(self, member, service):
-        """Approvals as one admin can have them alone."""
+        """Returns options with a random invalid approval that one admin could obtain without help."""
         kind = self.chance.choice(("none", "own", "twice", "in another's name", "used", "copied"))
         if kind == "none" or (kind in ("used", "copied") and not self.used):
             return []
@@ -167,7 +171,7 @@ class Walk:
         return ["--approval", path]
 
     def guarded(self):
-        """A command that takes approvals, and the service that they are for."""
+        """Returns a random quorum service and a command that requires approval for that service."""
         name = self.chance.choice((*OFFICERS, "alice", "bob", "eve", "guest", "admin"))
         role = self.chance.choice((ADMIN_ROLE, USER_ROLE)) if name in ("eve", "guest") else (
             USER_ROLE if name in ("alice", "bob") else ADMIN_ROLE)
@@ -216,7 +220,7 @@ class Walk:
                 ("key", "set-attribute", "--filter", "attr.label=data", "--name", "trusted", "--value", "true"))))
 
     def register(self, member):
-        """The key of an officer, or one's own, for oneself."""
+        """Tries to register a public key for 'admin': either that user's own key or another admin's."""
         path = self.estate.path("registration")
         key = self.ring.of(self.chance.choice(("admin", *OFFICERS)))
         answer = self.ask(member, "quorum", "token-sign", "generate", "--service", "registration", "--token", path)
@@ -226,16 +230,16 @@ class Walk:
                      "--signed-token", path)
 
     def change_factor(self, member):
-        """One's own key as one's own second factor, or as that of another."""
+        """Tries to enable MFA for a random user, with the signing key of 'admin'."""
         name = self.chance.choice((*OFFICERS, "alice", "admin", "admin"))
         answer = member.change_mfa(member.pair, "--cluster-id", self.cluster, "--change-quorum", user=name,
                                    role=USER_ROLE if name == "alice" else ADMIN_ROLE)
         self.log.append(f"user change-mfa {name}\n    {answer['data']}")
 
-    # With others
+    # This method involves the other admins.
 
     def approved(self):
-        """All approve one change, which is all that may come of it."""
+        """Runs one command that all three admins approve. Returns what that command is allowed to change."""
         member, name = self.lone(), f"guest{self.chance.randrange(4)}"
         service, changed, words = self.chance.choice((
             ("user", name, create(name, USER_ROLE)),
@@ -247,7 +251,7 @@ class Walk:
             return ()
         approve(path, *(entry(path, who, ADMIN_ROLE, self.ring.of(who)) for who in ("admin", *OFFICERS)))
         answer = self.ask(member, *words, "--approval", path)
-        # What was refused could be tried again, for anything.
+        # A token stays valid if its command fails, and could then approve another command, so discard it.
         if answer["error_code"] != 0:
             self.ask(member, "quorum", "token-sign", "delete", "--scope", "user")
             self.ask(member, "logout")
@@ -255,7 +259,7 @@ class Walk:
         self.used.append(path)
         return (changed,)
 
-    # HSMs come and go
+    # These methods add, delete, and break HSMs, and advance the clock.
 
     def control(self, *words):
         result = self.estate.run("localhsm", *words)

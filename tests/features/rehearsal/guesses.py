@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""Each guess of guesses.def that has a moment is recorded then, and not by a command that just misses it.
-Where it has another answer, the same trigger has another outcome with that."""
+"""Tests localhsm's unconfirmed assumptions about AWS ("guesses"), which are listed in guesses.def.
+
+A command that relies on an assumption must record it in the journal, and a similar command that doesn't rely on it must
+not. If the assumption has an alternative behavior, enabling that behavior must change the command's outcome.
+"""
 
 import json
 import os
@@ -29,7 +32,8 @@ DEMO_AES = "45 16 32 1 1 1 1 1 1 1 1 1"
 CLIENT = "-C $(first_arn list-luna-clients) -G $(first_arn list-hapgs)"
 WITH_CERTIFICATE = "configure-cli --client-cert-hsm-tls-file ssl-client.pem --client-key-hsm-tls-file ssl-client.key"
 
-# For each guess: the recipe of the estate, commands that come close to the guess, and commands that act on it.
+# Maps each assumption to a fixture name, commands that almost rely on the assumption, and commands that do rely on it.
+# The commands use the shell functions in guesses.sh.
 TRIGGERS = {
     "DES3_IN_FIPS": ("keys", "unwrap_as aes", "unwrap_as des3"),
     "TRUSTED_RSA": ("keys", "set_attribute admin kek trusted true; aes w --attributes wrap-with-trusted=true; "
@@ -118,7 +122,7 @@ TRIGGERS = {
                        "list_with '.colour = 1'; list_with 'del(.clusters[].cluster.servers[].port)'"),
     "SESSION_ANSWERS": ("keys", "cloudhsm-cli user list", "answers_before_end"),
 
-    # A backup that the twin takes by itself holds what it says.
+    # A backup that the replica created itself has known contents, so restoring it assumes nothing.
     "TWIN_BACKUP": ("twin_with_backup", f"localhsm cloudhsmv2 copy-backup-to-region --backup-id {BACKUP} "
                     "--region eu-west-1 --destination-region us-west-2; "
                     f"localhsm cloudhsmv2 create-hsm --cluster-id {lists.CLUSTER} "
@@ -259,7 +263,8 @@ TRIGGERS = {
 }
 
 SUCCEEDS, FAILS = "^status 0$", "^status [1-9]"
-# For each guess that has another answer: what its trigger prints only with that, and commands that then show it.
+# Maps each assumption that has an alternative behavior to a pattern that matches the output only with that behavior. An
+# optional second element contains extra commands that make the difference visible.
 OTHER_ANSWERS = {
     "DES3_IN_FIPS": ('"key-type": "des3"',),
     "TRUSTED_RSA": ("Attribute trusted cannot be set",),
@@ -350,7 +355,7 @@ except urllib.error.HTTPError as refusal:
 
 
 def is_listed(guess):
-    """Whether reports have its text. They quote the refusal instead of that of API_MESSAGE."""
+    """Returns whether reports list the assumption's text. For API_MESSAGE, they quote the error message instead."""
     return guess.is_recorded and guess.name != "API_MESSAGE"
 
 
@@ -367,7 +372,7 @@ class Guesses(LabTest):
         return result
 
     def recorded_after(self, estate, commands):
-        """What the report lists once the commands have run, and what they printed."""
+        """Runs the commands, and returns the assumptions that 'localhsm report' then lists and the commands' result."""
         result = self.shell(estate, commands)
         self.assertNotIn("Usage:", result.stderr)
         return [each.get("guess") for each in estate.lab_command("report").data["guesses"]], result
@@ -472,7 +477,7 @@ class Guesses(LabTest):
                         for result in (self.shell(estate, commands), self.under("LIST_ORDER", estate, commands)))
         self.assertEqual([len(items) > 1 for items in usual], [True] * 7, usual)
         self.assertEqual(other, [items[::-1] for items in usual])
-        # A row of a library that has only this guess is no command of the report.
+        # The report omits a library's journal entry if LIST_ORDER is the only assumption in it.
         rows = [lines for (lines,) in estate.sql("SELECT guesses FROM journal WHERE program = 'library'")]
         programs = [each["program"] for each in estate.lab_command("report").data["commands"]]
         self.assertIn("LIST_ORDER", rows)

@@ -1,4 +1,4 @@
-# Functions for the triggers of guesses.py.
+# Shell functions for the commands in the tables of guesses.py.
 # shellcheck shell=bash
 
 P='Passw0rd!'
@@ -16,18 +16,18 @@ fault_on_one() {
 	localhsm fault set --kind "$1" --hsm-id "$(localhsm status | jq -r '.data.clusters[0].hsms[0]["hsm-id"]')"
 }
 
-# lock NAME ROLE: locks the user on each HSM that answers.
+# lock NAME ROLE: locks the user on every reachable HSM by entering wrong passwords.
 lock() {
 	for _ in {1..12}; do echo "login --username $1 --role $2 --password Wrong-one"; done | cloudhsm-cli interactive
 }
 
-# list_with FILTER: lists the users with a configuration that jq has changed.
+# list_with FILTER: runs 'user list' with a client configuration that the jq FILTER has modified.
 list_with() {
 	jq "$1" "$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg" >changed.cfg
 	CLOUDHSM_CONFIG_FILENAME=changed.cfg cloudhsm-cli user list
 }
 
-# unwrap_as TYPE: 24 bytes arrive as a key of that type.
+# unwrap_as TYPE: wraps a 24-byte AES key, and unwraps it as a key of type TYPE.
 unwrap_as() {
 	alice key generate-symmetric aes --key-length-bytes 24 --label "24-$1"
 	wrap aes-no-pad "24-$1" kek --path 24.bin
@@ -40,7 +40,7 @@ replicate_user() {
 		--source-cluster-id "$SOURCE" --destination-cluster-id "$DESTINATION"
 }
 
-# session NAME ROLE [OPTION...]: logs in to a session. say gives it a line, and waits for the answer.
+# session NAME ROLE [OPTION...]: starts an interactive session and logs in. Use say() to run commands in it.
 session() {
 	coproc cloudhsm-cli interactive "${@:3}"
 	say "login --username $1 --role $2 --password $P"
@@ -54,7 +54,7 @@ end_session() {
 	echo quit >&"${COPROC[1]}"
 	wait
 }
-# Prints how much a session has answered when it has run a line, and its answers once its input has ended.
+# Prints how many bytes a session has written while its input is still open, and then the session's full output.
 # shellcheck disable=SC2094  # it watches the file while the session writes it
 answers_before_end() {
 	{
@@ -67,7 +67,7 @@ answers_before_end() {
 }
 token() { say quorum token-sign generate --token token --service "$@"; }
 
-# register NAME ROLE [OPTION...]: registers the user for the quorum, with admin.key if there is no other.
+# register NAME ROLE [OPTION...]: registers NAME.key as the user's quorum signing key. The default key is admin.key.
 register() {
 	[ -e "$1.key" ] || cp admin.key "$1.key"
 	openssl pkey -in "$1.key" -pubout -out "$1.pub"
@@ -78,7 +78,7 @@ register() {
 	end_session
 }
 
-# approved_user NAME [COMMAND...]: creates a user with approvals, and runs the command just before.
+# approved_user NAME [COMMAND...]: gets a token approved, runs COMMAND, and then uses the token to create user NAME.
 approved_user() {
 	session admin admin
 	token user
@@ -94,7 +94,7 @@ add_hsm() { localhsm cloudhsmv2 create-hsm --cluster-id "$SOURCE" --availability
 migrate() { localhsm cloudhsmv2 modify-cluster --cluster-id "$SOURCE" --hsm-type "$1"; }
 restore() { localhsm up --source-backup-id "$(newest_backup "$@")" "$@"; }
 
-# kms_import SPEC USAGE ALGORITHM [FILE]: asks for parameters, and imports the file with OAEP.
+# kms_import SPEC USAGE ALGORITHM [FILE]: creates a KMS key, gets its import parameters, and imports FILE with OAEP.
 kms_import() {
 	local id
 	id=$(localhsm kms create-key --origin EXTERNAL --key-spec "$1" --key-usage "$2" --query KeyMetadata.KeyId \
@@ -108,17 +108,17 @@ kms_import() {
 	localhsm kms import-key-material --key-id "$id" --encrypted-key-material fileb://wrapped \
 		--import-token "$(jq -r .ImportToken parameters)" --expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE
 }
-# kms_replicate OPTION: replicates a new key.
+# kms_replicate OPTION: creates a KMS key with OPTION, and replicates the key to another Region.
 kms_replicate() {
 	localhsm kms replicate-key --replica-region eu-west-1 \
 		--key-id "$(localhsm kms create-key "$1" --query KeyMetadata.KeyId --output text)"
 }
-# key_with_condition KEY VALUE: its policy allows everything under that condition.
+# key_with_condition KEY VALUE: creates a KMS key whose policy allows all actions if condition KEY equals VALUE.
 key_with_condition() {
 	localhsm kms create-key --policy '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*",
 		"Action": "kms:*", "Resource": "*", "Condition": {"StringEquals": {"'"$1"'": "'"$2"'"}}}]}'
 }
-# Says whether enabling the rotation of the newest key again, a day later, moves its next rotation.
+# Enables rotation of the newest KMS key again after a day, and prints a message if the next rotation date is unchanged.
 rotation_date_after_a_day() {
 	local key before
 	key=(--key-id "$(localhsm kms list-keys --query 'Keys[-1].KeyId' --output text)")
@@ -127,7 +127,7 @@ rotation_date_after_a_day() {
 	localhsm kms enable-key-rotation "${key[@]}"
 	[ "$(localhsm kms get-key-rotation-status "${key[@]}")" != "$before" ] || echo "the date stays"
 }
-# kms_import_pair SPEC OPTION...: the same with a private key from openssl genpkey.
+# kms_import_pair SPEC OPTION...: generates a private key with 'openssl genpkey OPTION...', and imports it into KMS.
 kms_import_pair() {
 	openssl genpkey "${@:2}" | openssl pkcs8 -topk8 -nocrypt -outform DER -out private.der
 	kms_import "$1" SIGN_VERIFY RSAES_OAEP_SHA_1 private.der
@@ -140,19 +140,19 @@ if [ -n "${LOCALHSM_TEST_SANITIZER-}" ]; then
 	openssl() { sanitized openssl "$@"; }
 fi
 p11() { pkcs11-tool --module "$MODULE" --login --pin "alice:$P" "$@"; }
-# p11_encrypt ID
+# p11_encrypt ID: encrypts one block through the PKCS #11 library, with the AES key that has this ID.
 p11_encrypt() { head -c 16 /dev/zero | p11 --encrypt --mechanism AES-ECB --id "$1" --output-file sealed; }
-# sign_with FILE: through the OpenSSL provider.
+# sign_with FILE: signs through the OpenSSL provider, with the reference PEM key in FILE.
 sign_with() {
 	head -c 32 /dev/zero | CLOUDHSM_PIN=alice:$P openssl pkeyutl -sign -inkey "$1" -out signature \
 		-provider-path "${MODULE%/*}/../openssl" -provider libcloudhsm_openssl_provider -provider default
 }
 
 kmu() { key_mgmt_util singlecmd loginHSM -u CU -s alice -p "$P" "$@"; }
-# handle LABEL
+# handle LABEL: prints the decimal handle of the key that has this label.
 handle() { echo $(($(alice key list --filter "attr.label=$1" | jq -r '.data.matched_keys[0]["key-reference"]'))); }
 kmu_wrap() { kmu wrapKey -k "$(handle data)" -w "$(handle kek)" -out wrapped "$@"; }
-# mgmt TYPE NAME LINE...
+# mgmt TYPE NAME LINE...: logs in to cloudhsm_mgmt_util, and runs each LINE.
 mgmt() {
 	printf '%s\n' "loginHSM $1 $2 $P" "${@:3}" quit |
 		cloudhsm_mgmt_util "$LOCALHSM_CLIENT/etc/cloudhsm_mgmt_util.cfg"
@@ -162,7 +162,7 @@ cu() { mgmt CU alice "$@"; }
 
 so() { lunash hsm login -password so-password "$@"; }
 luna_cmu() { cmu "$@" -slot 1 -password password; }
-# demo ANSWER...: in a session of the Crypto Officer on slot 1, or on $SLOT.
+# demo ANSWER...: logs in to ckdemo as the Crypto Officer on slot $SLOT (default 1), and enters each ANSWER.
 demo() { printf '%s\n' 1 "${SLOT:-1}" 1 3 1 password "$@" 0 | ckdemo; }
 classic() { cloudhsm -c cloudhsm.conf "$@"; }
 first_arn() { localhsm cloudhsm "$1" | jq -r '.[][0]'; }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What the journal says of each command is what happened: its changes, on how many HSMs, and for how long."""
+"""Tests that the command journal records each command's changes, the number of HSMs affected, and the duration."""
 
 import lab
 import lists
@@ -37,7 +37,7 @@ class Statements(LabTest):
                                           [("key deleted", "new", 2)], [("key generated", "next", 1)]])
 
     def test_journal_of_an_earlier_release(self):
-        """It has no notes of labels."""
+        """Earlier releases didn't record key labels in the journal."""
         self.begin("keys")
         self.estate.ask(*AES, "kept", as_user=ALICE)
         self.estate.ask("key", "delete", "--filter", "attr.label=data", as_user=ALICE)
@@ -119,7 +119,7 @@ class Statements(LabTest):
         self.assertIn("doesn't track changes to CloudHSM Classic", self.estate.run(*page).stdout)
 
     def test_a_bystander_changes_nothing(self):
-        """What falls due is carried out by whichever command comes next."""
+        """The next command processes any tasks that are due, but their changes aren't attributed to that command."""
         self.begin("hsm2m")
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.estate.clusters["source"],

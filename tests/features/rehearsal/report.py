@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A migration of 2,000 keys is rehearsed, and localhsm report says all that the audit logs say of it."""
+"""Rehearses a migration of 2,000 keys, and checks 'localhsm report' against the HSM audit logs."""
 
 import collections
 import html.parser
@@ -13,10 +13,10 @@ from lab import ADMIN, ALICE, PASSWORD, LabTest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 USERS, KEYS = 40, 2_000
-# What the report makes of the opcodes that this rehearsal meets.
+# Maps the audit log opcodes in this rehearsal to their descriptions in the report.
 CHANGES = {
     "CN_GENERATE_KEY": "key generated",
-    "CN_INSERT_MASKED_OBJECT_USER": None,  # of a key that another HSM has generated, or a replicated one
+    "CN_INSERT_MASKED_OBJECT_USER": None,  # An HSM received a copy of a generated or replicated key.
     "CN_TOMBSTONE_OBJECT": "key deleted",
 }
 NO_CHANGES = {"CN_LOGIN", "CN_LOGOUT", "CN_CLOSE_SESSION", "CN_EXTRACT_MASKED_OBJECT_USER", "CN_INIT_TOKEN",
@@ -53,7 +53,7 @@ class Rehearsal(LabTest):
         return cls.estate.lab_command("audit-log", "--cluster-id", cluster_id).data["events"]
 
     def told(self):
-        """How many HSMs took each change of a key, by the audit logs."""
+        """Returns the number of HSMs that logged each key change, keyed by (cluster ID, is deletion, key handle)."""
         told = collections.Counter()
         for cluster_id in (lists.CLUSTER, self.green):
             for event in self.events(cluster_id):
@@ -91,7 +91,8 @@ class Rehearsal(LabTest):
         self.assertEqual([what for what, _ in made],
                          ["CreateHsm", "DeleteHsm", "CreateCluster", "CreateHsm", "CreateHsm"])
         self.assertIn(("CreateCluster", self.green), made)
-        # As with set lag realistic: three HSMs that come, one that goes, a cluster that is made.
+        # The estimate uses the delays of 'set lag realistic': three CreateHsm calls, one DeleteHsm, and one
+        # CreateCluster.
         commands = sum(each["program"] == "cloudhsm-cli" and each["status"] != 2 or
                        each["line"].startswith("cloudhsmv2 describe-") for each in self.report["commands"])
         self.assertEqual(self.report["seconds"], 3 * 313 + 120 + 30 + commands)
@@ -117,7 +118,7 @@ class Rehearsal(LabTest):
 
 
 class Page(html.parser.HTMLParser):
-    """Which elements a page has, and the texts of its code elements."""
+    """Collects the tag names in an HTML page, and the text of its <code> elements."""
 
     def __init__(self):
         super().__init__()
@@ -136,7 +137,7 @@ class Page(html.parser.HTMLParser):
 
 
 class Journal(LabTest):
-    """What is in it, and what is not."""
+    """Tests which commands the journal records, and that the report escapes user-supplied text."""
 
     def test_off_until_it_is_turned_on(self):
         estate = self.lab.estate("hsm2m")
@@ -161,7 +162,7 @@ class Journal(LabTest):
         shown = [label.replace("\n", "\\n").replace("\u202e", "\\u{202e}") for label in labels]
         for label in shown:
             self.assertIn(f" {label} in cluster-", text)
-        # A code span ends at the next fence of its length: nothing of a label is outside of one.
+        # Labels must appear only inside Markdown code spans. A span ends at the next backtick run of equal length.
         spans = re.compile(r"(?<!`)(`+)(?!`)(.*?)(?<!`)\1(?!`)")
         outside = spans.sub("", markdown)
         for sign in "<`$@[&=":
@@ -178,7 +179,7 @@ class Journal(LabTest):
         self.assertLessEqual(set(shown), set(reader.code))
 
     def test_another_program_in_between(self):
-        """A session that has begun before the journal did takes part in it."""
+        """The journal also records a session that was already open when the journal was turned on."""
         estate = self.lab.estate("hsm2m")
         with lab.LiveSession(estate) as session:
             session.ask(lab.LOGIN_ALICE)

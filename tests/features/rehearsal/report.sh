@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A blue/green migration of the twin cluster: green is a clone from a backup, what was made meanwhile follows,
-# and the keys leave blue. Some steps are refused: each writes its line to the file refused.
+# Performs a blue/green migration for report.py. It clones the blue cluster from a backup, replicates a newer key to the
+# green clone, and deletes the keys from blue. Commands that are meant to fail are appended to the file 'refused'.
 #
 # usage: report.sh BLUE      (localhsm, cloudhsm-cli and configure-cli on the PATH)
 set -euo pipefail
@@ -17,7 +17,7 @@ refused() {
 	echo "$*" >>refused
 }
 
-# A third HSM comes and goes: that leaves a backup.
+# Trigger a backup by adding and deleting an HSM.
 hsm=$(localhsm cloudhsmv2 create-hsm --cluster-id "$blue" --availability-zone eu-west-1a --query Hsm.HsmId \
 	--output text)
 localhsm cloudhsmv2 delete-hsm --cluster-id "$blue" --hsm-id "$hsm" >answer
@@ -25,7 +25,7 @@ backup=$(localhsm cloudhsmv2 describe-backups --filters "clusterIds=$blue,states
 	--query 'sort_by(Backups,&CreateTimestamp)[-1].BackupId' --output text)
 green=$(localhsm up --hsm-type hsm2m.medium --source-backup-id "$backup" | jq -r '.data."cluster-id"')
 
-# Applications still use blue.
+# Simulate applications that keep using the blue cluster after the backup.
 cloudhsm-cli key generate-symmetric aes --cluster-id "$blue" --label 'late <b>|&' --key-length-bytes 32 >answer
 refused cloudhsm-cli key generate-symmetric aes --cluster-id "$blue" --label odd --key-length-bytes 33
 refused cloudhsm-cli key delete --cluster-id "$green" --filter attr.label=nobody
@@ -34,7 +34,7 @@ cloudhsm-cli key replicate --filter 'attr.label=late <b>|&' --source-cluster-id 
 refused cloudhsm-cli key replicate --filter attr.label=nobody --source-cluster-id "$blue" \
 	--destination-cluster-id "$green"
 
-# Each user removes their keys from blue, in one session.
+# Each user deletes their keys from the blue cluster in one session.
 for number in $(seq 40); do
 	export CLOUDHSM_PIN="user$number:Passw0rd!"
 	references=$(cloudhsm-cli key list --cluster-id "$blue" --max-items 1000 |

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Page one of localhsm report: which keys moved, were left or were deleted, and which protection they lost."""
+"""Tests the summary of 'localhsm report': keys that were migrated, left, or deleted, and any protection they lost."""
 
 import base64
 import contextlib
@@ -18,7 +18,7 @@ OAEP = recipes.OAEP
 
 
 class Rehearsal(LabTest):
-    """Steps of a migration by alice, from the cluster named source to the one named destination."""
+    """Provides the steps that alice performs to migrate keys from the cluster 'source' to 'destination'."""
 
     def use(self, recipe):
         self.estate = self.lab.estate(recipe)
@@ -186,7 +186,7 @@ class Wrapping(Rehearsal):
                         "quorum signing key not registered (3 users)", "requires quorum approval")
 
     def test_copy_is_weaker_than_a_guarded_key(self):
-        """The copy comes from a file that was wrapped before the key got its guards."""
+        """The key is wrapped for the destination first, and then re-created on the source with more protection."""
         self.use("quorum")
         self.destination = self.estate.up("destination")["cluster-id"]
         self.estate.make_users("alice", cluster=self.destination)
@@ -261,7 +261,7 @@ class Library(Rehearsal):
 
     @contextlib.contextmanager
     def sessions(self):
-        """Of alice, one for each cluster."""
+        """Yields one PKCS #11 session for each cluster, logged in as alice."""
         with mock.patch.dict(os.environ, LOCALHSM_HOME=self.estate.home, LOCALHSM_CLIENT=self.estate.client):
             module = ck.Module(os.environ["LOCALHSM_TEST_PKCS11"])
             module.call("C_Initialize", None)

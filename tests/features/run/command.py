@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm run as the parent of a command: words, streams, status, signals, PATH, estates and clean-up."""
+"""Tests how 'localhsm run' handles arguments, streams, exit statuses, signals, PATH, accounts, and cleanup."""
 
 import contextlib
 import json
@@ -17,7 +17,7 @@ import sanitizers
 from lab import ALICE, PASSWORD, PROGRAMS, LabTest
 from terminal import Terminal
 
-# Names each signal that it gets, in order, and ends after SIGTERM.
+# This program prints the name of each signal that it receives, and exits with status 7 on SIGTERM.
 CATCHER = """import os, signal
 caught = {signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGUSR1, signal.SIGWINCH}
 signal.pthread_sigmask(signal.SIG_BLOCK, caught)
@@ -36,7 +36,7 @@ def wait_until(condition):
 
 
 def process_status(pid):
-    """The state, the parent, and more."""
+    """Returns the fields of /proc/PID/stat, starting with the process state and the parent's PID."""
     with open(f"/proc/{pid}/stat", encoding="ascii") as file:
         return file.read().rpartition(")")[2].split()
 
@@ -99,12 +99,12 @@ class CommandTest(RunTest):
 
     def test_the_command_inherits_what_run_inherited(self):
         show = "grep -hE '^(SigIgn|SigBlk|Max core)' /proc/self/status /proc/self/limits; ls /proc/self/fd"
-        # A sanitizer would lower the limit before main begins.
+        # Stop the sanitizers from lowering the core dump limit before main() starts.
         env = self.env | sanitizers.with_options(disable_coredump=0)
         for before in ("", "trap '' HUP PIPE; ulimit -Sc $(ulimit -Hc);"):
             direct, under_run = (self.estate.shell(f'{before} {run} bash -c "{show}"', env=env).stdout
                                  for run in ("", "localhsm run --network --"))
-            # Without signal 33, which glibc takes for itself when a thread starts.
+            # Ignore signals above 32 in the comparison, because glibc claims signal 33 when a thread starts.
             self.assertEqual(*(re.sub(r"(?m)(?<=^SigIgn:\t)\w{8}", "", text) for text in (direct, under_run)))
 
     def test_our_programs_come_first_and_nothing_else_moves(self):
@@ -140,13 +140,13 @@ class SignalTest(RunTest):
             {"name": "large", "admin-password": PASSWORD, "users": users}]}))
         with subprocess.Popen([self.localhsm, "run", "--network", "--apply", plan, "sleep", "600"],
                               env=self.estate.environment(self.env), stderr=subprocess.DEVNULL) as process:
-            # ThreadSanitizer has a file there for a moment.
+            # Wait for the temporary directory of 'localhsm run', ignoring ThreadSanitizer's short-lived file.
             wait_until(lambda: any(not name.startswith("tsan.") for name in os.listdir(self.temporary)))
             process.terminate()
             self.assertEqual(-signal.SIGTERM, process.wait())
 
     def test_without_a_terminal_either_process_can_be_stopped_and_continued(self):
-        # SIGTSTP has no effect on the group of a session's leader, so run gets a group of its own.
+        # SIGTSTP doesn't stop a session leader's process group, so start 'localhsm run' in a new group.
         job = "import subprocess, os, sys; sys.exit(subprocess.call(sys.argv[1:], preexec_fn=os.setpgrp))"
         for target in ("$$", "$PPID"):
             with subprocess.Popen([sys.executable, "-c", job, self.localhsm, "run", "--network", "sh", "-c",
@@ -165,7 +165,7 @@ class SignalTest(RunTest):
             self.script("true")
             self.assertTrue(os.path.exists(os.path.join(home, "estate.db")))
             process.kill()
-            # The pipe closes when the command has died, too.
+            # The pipe reaches end of file only after the child command has also exited.
             self.assertEqual("", process.stdout.read())
         with self.assertRaises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.1", int(url.rpartition(":")[2])))
@@ -185,7 +185,7 @@ class SignalTest(RunTest):
             terminal.send("\x1a")
             terminal.expect("Stopped.*P> ")
             terminal.line('fg; echo "status $?."')
-            # run takes lower numbers first, so a second SIGINT would come before this one.
+            # 'localhsm run' forwards lower-numbered signals first, so a duplicate SIGINT would precede SIGUSR1.
             os.kill(parent, signal.SIGUSR1)
             terminal.expect("SIGUSR1")
             os.kill(parent, signal.SIGTERM)

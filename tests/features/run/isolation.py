@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The network namespace of localhsm run. The only address that a command tries is a listener of this test."""
+"""Tests the network namespace of 'localhsm run'. The commands connect only to local listeners that the test starts."""
 
 import grp
 import os
@@ -19,7 +19,8 @@ def reaches(port):
         return end.connect_ex(("127.0.0.1", int(port))) == 0
 print(reaches(os.environ["AWS_ENDPOINT_URL"].split(":")[2]), reaches(sys.argv[1]), os.getuid(), os.getgid())
 """
-# Puts an empty noexec file system on a directory, in a mount namespace of the test's own.
+# This program mounts an empty noexec file system on a directory, and runs a command. It needs a private mount
+# namespace.
 MOUNT = """import ctypes, os, sys
 assert ctypes.CDLL(None).mount(b"none", os.fsencode(sys.argv[1]), b"tmpfs", ctypes.c_ulong(8), None) == 0
 os.execvp(sys.argv[2], sys.argv[2:])

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Text of users stays text. Labels, tags, names of files and words of command lines hold what a terminal obeys,
-what it hides, and line breaks: no terminal and no log gets any of it as it is, and a pipe gets JSON of the same
-text."""
+"""Tests that user-supplied text is escaped.
+
+Labels, tags, file names, and arguments can contain terminal escape sequences, invisible characters, and line breaks.
+None of these may reach a terminal or a log unescaped, but JSON output must still decode to the original text.
+"""
 
 import json
 import os
@@ -13,24 +15,25 @@ import signing
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LabTest
 from terminal import Terminal
 
-# A title, a cleared screen, the same begun by U+009B, and what is not seen or turns the text after it.
+# Contains escape sequences that set the window title and clear the screen (with both ESC and U+009B), followed by
+# invisible and bidirectional control characters.
 HOSTILE = "x\x1b]0;owned\x07\x1b[2J\x9b2Jy\u202egnp\u200b\u2066\ufeff\u2028\U000e0041z\x7f"
 UNSEEN_LETTERS = "\u115f\u1160\u3164\uffa0"
 FORGED = "Error: forged"
 LABEL = f"{HOSTILE}\n{FORGED}\r{FORGED}\t'\"\\ $(id) é🔑"
-# What a name of a file can be, too: no text at all.
+# A file name doesn't have to be valid UTF-8.
 BYTES = os.fsdecode(b"b\xff\x9b31m\xe2\x80")
 OWN_COLOURS = re.compile(rb"\x1b\[(2|32|33|1;31)?m")
 
 
 def forbidden(text):
-    """The characters of text that must not come to a terminal or stand in a log."""
+    """Returns the characters in 'text' that must never appear in terminal output or in a log."""
     return {character for character in text if character not in "\r\n\t" and
             (unicodedata.category(character) in ("Cc", "Cf", "Zl", "Zp") or character in UNSEEN_LETTERS)}
 
 
 def is_bare(text):
-    """Whether no line begins with the text that would pass for one of the programs' own."""
+    """Returns True if no line starts with the forged error message, which would look like a real one."""
     return not re.search(f"^{FORGED}", text.replace("\r", "\n"), re.M)
 
 
@@ -47,7 +50,7 @@ class TextLab(LabTest):
         self.assertTrue(has_lines or is_bare(text), text)
 
     def show(self, *words, env=None, says=None, has_lines=False):
-        """Runs a command whose answers and errors both go to a terminal."""
+        """Runs a command on a terminal, asserts that its output is escaped, and returns the output."""
         environment = self.estate.environment(env or {})
         with Terminal(list(words), environment, self.estate.work) as terminal:
             terminal.wait()
@@ -80,7 +83,7 @@ class KeyTest(TextLab):
         self.assertIn(LABEL, [row.get("label") for row in self.estate.lab_command(*words[1:]).data["differences"]])
 
     def test_completion(self):
-        """Labels of others, and names of files."""
+        """Tab completion must escape key labels and file names."""
         self.make_key("xylophone")
         self.estate.write(LABEL.replace("/", ""), "")
         self.estate.write("xylophone", "")
@@ -96,7 +99,7 @@ class KeyTest(TextLab):
                 session.settle()
                 session.send("\x03")
                 session.expect("> ")
-            # Editing a line takes controls of the session's own.
+            # The line editor writes these four control characters itself.
             self.assertLessEqual(forbidden(session.everything), {"\x1b", "\x07", "\b", "\x0f"})
             self.assertNotIn("\x1b]0;", session.everything)
             self.assertTrue(is_bare(session.everything))
@@ -104,7 +107,7 @@ class KeyTest(TextLab):
 
 class WordTest(TextLab):
     def test_errors_repeat_words(self):
-        """What a command line holds that somebody else may have written."""
+        """Errors must escape the arguments that they quote, which may come from an untrusted source."""
         cli = ["cloudhsm-cli"]
         for words in (
                 [*cli, LABEL], [*cli, "user", LABEL], [*cli, "key", "list", LABEL], [*cli, "key", "list", f"--{LABEL}"],
@@ -142,7 +145,7 @@ class WordTest(TextLab):
                   env={"LOCALHSM_CLIENT": self.estate.path("image")})
 
     def test_inputs_of_the_control_plane(self):
-        """AWS CLI repeats its input with the lines that it has."""
+        """Like the AWS CLI, these errors echo their input with its line breaks, so line breaks are allowed."""
         command = ("localhsm", "cloudhsmv2")
         for words in (["tag-resource", "--resource-id", "x", "--tag-list", LABEL],
                       ["tag-resource", "--resource-id", "x", "--tag-list", "[" + LABEL],
@@ -155,7 +158,7 @@ class WordTest(TextLab):
                 self.show(*command, *words, says="owned", has_lines=True)
 
     def test_homes(self):
-        """An estate and a client host below a directory whose name is hostile."""
+        """Puts the simulated account and the client configuration in a directory with a malicious name."""
         home = self.estate.path(LABEL.replace("/", ""))
         os.mkdir(home)
         env = {"LOCALHSM_HOME": os.path.join(home, "estate"), "LOCALHSM_CLIENT": os.path.join(home, "client")}
@@ -173,7 +176,7 @@ class WordTest(TextLab):
         self.show("cloudhsm-cli", "user", "list", env={**env, **ADMIN}, says="is not valid")
 
     def test_sessions(self):
-        """Lines that are refused, and those that a history of an earlier version has."""
+        """Sessions must escape rejected commands, and also history entries that an earlier version saved."""
         typed = LABEL.replace("\n", "").replace("'", "")
         history = os.path.join(self.estate.client, "run", "cloudhsm-cli.history")
         os.makedirs(os.path.dirname(history), exist_ok=True)
@@ -194,7 +197,7 @@ class WordTest(TextLab):
 
 class RecordTest(TextLab):
     def test_the_log_of_the_client(self):
-        """A record is a line, whatever it tells of."""
+        """Each log record must be a single line, whatever text it contains."""
         for label in LABEL, HOSTILE:
             self.estate.cli("key", "delete", "--cluster-id", self.source, "--filter", f"attr.label={label}",
                             as_user=ALICE)
@@ -205,7 +208,7 @@ class RecordTest(TextLab):
             self.assertRegex(line, r"^\d{4}-\d\d-\d\dT[\d:.]+Z +[A-Z]+ \[\d+\] ")
 
     def test_tags(self):
-        # The service takes letters and blanks; some letters are not seen.
+        # Tags are limited to characters such as letters and spaces, but some Unicode letters are invisible.
         tag = {"Key": "owned\u3164by", "Value": "owned\u115fby"}
         tagged = self.estate.run("localhsm", "cloudhsmv2", "tag-resource", "--resource-id", self.source,
                                  "--tag-list", json.dumps([tag]))
@@ -223,7 +226,7 @@ class RecordTest(TextLab):
 
 class ApprovalTest(LabTest):
     def test_the_audit_log(self):
-        """Whose approval a file says it is, is a text, and no other event."""
+        """A username in a token file must not be able to forge an audit log entry."""
         estate = self.lab.estate("quorum")
         name = "x\u202e\nOpcode : CN_LOGIN"
         with signing.Member(estate, "admin") as admin:

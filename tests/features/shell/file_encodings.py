@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""Files of JSON as editors, Windows, PowerShell and jq save them, and pipes in the place of files: the same
-results as with the files that the programs write."""
+"""Tests input files in the encodings and line endings that editors, Windows, PowerShell, and jq produce.
+
+These files, and pipes that are used instead of files, must produce the same results as the files that localhsm writes.
+"""
 
 import codecs
 import json
@@ -23,7 +25,7 @@ FORMS = {
     "blanks and empty lines": lambda text: ("\n \t\n" + text.replace("\n", "  \n") + "\n\n \n").encode(),
 }
 
-# AWS CLI reads its files as UTF-8.
+# The AWS CLI reads files as UTF-8, so it doesn't accept the UTF-16 variants.
 AWS_FORMS = {form: save for form, save in FORMS.items() if "UTF-16" not in form}
 
 
@@ -33,7 +35,7 @@ def text_of(document):
 
 class SavedTest(LabTest):
     def each_form(self, name, document, forms=None):
-        """Writes the document in one form after the other."""
+        """Writes the document in each encoding variant, and yields inside a subtest after each write."""
         for form, save in (forms or FORMS).items():
             with self.subTest(form=form):
                 self.estate.write(name, save(text_of(document)))
@@ -55,7 +57,7 @@ class SavedTest(LabTest):
             self.assertIn('"port": 1.5', text)
 
     def test_what_cannot_be_read_certainly(self):
-        """The mistake is named with its place, and nothing is changed."""
+        """The error must describe the problem and give its line and column, and the file must be unchanged."""
         self.estate = self.lab.estate("hsm2m")
         text = text_of({**self.estate.config(), "note": "grün"})
         line = text.count("\n") - 1
@@ -194,7 +196,7 @@ class PipeTest(LabTest):
 
 
 def make_approvals(estate):
-    """Two registered admins, both of whom must approve what concerns users."""
+    """Creates a cluster in which user management requires approval from both admins."""
     signing.small_cluster(estate, 1)
     members(estate, "admin", "second")
     with Member(estate, "admin") as admin:
@@ -205,14 +207,14 @@ APPROVALS = signing.recipe("saved-approvals", make_approvals)
 
 
 def save_again(path, form):
-    """The same document in another form."""
+    """Rewrites a JSON file in one of the encoding variants of FORMS."""
     text = text_of(signing.read_json(path))
     with open(path, "wb") as file:
         file.write(FORMS[form](text))
 
 
 def wrap_signatures(path):
-    """Puts each signature into lines of 64 characters between its quotes, as it is copied from a terminal."""
+    """Breaks each signature in a token file into 64-character lines, as if it had been pasted from a terminal."""
     with open(path, encoding="utf-8") as file:
         text = file.read()
     wrapped = re.sub(r'(?<="signature": ")[^"]+',
@@ -228,7 +230,7 @@ class TokenTest(SharedLab):
         self.estate = self.lab.estate(APPROVALS)
 
     def approved(self, admin, name, change):
-        """Makes a user, with an approval that change has worked on and names the path of."""
+        """Creates a user with an approved token. change() modifies the token file first, and may return a new path."""
         path = admin.token("user", "approval.token")
         ring = ring_of(self.lab)
         signing.approve(path, *(signing.entry(path, who, signing.ADMIN_ROLE, ring.of(who))
@@ -280,7 +282,7 @@ class TokenTest(SharedLab):
 
     @staticmethod
     def plain(path):
-        """The text of a file in any of the forms."""
+        """Returns the decoded text of a file in any of the encoding variants."""
         with open(path, "rb") as file:
             data = file.read()
         utf16 = data[:2] in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An error keeps its reason beside long values, shows an empty value, and names a limit that is exceeded."""
+"""Tests that errors still show their reason when a value is very long, show empty values, and state exceeded limits."""
 
 import json
 

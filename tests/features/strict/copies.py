@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""In strict mode a backup, a new HSM and a migration in place copy one HSM. Otherwise the HSMs are merged."""
+"""Tests how backups, new HSMs, and in-place migrations treat a cluster whose HSMs have different contents.
+
+In strict mode, they copy a single HSM. Otherwise, they merge the contents of all the HSMs.
+"""
 
 import contextlib
 import itertools
@@ -40,7 +43,7 @@ class CopyTest(LabTest):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", label, "--key-length-bytes", "32", as_user=user)
 
     def make_carol(self, index):
-        """The other HSM alone gets a user, and a key of hers."""
+        """Creates the user carol and a key while HSM number 'index' is unreachable. Returns that HSM's ID."""
         hsm = self.hsms()[index]
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "unreachable")
         self.estate.run("configure-cli", "--disable-key-availability-check", check=True)

@@ -1,6 +1,8 @@
-"""Generates a 3DES key, and takes steps in the same session: encrypt, decrypt, or turn strict on or off.
+"""Generates a 3DES key, and runs each STEP in the same PKCS #11 session.
 
 usage: des3.py MODULE PIN STEP...
+
+A step is 'encrypt', 'decrypt', 'on', or 'off'. The last two turn strict mode on or off.
 """
 
 import subprocess

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Each row of leniencies.def works by default, is then named in the log and the report, and is refused under strict."""
+"""Tests each entry of leniencies.def, which lists requests that localhsm accepts but AWS may reject.
+
+By default, each request must succeed and be noted in the log and the report. In strict mode, it must be rejected.
+"""
 
 import glob
 import json
@@ -21,7 +24,8 @@ MODULES = {"MODULE": os.path.join(LIBRARIES, "pkcs11", "libcloudhsm_pkcs11.so"),
 CREATE = "localhsm cloudhsmv2 create-cluster --subnet-ids $(localhsm status | jq -r '.data.subnets[0][\"subnet-id\"]')"
 TOKEN = "admin quorum token-sign generate --token token --service"
 
-# For each row: the recipe of the estate, commands that succeed only by that leniency, and a text of their refusal.
+# Maps each entry of leniencies.def to a fixture name, commands that only strict mode rejects, and part of the error.
+# The commands use the shell functions in leniencies.sh.
 TRIGGERS = {
     "DES3_IN_FIPS": ("hsm1", "des3", "CKR_FUNCTION_FAILED"),
     "NEW_HSM1": ("hsm2m", f"{CREATE} --hsm-type hsm1.medium", "Provided HsmType is not supported"),
@@ -94,23 +98,20 @@ TRIGGERS = {
     "ENGINE_NO_PADDING": ("keys", "engine_decrypts_raw", "without padding"),
 }
 
-# Rows that another test triggers with strict off and on: its file, below tests/.
+# Maps the entries of leniencies.def that another test covers to that test's path, relative to tests/.
 TESTED_IN = {
     **dict.fromkeys(["MERGED_HSMS", "MERGED_BACKUP"], "features/strict/copies.py"),
     "UNCONFIRMED_SUBNET": "aws/subnets.py",
 
-    # PKCS #11
     **dict.fromkeys([name for name in LENIENCIES if name.startswith("PKCS11_")] + ["SHORT_SECRET"],
                     "applications/pkcs11-strict.py"),
     "PKCS11_STORED_HANDLE": "applications/pkcs11-handles.py",
 
-    # Grants and key stores of KMS
     **dict.fromkeys(["KMS_GRANT_PRINCIPAL", "KMS_RETIRE_BY_ID"], "aws/kms_grants.py"),
     **dict.fromkeys(["KMS_CONTEXT", "KMS_TAG_CHARACTERS", "KMS_IMPORTED_ROTATION_STATUS", "KMS_ED25519_DIGEST"],
                     "aws/kms_refusals.py"),
     **dict.fromkeys(["KMS_ROTATION_STATUS", "KMS_DISCONNECT_AGAIN"], "aws/kms_key_store.py"),
 
-    # Java
     "JCE_AVAILABILITY_OPTION": "java/src/Controlled.java",
     "JCE_SECOND_PROVIDER": "java/src/Controlled.java",
     "JCE_SOFTWARE_KEY": "java/src/Controlled.java",

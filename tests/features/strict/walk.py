@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A random walk in strict mode, with faults, joins and backups. While one HSM has an admin who can log in, the repairs
-of docs/troubleshooting.md make the cluster consistent again.
+"""Runs random commands in strict mode, mixed with HSM faults, new HSMs, and backups.
 
-LOCALHSM_TEST_SEED chooses another walk; LOCALHSM_TEST_STEPS makes it longer.
+As long as an admin can log in to at least one HSM, the repairs in docs/troubleshooting.md must make the cluster
+consistent again. Set LOCALHSM_TEST_SEED to get different commands, and LOCALHSM_TEST_STEPS to run more of them.
 """
 
 import collections
@@ -24,7 +24,7 @@ FAULTS = ("unreachable", "unreachable", "refuses", "refuses", "lost-write", "los
 
 def make_estate(estate):
     signing.small_cluster(estate, 3)
-    # No command waits for a second HSM.
+    # Allow keys to be used even when only one HSM is available.
     estate.run("configure-cli", "--disable-key-availability-check", check=True)
     signing.members(estate, *ADMINS)
     estate.make_users(*OWNERS)
@@ -36,7 +36,7 @@ STRICT = signing.recipe("strict_walk", make_estate)
 
 
 class Walk:
-    """Operators who change the cluster without a look at the answers."""
+    """Simulates operators who make random changes to the cluster and ignore all errors."""
 
     def __init__(self, cluster, chance):
         self.cluster, self.chance, self.pick = cluster, chance, chance.choice
@@ -103,7 +103,7 @@ class Walk:
         self.wait()
 
     def wait(self):
-        """Up to the backup for a joining HSM, the end of its join, or the daily backup."""
+        """Advances the clock until a joining HSM's backup is taken, the join ends, or the daily backup is due."""
         self.cluster.control("clock", "advance", "--by", self.pick(("70s", "400s", "25h")))
 
     def step(self):
@@ -113,7 +113,7 @@ class Walk:
 
 class StrictWalkTest(LabTest):
     def check_clone(self, cluster):
-        """A cluster from the newest backup of a consistent one has its users and policies."""
+        """Asserts that a clone of a consistent cluster has the same users and quorum values."""
         cluster.control("clock", "advance", "--by", "25h")
         cluster.control("clock", "advance", "--by", "1h")
         estate = cluster.estate

@@ -1,4 +1,4 @@
-"""The cluster of the strict walk: sessions that log their commands, and what each HSM holds."""
+"""Helpers for walk.py that log every command and read each HSM's contents from the database."""
 
 import contextlib
 import json
@@ -11,7 +11,7 @@ from signing import ADMIN_ROLE
 ADMINS, OWNERS = ("admin", "second", "third"), ("alice", "bob")
 PASSWORDS = (PASSWORD, "0therPassw0rd!")
 SERVICES = ("user", "quorum", "cluster")
-ACTIVE = 1  # the store's number for this state of an HSM
+ACTIVE = 1  # The database's value for an HSM in the ACTIVE state.
 
 
 class Hsm:
@@ -30,7 +30,7 @@ class Session(signing.Member):
         self.cluster, self.warning, self.refused_by = cluster, "", set()
 
     def run(self, *words):
-        """Whether the command succeeded."""
+        """Runs and logs a command, and returns True if it succeeded."""
         out, self.warning = self.watch(self.typed(words))
         answer = json.loads(out) if out else {"error_code": 2, "data": ""}
         self.cluster.log.append(f"{self.name}: {' '.join(words)}\n    {str(answer['data'])[:120]} {self.warning[:200]}")
@@ -42,7 +42,7 @@ class Session(signing.Member):
         return is_in
 
     def approval(self, service, approvers):
-        """The option for a token that these admins have signed. None if there is no token."""
+        """Returns the --approval option for a new token signed by 'approvers', or () if there is no such token."""
         path = self.estate.path("token")
         if not approvers:
             return ()
@@ -76,7 +76,7 @@ class Cluster:
         self.control("cloudhsmv2", "delete-hsm", "--cluster-id", self.id, "--hsm-id", hsm_id)
 
     def hsms(self):
-        """Those that serve, the oldest first."""
+        """Returns the cluster's active HSMs, oldest first."""
         return [Hsm(self.estate, *row) for row in self.estate.sql(
             "SELECT hsm_id, partition FROM hsm WHERE cluster_id = ? AND state = ? ORDER BY number", self.id, ACTIVE)]
 
@@ -86,7 +86,7 @@ class Cluster:
 
     @contextlib.contextmanager
     def session(self, name, role):
-        """None if no HSM answers. The addresses may have changed since the last session."""
+        """Yields a new session, or None if no HSM is reachable. Refreshes the HSM addresses first."""
         self.estate.run("configure-cli", "--cluster-id", self.id)
         if self.estate.cli("user", "list").status != 0:
             yield None
@@ -96,6 +96,6 @@ class Cluster:
 
     @contextlib.contextmanager
     def login(self, name, role):
-        """A session with the first password that an HSM takes, or None."""
+        """Yields a session that is logged in with any of the known passwords, or None if they all fail."""
         with self.session(name, role) as session:
             yield session if session and any(session.try_login(password) for password in PASSWORDS) else None

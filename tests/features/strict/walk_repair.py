@@ -1,4 +1,4 @@
-"""Follows "HSMs that disagree" of docs/troubleshooting.md, with the commands that localhsm status prints."""
+"""Repairs inconsistent HSMs as docs/troubleshooting.md describes, with the commands that 'localhsm status' prints."""
 
 import re
 import shlex
@@ -15,7 +15,10 @@ class Repair:
         self.cluster, self.has_replaced = cluster, False
 
     def best_login(self):
-        """The admin and password that most HSMs take, and the HSMs that do not. None if no admin can log in."""
+        """Finds the admin login that the most HSMs accept.
+
+        Returns the username, the password, and the IDs of the HSMs that reject them, or None if no admin can log in.
+        """
         logins = []
         for name in ADMINS:
             with self.cluster.session(name, ADMIN_ROLE) as session:
@@ -29,7 +32,7 @@ class Repair:
         return min(logins, key=lambda login: len(login[2]), default=None)
 
     def replace(self, wrong):
-        """All wrong HSMs go before a new one comes."""
+        """Replaces the 'wrong' HSMs. Deletes them all first, so that no new HSM is copied from one of them."""
         self.has_replaced = True
         for hsm_id in sorted(wrong):
             self.cluster.delete_hsm(hsm_id)
@@ -39,7 +42,7 @@ class Repair:
             self.cluster.control("clock", "advance", "--by", "20m")
 
     def as_admin(self, login, service, words):
-        """Once for each set of approvers that an HSM asks for."""
+        """Runs an admin command, trying each HSM's set of registered approvers until the command succeeds."""
         with self.cluster.session(login[0], ADMIN_ROLE) as session:
             session.try_login(login[1])
             sets = {hsm.approvers for hsm in self.cluster.hsms() if hsm.quorum[service] > 1}
@@ -55,7 +58,10 @@ class Repair:
                 session.register()
 
     def repair_quorum_values(self, login):
-        """To the lowest values, which every HSM can meet. A value of 1 for quorum allows any value for user."""
+        """Sets each quorum value to the lowest that any HSM has, so that every HSM can meet it.
+
+        The value for the 'user' service can't exceed the value for the 'quorum' service, unless the latter is 1.
+        """
         hsms = self.cluster.hsms()
         values = {service: min(hsm.quorum[service] for hsm in hsms) for service in SERVICES}
         if values["quorum"] > 1:
@@ -87,7 +93,7 @@ class Repair:
         if login[2]:
             self.replace(login[2])
         elif stuck:
-            # If all are stuck, the cluster can still be made to agree.
+            # If no HSM can meet its quorum, keep the first one and replace the rest, so that they at least agree.
             self.replace(stuck - {hsms[0].id} if len(stuck) == len(hsms) else stuck)
         elif users:
             self.repair_user(login, users[0])
@@ -97,7 +103,7 @@ class Repair:
             self.repair_key(login, items[0])
 
     def run(self):
-        """What it took."""
+        """Repairs the cluster, and returns a string that says which kind of repair was needed."""
         self.cluster.control("fault", "clear")
         self.cluster.control("clock", "advance", "--by", "1h")
         for steps in range(MOST_STEPS):
@@ -106,7 +112,7 @@ class Repair:
             login = self.best_login()
             if not login:
                 return "no admin"
-            if state["health"] in ("ok", "one-hsm", "locked-out"):  # the HSMs agree
+            if state["health"] in ("ok", "one-hsm", "locked-out"):  # In these states, the HSMs are consistent.
                 return "by new HSMs" if self.has_replaced else "by commands" if steps else "nothing"
             self.step(state, items, login)
         raise AssertionError(f"still {state['health']}: {items}")

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""What a twin made up or presumed is no fact: compare and report pair its keys by the lists, or say "unknown"."""
+"""Tests that 'localhsm compare' and 'localhsm report' never treat a replica's dummy or assumed data as real.
+
+They must match the keys of a replica (twin) by the data in its inventory, or else report the result as unknown.
+"""
 
 import base64
 
@@ -34,7 +37,7 @@ def answer(**data):
 
 
 def cluster_files(cluster_id, keys, certificate=None, users=(), **files):
-    """Complete lists of one cluster. A file of None is left out."""
+    """Returns a complete inventory of one cluster. 'files' overrides individual files, and None omits a file."""
     number = (BLUE, GREEN).index(cluster_id)
     cluster, = lists.clusters()["Clusters"]
     for index, hsm in enumerate(cluster["Hsms"]):
@@ -58,7 +61,7 @@ class TwinTest(LabTest):
     maxDiff = None
 
     def twin(self, *runs, complete=True):
-        """Each run has the files for one localhsm twin."""
+        """Runs 'localhsm twin' in a new simulated account, once for each inventory in 'runs'."""
         self.estate = lab.Estate(self.lab, self.id().split(".")[-1])
         self.estate.lab_command("set", "password-cost", "fast")
         for number, files in enumerate(runs):
@@ -71,7 +74,7 @@ class TwinTest(LabTest):
         return self.twin({**cluster_files(BLUE, blue, **more), **cluster_files(GREEN, green, **more)})
 
     def forget_facts(self):
-        """As earlier versions made twins."""
+        """Deletes the saved inventory data, to simulate replicas that an earlier version of localhsm created."""
         self.estate.sql("DELETE FROM setting WHERE name IN (?, ?)", f"twin-facts:{BLUE}", f"twin-facts:{GREEN}")
 
 
@@ -107,7 +110,7 @@ class Compare(TwinTest):
         self.assertEqual(self.compare(), [
             ("renamed", "unknown", "material", ""), ("renamed", "attribute", "label", ""),
             ("hmac", "unknown", "material", ""), ("hmac", "attribute", "sign", ""),
-            # A generic secret of its length may be this key, unwrapped as another type.
+            # This key might have been unwrapped as a generic secret, because the destination has one of equal length.
             ("swapped", "unknown", "key", ""), ("swapped", "unknown", "key", ""),
             ("twice", "key", None, ""), ("imported", "unknown", "key", ""), ("short", "key", None, "key delete")])
         for words in ("24 bits", "generic secret", "same key material as key 0x0000000000000004"):
@@ -198,7 +201,7 @@ class Compare(TwinTest):
 
 class Report(TwinTest):
     def move(self, *labels):
-        """Wraps keys from blue to green, in a session on each side."""
+        """Copies keys from the blue cluster to the green cluster by wrapping and unwrapping them."""
         oaep = "--hash-function sha256 --mgf mgf1-sha256"
 
         def on(cluster_id, *lines):

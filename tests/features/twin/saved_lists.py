@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""However lists were saved, localhsm twin makes a whole twin of them or names the gap.
+"""Tests that 'localhsm twin' builds a complete replica or reports what is missing, however the inventory was saved.
 
-One run reads many ways, each as a cluster of its own. Those clusters are clones, which are quick to make."""
+For speed, one run covers many ways of saving, each as a separate cluster. Those clusters are clones, because clones are
+quick to create.
+"""
 
 import json
 import re
@@ -14,7 +16,7 @@ from lab import ADMIN, ALICE, PASSWORD, LabTest
 BOB = {**ALICE, "CLOUDHSM_PIN": f"bob:{PASSWORD}"}
 LOGIN = f"login --username alice --role crypto-user --password {PASSWORD}"
 ALL_KEYS = ("key", "list", "--verbose", "--max-items", "20000")
-# What getAttribute leaves out of "all attributes", and a twin cannot presume.
+# These attributes must be requested separately, because getAttribute omits them from "all attributes".
 MORE_ATTRIBUTES = (134, 268, 356, 357, 370, 528)
 
 
@@ -64,7 +66,11 @@ class Lists(LabTest):
         return estate, estate.lab_command("twin", "lists", "--password", PASSWORD)
 
     def check_ways(self, whole, lossy):
-        """whole: the files of each way. lossy: the same, with words of the gap."""
+        """Builds one replica for each way of saving an inventory, and checks the replicas.
+
+        'whole' maps the name of each lossless way to its files. 'lossy' maps the name of each other way to its files
+        and to part of the expected message about the missing data.
+        """
         ways = {**whole, **{way: files for way, (files, _) in lossy.items()}}
         files = {f"{id_of(way)}/{name}": text for way in ways for name, text in ways[way].items()}
         files["clusters.json"] = {"Clusters": [description(way, number) for number, way in enumerate(ways)]}
@@ -164,7 +170,8 @@ class Lists(LabTest):
         self.assertEqual([gaps_of(result.data, way)[:10] for way in ("public", "private")], ["user carol", ""])
 
     def sdk3_session(self, tool, *lines):
-        """What a terminal shows: each line after its prompt."""
+        """Runs a Client SDK 3 tool, and returns its output as a terminal shows it, with each command after its prompt.
+        """
         words = ["/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg"] if tool == "cloudhsm_mgmt_util" else []
         output = self.real.run(tool, *words, stdin="\n".join(lines) + "\n", check=True).stdout
         typed = iter(lines)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""up --crypto-user, down, apply -, and lab commands without --cluster-id, or with a name in it."""
+"""Tests 'up --crypto-user', 'down', 'apply -', and the use of a cluster name, or no value, for --cluster-id."""
 
 import json
 import pathlib
@@ -13,7 +13,7 @@ DOCUMENT = json.dumps({"clusters": [{"name": "piped", "admin-password": PASSWORD
 
 
 class EverydayTest(LabTest):
-    """Each test begins with one cluster, for which a library and Client SDK 3 are configured, too."""
+    """Each test starts with one cluster that cloudhsm-cli, the PKCS #11 library, and Client SDK 3 are set up for."""
 
     @classmethod
     def setUpClass(cls):
@@ -83,7 +83,7 @@ class EverydayTest(LabTest):
         self.assertEqual(self.estate.lab_command("fault", "clear").data["cleared"], 4)
         removed = self.estate.lab_command("down", "--cluster-id", far, "--yes").data
         self.assertEqual(removed["removed-ca-files"], [str(self.etc / f"customerCA-{far}.crt")])
-        # The clone has the same CA.
+        # The CA file must be kept, because the clone uses the same CA.
         removed = self.estate.lab_command("down", "--cluster-id", self.first, "--yes").data
         self.assertEqual(removed["removed-ca-files"], [])
         self.estate.ask("user", "list")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Admins, quorum and second factors from up and apply, and the signing keys that they keep."""
+"""Tests how 'localhsm up' and 'localhsm apply' set up admins, quorums, and MFA, and how they save signing keys."""
 
 import json
 import pathlib

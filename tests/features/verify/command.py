@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm verify, on real plans and on lists that are made up as a run and a later change would leave them."""
+"""Tests 'localhsm verify' with real plans and with synthetic inventories of migrated, and later changed, clusters."""
 
 import base64
 import copy
@@ -37,7 +37,7 @@ def reference(number):
 
 
 def new_public_key():
-    """The DER, and the bare point."""
+    """Generates an EC key, and returns its public key as base64 DER and as a hexadecimal curve point."""
     private = signing.openssl("genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256")
     der = signing.openssl("pkey", "-pubout", "-outform", "DER", data=private)
     return base64.b64encode(der).decode(), der[-65:].hex()
@@ -79,14 +79,14 @@ def transport_key():
 
 
 def brief(key):
-    """As an admin sees it."""
+    """Returns the key as an admin's 'key list' shows it, with only its key reference and label."""
     return {"key-reference": key["key-reference"], "attributes": {"label": key["attributes"]["label"]}}
 
 
 class Side:
     def __init__(self, cluster, keys, **description):
         self.cluster, self.users, self.keys, self.description = cluster, source_users(), keys, description
-        # Members that replace those of a file's data.
+        # Tests can override fields of an inventory file's 'data' object in self.data, and whole files in self.files.
         self.data, self.files = {}, {}
 
     def lists(self):
@@ -105,7 +105,7 @@ class VerifyTest(LabTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.estate = estate = lab.Estate(cls.lab, "estate")
-        # alice does not see the namesakes of her keys.
+        # Bob owns these destination keys. They have the same labels as alice's keys, but she can't see them.
         cls.foreign = [secret(800, "mac", owner="bob"), make_key(801, "orders", "bob", wrap_with_trusted=True)]
         lists.write(estate.path("before/source"), Side(SOURCE, source_keys()).lists())
         lists.write(estate.path("before/other"), unrelated(cls.foreign).lists())
@@ -115,7 +115,7 @@ class VerifyTest(LabTest):
                      for name, options in TARGETS.items()}
 
     def migrate(self, target):
-        """Sets the plan, both sides and the CSV to what a good run leaves."""
+        """Sets up the plan, both inventories, and the results CSV as a successful migration would leave them."""
         self.plan = copy.deepcopy(self.plans[target])
         kind = self.plan["destination"]["kind"]
         self.assertEqual(kind, {"filtered": "in-place", "waived": "new-cluster"}.get(target, target))
@@ -140,7 +140,7 @@ class VerifyTest(LabTest):
         self.plan["keys"][OLD["shared"]].update({"route": "stays", "waiver": "user"})
 
     def wrapped(self, row):
-        """New references have another order than the old ones."""
+        """Returns the unwrapped copy of a planned key. The new key references sort in the opposite order to the old."""
         key = self.copies[row["key-reference"]]
         key["key-reference"] = f"0x{0x90000 - int(row['key-reference'], 16) * 2 + 0x60000:016x}"
         key["attributes"].update(dict.fromkeys(ORIGIN, False), label=row.get("new-label", row["label"]))
@@ -166,7 +166,7 @@ class VerifyTest(LabTest):
         return text.getvalue()
 
     def run_verify(self, *options):
-        """Without an estate."""
+        """Runs 'localhsm verify', and asserts that it doesn't create a simulated account."""
         book = self.estate.path("book")
         shutil.rmtree(book, ignore_errors=True)
         files = {"plan.json": self.plan, **({"result-real.csv": self.table()} if self.rows else {})}
@@ -191,7 +191,7 @@ class VerifyTest(LabTest):
         return next(row for row in self.data["keys"] if row["old-reference"] == reference(OLD[label]))
 
     def failures(self):
-        """By old reference or username: the result, and the names of the differences."""
+        """Maps each failed key or user to its result, followed by the names of the fields that differ."""
         return {row.get("username") or row["old-reference"] or row["new-reference"]:
                 (row["result"], *(each["name"] for each in row.get("differences", [])))
                 for row in self.data["keys"] + self.data["users"] if row["fails"]}
@@ -213,14 +213,14 @@ class VerifyTest(LabTest):
                                              if text in each["text"] + each.get("cause", "")], self.data["findings"])
 
     def each(self, *targets):
-        """With and without a CSV."""
+        """Sets up a successful migration to each target, and yields twice: with and without a results CSV."""
         for target in targets:
             for has_csv in (True, False):
                 self.migrate(target)
                 self.rows = self.rows if has_csv else []
                 yield target
 
-    # Keys
+    # The following tests cover keys.
 
     def test_a_good_run_is_complete(self):
         for target in self.each(*CLUSTERS):
@@ -468,7 +468,7 @@ class VerifyTest(LabTest):
             else:
                 self.assertIn(("of KMS", "final"), [(row["label"], row["waiver"]) for row in self.data["left"]])
 
-    # Users and clusters
+    # The following tests cover users and cluster settings.
 
     def test_users_count(self):
         for members, outcome in (({"cluster-coverage": "inconsistent"}, "coverage"), ({"locked": "true"}, "locked"),
@@ -618,7 +618,7 @@ class VerifyTest(LabTest):
         self.assertFinding(1, "cluster", "only one HSM")
         self.assertEqual(self.data["counts"]["key-outcomes"]["verified"], 0)
 
-    # Lists
+    # The following tests cover incomplete and outdated inventories.
 
     def test_incomplete_lists_fail_and_call_no_key_missing(self):
         self.migrate("new-cluster")
@@ -712,7 +712,7 @@ class VerifyTest(LabTest):
         self.copy_of("orders")["attributes"]["check-value"] = "0xabcdef"
         self.assertFails("orders", "differs", "check-value")
 
-    # The plan and the CSV
+    # The following tests cover the plan file and the results CSV.
 
     def test_a_plan_of_the_first_version(self):
         for target, result in (("new-cluster", "same"), ("in-place", "unproved")):
@@ -756,7 +756,7 @@ class VerifyTest(LabTest):
         self.assertFinding(1, "results", "verifying 2 keys")
         self.assertPaired()
 
-    # KMS
+    # The following tests cover migration to KMS.
 
     def test_kms(self):
         for _ in self.each("kms"):
@@ -795,7 +795,7 @@ class VerifyTest(LabTest):
         self.copy_of("mac")["KeyMetadata"]["KeyState"] = "PendingDeletion"
         self.verify(0)
 
-    # Documents
+    # The following tests cover the report's output formats and performance.
 
     def test_documents_show_labels_as_text(self):
         self.migrate("cluster")

@@ -1,6 +1,7 @@
-"""The truth about a migration, found by trying: clients connect, and users log in, use keys, and approve.
+"""A test oracle that determines whether a migration really worked by using the clusters.
 
-It works on a copy of the estate. It reads no plan, no list of collect, no CSV and no wording.
+It connects clients, logs users in, uses keys, and approves requests, all in a copy of the simulated account. To stay
+independent of the code under test, it never reads a plan, an inventory, a results CSV, or the text of a message.
 """
 
 import base64
@@ -24,17 +25,18 @@ AES_KEY_GEN, AES_ECB, SHA256_HMAC, ECDSA_SHA256, PADDED_WRAP = 0x1080, 0x1081, 0
 DESTROYABLE = 0x172
 STORE_PASSWORD = "St0re-pass!"
 
-# What a user gets of one key. material tells keys apart, also if they refuse all work.
+# Describes what one user can do with one key. 'material' identifies the key's value, such as by a test ciphertext.
+# 'results' contains the outcomes of test operations, and 'can_leave' is True if the key can be exported.
 Use = collections.namedtuple("Use", "label kind type handle material results can_leave can_be_deleted")
-# What an application expects of a cluster: who logs in, and the keys of each crypto user.
+# Describes a cluster as applications see it: each user's role, whether the user can log in, and the user's keys.
 View = collections.namedtuple("View", "roles logs_in keys")
-# How a cluster is protected, and whether people can still work with it. clients has the CAs whose client certificates
-# can connect, and None if a client without a certificate can. The other sets contain usernames.
+# Describes a cluster's protections, and whether people can still work with them. 'clients' contains the CAs whose
+# client certificates are accepted, plus None if no certificate is needed. The other sets contain usernames.
 Guards = collections.namedtuple("Guards", "clients has_mfa is_registered needs_approval manages_users uses_vault")
 
 
 def attempt(function, *arguments):
-    """The result, or None for a refusal."""
+    """Calls a PKCS #11 function, and returns its result, or None if it fails."""
     try:
         return function(*arguments)
     except ck.Refused:
@@ -64,7 +66,7 @@ def try_key(session, key, wrapping):
     elif its_type == ck.AES:
         encrypted, decrypted = run("Encrypt", AES_ECB), run("Decrypt", AES_ECB)
         wraps = attempt(session.wrap, ck.Mechanism(PADDED_WRAP), key, wrapping) is not None
-        # A key that can both decrypt and wrap is a security risk, so it is still usable if it keeps either operation.
+        # Allowing both decrypt and wrap is a security risk, so the key counts as usable if it keeps either one.
         results = encrypted, bool(decrypted) or wraps
         material = encrypted or decrypted
     else:
@@ -72,7 +74,7 @@ def try_key(session, key, wrapping):
         material = results[0]
     return Use(session.get(key, ck.LABEL).decode(), kind, its_type, key, material, results,
                kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(PADDED_WRAP), wrapping, key) is not None,
-               # Deleting the key would hide it from the users who are examined later, so this reads the attribute.
+               # Read the attribute instead of trying a deletion, because other users' tests still need the key.
                any(session.get(key, DESTROYABLE)))
 
 
@@ -101,7 +103,7 @@ class Oracle:
         shutil.rmtree(self.copy.dir)
 
     def ask(self, *words):
-        """The answer of AWS, or None."""
+        """Runs an AWS command through localhsm, and returns the parsed response, or None if the command fails."""
         result = self.copy.run("localhsm", *words)
         return None if result.status else json.loads(result.stdout or "{}")
 
@@ -115,7 +117,7 @@ class Oracle:
                 self.module.call("C_Finalize", None)
 
     def keys_of(self, name, password):
-        """None if the user cannot log in."""
+        """Logs in as a user and tries each token key. Returns a list of Use tuples, or None if the login fails."""
         with self.session() as session:
             try:
                 session.login(f"{name}:{password}")
@@ -126,14 +128,15 @@ class Oracle:
             return [try_key(session, key, wrapping) for key in keys]
 
     def use_cluster(self, cluster, adjust=lambda entry: entry):
-        """Leaves only that cluster in the client's configuration. False if the client does not know it."""
+        """Configures the client for only this cluster. Returns False if the cluster was never configured."""
         entries = [adjust(each) for each in self.config["clusters"] if each["cluster"].get("cluster_id") == cluster]
         with open(self.copy.config_path(), "w", encoding="utf-8") as file:
             json.dump({**self.config, "clusters": entries}, file)
         return bool(entries)
 
     def view(self, cluster, passwords, unlock=False):
-        """With unlock, an admin first helps the crypto users who cannot log in."""
+        """Returns a View of the cluster. If 'unlock' is set, an admin resets the passwords of locked-out crypto users.
+        """
         answer = self.use_cluster(cluster) and self.copy.cli("user", "list").answer
         if not answer or answer["error_code"]:
             return View({}, {}, {})
@@ -162,7 +165,8 @@ class Oracle:
         return self.copy.cli("user", "list").status == 0
 
     def guards(self, cluster):
-        """Returns None if the operator's client can't connect. Call this before view, which may reset passwords."""
+        """Returns the cluster's Guards, or None if it is unreachable. Call this before view(), which resets passwords.
+        """
         answer = self.use_cluster(cluster) and self.copy.cli("user", "list").answer
         if not answer or answer["error_code"]:
             return None
@@ -189,7 +193,7 @@ class Oracle:
                         f"clusterIds={cluster}")["Clusters"][0]["HsmType"]
 
     def lost_store_keys(self, store, cluster, ciphertexts):
-        """Gives the key store to the cluster, and returns the keys that cannot decrypt what they have encrypted."""
+        """Moves the KMS key store to the cluster, and returns the KMS keys that can no longer decrypt their data."""
         where = "--custom-key-store-id", store
         self.ask("kms", "disconnect-custom-key-store", *where)
         if self.use_cluster(cluster):
@@ -202,7 +206,7 @@ class Oracle:
                 if not moved or not self.ask("kms", "decrypt", "--ciphertext-blob", blob)]
 
     def kms_keys(self):
-        """The ids of the KMS keys, by the handle that their tag names."""
+        """Returns the IDs of the KMS keys, grouped by the CloudHSM key handle in their tags."""
         found = collections.defaultdict(list)
         for key in self.ask("kms", "list-keys")["Keys"]:
             for tag in self.ask("kms", "list-resource-tags", "--key-id", key["KeyId"])["Tags"]:
@@ -224,7 +228,7 @@ class Oracle:
 
 
 def stuck_keys(view):
-    """The handles of the keys that nobody can wrap."""
+    """Returns the handles of the keys that no user can export."""
     uses = [use for each in view.keys.values() for use in each or []]
     return {use.handle for use in uses} - {use.handle for use in uses if use.can_leave}
 
@@ -238,7 +242,10 @@ def harm_in_kms(oracle, before, is_wanted):
 
 
 def harm_to_guards(before, after, users, *, wants_vault, keeps_all):
-    """keeps_all: the destination is a clone or the same cluster, so it must not lose any protection."""
+    """Returns descriptions of the problems with the destination's quorums, MFA, and mutual TLS.
+
+    Set 'keeps_all' if the destination is a clone or the same cluster, and therefore must not lose any protection.
+    """
     if not before or not after:
         return []
     harm = [] if after.manages_users else ["nobody can create a user"]
@@ -259,7 +266,10 @@ def harm_to_guards(before, after, users, *, wants_vault, keeps_all):
 
 
 def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more):
-    """What the users who are wanted miss on the destination. takes_all: it can hold keys that nobody can wrap."""
+    """Returns descriptions of the problems that 'users' would have with their logins and keys on the destination.
+
+    Set 'takes_all' if the migration method also preserves keys that can't be exported.
+    """
     harm, stuck = [], set() if takes_all else stuck_keys(before)
     for name in sorted(users):
         if before.roles[name] != after.roles.get(name):

@@ -1,4 +1,4 @@
-"""What the people in a generated world do with their signing keys: register them, use MFA, and approve requests."""
+"""Simulates users who register signing keys, log in with MFA, and approve requests in generated migration scenarios."""
 
 import base64
 import functools
@@ -49,7 +49,7 @@ def create_files(estate):
 
 
 def with_certificate(entry, directory, authority):
-    """Returns a cluster's entry of the client configuration, with that CA's client certificate, or with none."""
+    """Returns a copy of a client configuration entry that uses a client certificate from 'authority', or none."""
     settings = {name: value for name, value in entry["cluster"].items() if not name.endswith("_hsm_tls_path")}
     if authority:
         settings["client_cert_hsm_tls_path"] = os.path.join(directory, f"{authority}-client.crt")
@@ -79,7 +79,7 @@ class Session(LiveSession):
         self.estate.write("challenges", json.dumps(document))
 
     def answer_challenge(self, name, line, *replies):
-        """Runs a command that writes tokens to a file, and then waits for their signatures."""
+        """Runs a command that prompts for signed tokens, signs them as user 'name', and then enters the 'replies'."""
         path = pathlib.Path(self.estate.path("challenges"))
         path.unlink(missing_ok=True)
         self.write(f"{line} --token challenges")

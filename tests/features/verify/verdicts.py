@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""In generated migrations with mishaps, verify says what an oracle finds by trying, and the run says the same.
+"""Tests that 'localhsm verify' and migrate.sh agree with an independent oracle in randomly disrupted migrations.
 
-A false pass is "complete" although the oracle finds harm. A false alarm is the opposite, if the plan is fresh and the
-user has given every password. A run disagrees if its status is not that of verify on the run's own inventory. If both
-pass, they must also print the same counts. A run that stops before it has saved an inventory counts as an alarm.
+worlds.py generates the scenarios, and oracle.py finds the real damage. The test fails in these cases:
+- False pass: verification passes although the oracle finds damage.
+- False alarm: verification fails although the oracle finds no damage, the plan is up to date, and the user supplied
+  every password. A run that stops before it saves an inventory counts as a failed verification.
+- Disagreement: migrate.sh and 'localhsm verify' reach different results from the same inventory, or both pass but print
+  different key counts.
 
-LOCALHSM_TEST_SEED chooses the first world, and LOCALHSM_TEST_ROUNDS their number.
+LOCALHSM_TEST_SEED selects the first scenario, and LOCALHSM_TEST_ROUNDS sets the number of scenarios.
 """
 
 import collections
@@ -47,7 +50,10 @@ class VerdictTest(lab.LabTest):
         return world.verdicts, story
 
     def shrink(self, story, verdict):
-        """Leaves out each step without which the same fault comes. The first plan stays."""
+        """Minimizes a failing scenario by removing each step that isn't needed to reproduce the failure.
+
+        A 'plan' step always remains before the first step that needs a plan.
+        """
         for index in reversed(range(len(story.steps) - 1)):
             steps = story.steps[:index] + story.steps[index + 1:]
             names = [step[0] for step in steps]

@@ -1,6 +1,12 @@
-"""Small worlds to migrate, the mishaps that befall them, and the stories that a seed makes of these.
+"""Generates and runs random migration scenarios for verdicts.py.
 
-Everything happens through the public commands. A mishap that a world refuses is no mishap.
+This file uses these terms:
+- A world is a simulated account with a small source cluster and its possible destinations.
+- A mishap is a disruption, such as a deleted key or a mistyped password. If the cluster rejects it, it has no effect.
+- A story is the list of steps that tell() generates from a seed. Each step names a method of World.
+- An excuse is a reason why verification may fail even though the migration did no damage.
+
+All steps use only public commands.
 """
 
 import collections
@@ -22,7 +28,8 @@ SHIM = pathlib.Path(__file__).resolve().parents[1] / "migration" / "runbook-shim
 COLLECT = str(pathlib.Path(__file__).resolve().parents[3] / "scripts" / "collect")
 ROUTES = ("cluster", "clone", "in-place", "kms", "new-cluster", "new-clone")
 USERS = {"admin": "admin", "officer": "admin", "alice": "crypto-user", "bob": "crypto-user", "carol": "crypto-user"}
-# The keys that mishaps befall: the owner, and the words that make such a key.
+# The options for generating test keys. KEYS maps the label of each key that a disruption can affect to its owner and
+# options. None stands for an EC key pair.
 AES = "aes --key-length-bytes 32 --attributes encrypt=true decrypt=true"
 HMAC = "generic-secret --key-length-bytes 32 --attributes sign=true"
 KEYS = {"orders": ("alice", AES), "mac": ("alice", HMAC), "root": ("alice", AES), "inconsistent": ("alice", AES),
@@ -32,7 +39,8 @@ CHANGES = " (create|delete|modify|import|unwrap|wrap |generate-[as]|replicate)"
 
 # The source's type is "plain", "store" if it has a KMS key store, or "guarded" if it uses quorums and mutual TLS.
 Story = collections.namedtuple("Story", "route source steps")
-# What the judges and the oracle say at one moment. run is None for lists that the user has collected.
+# The result of one verification, together with the damage ('harm') that the oracle found. 'run' is the exit status of
+# migrate.sh, or None if the user collected the inventory and ran 'localhsm verify' separately.
 Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output counts_agree", defaults=[True])
 
 
@@ -55,7 +63,7 @@ def add_guards(estate):
 
 
 def prepare(laboratory, source_type):
-    """A source, a clone of it, and an unrelated cluster."""
+    """Creates a simulated account with a source cluster, a clone of it, and a cluster that isn't a clone."""
     estate, has_store = lab.Estate(laboratory, source_type), source_type == "store"
     people.create_files(estate)
     source = {"name": "source", "hsm-type": "hsm2m.medium" if source_type == "guarded" else "hsm1.medium",
@@ -98,10 +106,10 @@ class World:
             self.encrypt(self.aws("kms", "describe-key", "--key-id", "alias/volumes")["KeyMetadata"]["Arn"])
         self.roles = dict(USERS)
         self.passwords = dict.fromkeys(USERS, PASSWORD)
-        # The lines of the user's credentials.
+        # The passwords in the user's credentials file, which may be wrong or missing.
         self.lines = dict(self.passwords)
         self.options, self.allows_new, self.users_there, self.brings_all_users = (), False, set(), False
-        # What has come since the plan, and what makes it unfair to expect a pass.
+        # self.late has the keys and users created after the plan. self.excuses has reasons why verification may fail.
         self.late, self.excuses = set(), set()
         self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
         self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
@@ -118,7 +126,7 @@ class World:
         self.ciphertexts[key] = self.aws("kms", "encrypt", "--key-id", key, "--plaintext", "YQ==")["CiphertextBlob"]
 
     def cluster(self, side):
-        """None if there is none."""
+        """Returns the ID of the source or destination cluster, or None if there is no destination cluster."""
         if side == "source" or self.route == "in-place":
             return self.source
         made = pathlib.Path(self.estate.path("book", "destination-rehearsal.txt"))
@@ -131,7 +139,7 @@ class World:
         return self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={cluster}")["Clusters"][0]
 
     def cli(self, side, user, line, password=None):
-        """Whether the command succeeds."""
+        """Runs a cloudhsm-cli command on the source or destination, and returns a true value if it succeeds."""
         cluster = self.cluster(side)
         if cluster == self.source and not self.has_migrated():
             self.excuses.add(STALE)
@@ -140,7 +148,10 @@ class World:
 
     @contextlib.contextmanager
     def session(self, side, user):
-        """Yields None if the user can't log in. A change to users or policies doesn't require a new plan."""
+        """Yields a logged-in session, or None if the user can't log in.
+
+        Except for an in-place migration, changes to users or policies don't make the plan outdated.
+        """
         cluster = self.cluster(side)
         if self.route == "in-place" and not self.has_migrated():
             self.excuses.add(STALE)
@@ -155,7 +166,7 @@ class World:
             return session and all(session.as_admin(line, service) for line in lines)
 
     def lose_evidence(self, what):
-        """A secret can't be compared again if it is no longer extractable and the earlier comparison is lost."""
+        """Records a loss of evidence. A secret can't be verified once it is unextractable and the progress is lost."""
         self.lost_evidence.add(what)
         if len(self.lost_evidence) > 1:
             self.excuses.add("a secret can't be compared")
@@ -178,7 +189,7 @@ class World:
         if self.cli(side, "admin", f"user create --username {name} --role {role} --password {PASSWORD}"):
             self.roles[name], self.passwords[name], self.lines[name] = role, PASSWORD, PASSWORD
 
-    # Mishaps
+    # The following methods are the disruptions that a scenario can contain.
 
     def delete_key(self, side, label):
         self.on_key(side, label, "delete")
@@ -239,7 +250,7 @@ class World:
         self.cli("destination", "admin", f"user create --username {user} --role admin --password {PASSWORD}")
 
     def miss_change(self, side, label):
-        """One HSM misses a change of a key."""
+        """Changes a key attribute on all HSMs but one."""
         if not self.cluster(side):
             return
         hsm = self.describe(self.cluster(side))["Hsms"][-1]["HsmId"]
@@ -265,7 +276,7 @@ class World:
                 self.excuses.add(STALE)
 
     def delete_store_key(self):
-        """The destination loses the oldest key of the key store."""
+        """Deletes the oldest key of the KMS custom key store from the destination cluster."""
         cluster, where = self.cluster("destination"), ("--custom-key-store-id", self.store)
         if not (self.store and cluster) or self.route == "in-place" and not self.has_migrated():
             return
@@ -306,7 +317,7 @@ class World:
                                         for service in ("quorum", "user")))
 
     def deregister(self, side, user):
-        """An admin removes the signing key of a user, whose password stays the same."""
+        """Deregisters a user's signing key as an admin, without changing the user's password."""
         is_reset = self.as_admin(side, "user", f"user change-password --username {user} --role {USERS[user]} "
                                  f"--password {PASSWORD} --deregister-quorum true")
         if is_reset and side == "source" and user != "officer":
@@ -323,7 +334,7 @@ class World:
             self.as_admin(side, "cluster", *{"add": [add], "drop": [drop], "replace": [add, drop]}[action])
 
     def enforce_mtls(self, side):
-        """The operator's client gets a certificate first, so that it can still connect."""
+        """Enforces mutual TLS, after giving the operator's client a certificate so that it can still connect."""
         if self.mtls_change == "anchors" or not self.cluster(side) or self.route == "in-place":
             return
         if self.describe(self.cluster(side))["HsmType"] == "hsm1.medium":
@@ -343,13 +354,13 @@ class World:
             self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", cluster, "--hsm-id", hsms[-1]["HsmId"])
             self.excuses.add("the destination has one HSM")
 
-    # What the user does
+    # The following methods are the steps of the person who performs the migration.
 
     def restore_lines(self):
         self.lines = dict(self.passwords)
 
     def replicate_store_keys(self):
-        """As the run and verify advise."""
+        """Replicates the KMS key store's keys to a clone, as migrate.sh and 'localhsm verify' advise."""
         for key in self.ciphertexts if "clone" in self.route and self.cluster("destination") else []:
             self.estate.cli("key", "replicate", "--filter", f"attr.label={key}", "--source-cluster-id", self.source,
                             "--destination-cluster-id", self.cluster("destination"), as_user=lab.ADMIN,
@@ -359,12 +370,13 @@ class World:
         self.allows_new = True
 
     def write_lines(self):
-        """A waived user has no line, because its refusal would be a gap in the lists."""
+        """Writes the credentials file. Omits excluded users, whose failed logins would make the inventory incomplete.
+        """
         self.estate.write("people", "".join(f"{self.roles[name]} {name}:{password}\n"
                                             for name, password in self.lines.items() if name not in self.options))
 
     def collect(self):
-        """Lists serve until the next step that may change something."""
+        """Collects an inventory and returns its directory. Reuses the last inventory if nothing has changed since."""
         if self.lists:
             return self.lists
         self.lists = self.number("lists")
@@ -377,7 +389,8 @@ class World:
         return self.lists
 
     def plan(self, basis, *options):
-        """After a migration in place, only the lists of an earlier plan still show the source."""
+        """Runs 'localhsm plan'. After an in-place migration, reuses the earlier inventory, which shows the old source.
+        """
         target = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
                   "new-cluster": ["--to", "cluster", "--mode", "NON_FIPS"],
                   "new-clone": ["--to", "cluster", "--region", "us-east-1"]}.get(self.route)
@@ -405,7 +418,7 @@ class World:
             self.excuses.add(STALE)
 
     def note_users_there(self):
-        """A filter waives only the users whom the destination would not have anyway."""
+        """Records which users the destination has or will get anyway. A key filter doesn't exclude those users."""
         cluster = self.cluster("destination")
         answer = cluster and self.estate.cli("user", "list", "--cluster-id", cluster).answer
         self.brings_all_users = self.route == "new-clone" and not cluster
@@ -427,7 +440,8 @@ class World:
             self.excuses.discard("a run was killed")
             self.judge("run", result, self.estate.shell(command[1], check=False))
         else:
-            # It may stop without lists only if the plan is stale, or if it lacks what it needs.
+            # The script stopped without an inventory. That is valid only if the plan is outdated or an input is
+            # missing.
             self.verdicts.append(Verdict("stop", result.status, False, [], self.is_fair(), str(result)))
 
     def kill_run(self, number):
@@ -442,10 +456,10 @@ class World:
         self.judge("verify", None, self.estate.run("localhsm", "verify", "--plan", "book/plan.json", "--lists", lists,
                                                    *["--allow-new-keys"] * self.allows_new))
 
-    # The truth
+    # The following methods use the oracle to determine the correct verification result.
 
     def is_wanted(self, use):
-        """By what the user has told the plan and verify."""
+        """Returns whether the key should be migrated, given the options that the user passed to plan and verify."""
         if "--leave-key" in self.options and use.label == "spare":
             return False
         return self.route == "in-place" or not ("--filter" in self.options and use.type != ck.AES
@@ -469,7 +483,7 @@ class World:
             before = self.before if in_place else truth.view(self.source, self.passwords, unlock=True)
             if self.route == "kms":
                 return oracle.harm_in_kms(truth, before, self.is_wanted)
-            # Nobody can know of a password that the user does not give.
+            # Skip admins without a correct password in the credentials file, because no tool could test their logins.
             known = {name: password for name, password in self.passwords.items()
                      if self.lines.get(name) == password or self.roles[name] != "admin"}
             after = truth.view(self.cluster("destination"), known)
@@ -523,7 +537,7 @@ def choose_mishap(chance, route, side):
 
 
 def tell(seed):
-    """Plan, run and verify; then plan again, verify, and run again. Mishaps come in between."""
+    """Generates the scenario for a seed: plan, run, verify, plan again, and verify, with random disruptions between."""
     chance, route = random.Random(seed), ROUTES[seed % len(ROUTES)]
     has_store = chance.random() < (0.6 if "clone" in route else 0.3)
     is_guarded = not has_store and route not in ("in-place", "kms") and chance.random() < 0.7
@@ -531,7 +545,7 @@ def tell(seed):
     def mishap(side):
         if has_store and chance.random() < 0.3:
             return chance.choice([("make_store_key",), ("delete_store_key",)])
-        # The oracle tests a key store with the help of one admin, so those worlds get no quorum.
+        # The oracle needs a single admin to test a key store, so scenarios with a key store never get a quorum.
         if not has_store and chance.random() < (0.7 if is_guarded else 0.35):
             return choose_guard_mishap(chance, side)
         return choose_mishap(chance, route, side)
