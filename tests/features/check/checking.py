@@ -1,4 +1,4 @@
-"""What the tests of the rules share: the report of an estate and of its lists, and how they are compared."""
+"""Helpers that run 'localhsm check' on a simulated cluster or on its inventory, and compare the two reports."""
 
 import json
 import pathlib
@@ -9,7 +9,7 @@ from lab import PASSWORD, CommandFailed
 
 COLLECT = str(pathlib.Path(__file__).resolve().parents[3] / "scripts/collect")
 AES = "key generate-symmetric aes --key-length-bytes 32 --label"
-# Six wrong passwords lock a user on one HSM, and the HSMs take turns.
+# Six wrong passwords lock a user on one HSM. The attempts are spread over up to three HSMs.
 ATTEMPTS = 3 * 6
 
 
@@ -22,7 +22,7 @@ def login(name, password=PASSWORD):
 
 
 def session(estate, name, *lines):
-    """The data of lines that must all succeed."""
+    """Runs the command lines as user 'name', and returns each response's data. Raises an error if any fails."""
     result = estate.session(login(name), *lines)
     if [answer["error_code"] for answer in result.answers] != [0] * (1 + len(lines)):
         raise CommandFailed(str(result))
@@ -42,7 +42,7 @@ def hsms(estate):
 
 
 class Away:
-    """Within the block, these HSMs miss everything."""
+    """A context manager that makes the given HSMs unreachable, so that they miss all changes."""
 
     def __init__(self, estate, *ids):
         self.estate, self.ids = estate, ids
@@ -56,7 +56,7 @@ class Away:
 
 
 def recipe_three(estate):
-    """Three HSMs in three zones. Three admins, alice, bob and carol are registered; dave is not."""
+    """Creates a three-HSM cluster in which three admins, alice, bob, and carol have signing keys, but dave doesn't."""
     recipes.fast(estate)
     estate.up("source", "--hsms", "3")
     estate.make_users("alice", "bob", "carol", "dave")
@@ -79,7 +79,7 @@ def check(estate, *words):
 
 
 def collect(estate, *names, regions=()):
-    """Saves the lists as these users in the directory lists. They may have gaps."""
+    """Collects an inventory into the directory 'lists' with these users' credentials. It may be incomplete."""
     shutil.rmtree(estate.path("lists"), ignore_errors=True)
     estate.write("people", "".join(f"{role_of(name)} {name}:{PASSWORD}\n" for name in names))
     estate.run("sh", COLLECT, "--credentials", "people", *(word for each in regions for word in ("--region", each)),
@@ -87,11 +87,11 @@ def collect(estate, *names, regions=()):
 
 
 def facts(report):
-    """The findings about the cluster, without those about its lists."""
+    """Returns the report's findings about the cluster, without those about missing or outdated inventory files."""
     return {(each["rule"], each["severity"], each["subject"]) for each in report["findings"]
             if not each["rule"].endswith("-list")}
 
 
 def unchecked(report):
-    """The rules that the report names as not checked; None stands for a remark about all rules."""
+    """Returns the rules that the report says weren't checked. None represents a note that applies to all rules."""
     return {each.get("rule") for each in report["not-checked"]}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The formats of check say the same, keep labels as text, and follow the ignore file."""
+"""Tests that all output formats of 'localhsm check' agree, escape key labels, and honor the ignore file."""
 
 import csv
 import html.parser
@@ -42,7 +42,7 @@ class CommandTest(lab.LabTest):
                    *(f"tenant-{number}" for number in range(5))])
 
     def save(self, labels, cluster=CLUSTER):
-        """Lists with one admin, and an extractable key for each label."""
+        """Writes an inventory that has one admin, and one extractable key for each label."""
         users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
         keys = [lists.key(reference(number), label) for number, label in enumerate(labels)]
         lists.write(self.estate.path("lists", cluster), lists.collected(cluster, users, keys, HsmType="hsm2m.medium"))
@@ -120,7 +120,7 @@ class CommandTest(lab.LabTest):
                          ["stale-ignore"])
 
     def test_labels_stay_text(self):
-        # Twice, because other rules have the label in their sentences.
+        # Use each label twice to trigger the duplicate-label rule, whose message quotes the label.
         self.save(ODD_LABELS * 2)
         self.assertEqual([each["label"] for each in self.check().data["findings"] if each["rule"] == RULE],
                          list(ODD_LABELS * 2))

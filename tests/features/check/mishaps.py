@@ -1,4 +1,8 @@
-"""Small, sound worlds, and the mishaps that happen to them through the public commands."""
+"""Generates small clusters with random problems for worlds.py.
+
+A "world" is a cluster that starts out healthy, together with what its users know. A "mishap" is a random disruption,
+such as a locked user or a deleted backup. Each mishap is a method of World, and uses only public commands.
+"""
 
 import contextlib
 import copy
@@ -12,10 +16,10 @@ from oracle import values_of_each_hsm
 from people import FIRST_KEY, OTHER_KEY, Key, Knowledge, Person, Session, State
 
 FAR_REGION = "eu-west-1"
-SYNC_SECONDS = 300  # in which HSMs copy missing keys
+SYNC_SECONDS = 300  # The interval at which HSMs copy missing keys from each other.
 CRYPTO_USERS = ("alice", "bob", "carol")
 PAIR = "key generate-asymmetric-pair ec --curve secp256r1 --private-attributes sign=true extractable=false"
-# The client's certificate lasts for eight days, and the second anchor for five.
+# The client certificate expires after eight days, and the second trust anchor after five.
 CERTIFICATES = """set -e
 new() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -keyout "$1.key" "${@:2}"; }
 new root -x509 -days 3650 -out root.crt
@@ -24,22 +28,22 @@ new client -out client.csr
 openssl x509 -req -in client.csr -CA root.crt -CAkey root.key -days 8 -out client.crt \\
     -extfile <(echo basicConstraints=CA:FALSE)
 """
-# For each: its HSMs, its admins, their quorum, and what else it has.
+# Each healthy starting configuration has an HSM count, an admin count, a quorum value, and an optional feature.
 SOUND_WORLDS = {
     "pair": (2, 2, 1, ""), "solo": (3, 1, 1, "store"), "board": (3, 3, 2, "store"), "full house": (3, 3, 3, ""),
     "guarded": (3, 3, 1, "mtls"),
 }
-MADE = {}  # for each of those: what its people know, and when it was ready
+MADE = {}  # Maps each configuration that has been built to its users' knowledge and the time it was ready.
 
 
 class World:
-    """A mishap may be refused. The people note only what has worked."""
+    """Applies disruptions to a cluster. The cluster may reject one, so self.known records only what succeeded."""
 
     def __init__(self, estate, known):
         self.estate, self.known, self.story = estate, known, []
         self.cluster = estate.clusters["source"]
         self.chance = random.Random(0)
-        self.broken = set()  # HSMs with a fault that stays
+        self.broken = set()  # The HSMs that have a permanent fault.
 
     def pick(self, choices):
         return self.chance.choice(sorted(choices))
@@ -54,7 +58,7 @@ class World:
         return [hsm["HsmId"] for hsm in cluster["Hsms"] if hsm["State"] == "ACTIVE"]
 
     def act(self, names, what, action):
-        """The first of these people who can log in does it."""
+        """Runs action(session) as the first user in 'names' who can log in."""
         with Session(self.estate, self.known) as session:
             data = any(session.login(name) for name in names) and action(session)
             self.story.append(f"{session.name}: {what}" + " (refused)" * (not data))
@@ -79,7 +83,10 @@ class World:
 
     @contextlib.contextmanager
     def missed(self):
-        """One HSM always gets the change. One that none has stored leaves nothing that a judge could find."""
+        """Makes up to two HSMs miss the changes in the 'with' block.
+
+        At least one HSM always gets the change. A change that no HSM stored would be impossible to detect.
+        """
         hsms = [hsm for hsm in self.hsms() if hsm not in self.broken]
         kind = self.chance.choice(("unreachable", "unreachable", "lost-write"))
         missing = self.chance.sample(hsms, max(0, min(len(hsms) - 1, self.chance.choice((1, 1, 2)))))
@@ -89,7 +96,7 @@ class World:
         for hsm in missing:
             self.localhsm(f"fault clear --hsm-id {hsm} --kind {kind}")
 
-    # Users
+    # These disruptions affect users.
 
     def new_user(self, name=None):
         name = name or self.pick(("officer8", "officer9", "erin"))
@@ -101,7 +108,7 @@ class World:
         others = [admin for admin in self.known.of_role("admin") if admin != name]
         line = f"user delete --username {name} --role {role_of(name)}"
         was_whole = self.is_whole(name)
-        # If one HSM has lost the token, it refuses what the others do.
+        # The command can report failure and still delete the user from some HSMs, if one HSM has lost the token.
         if self.act(others, line, lambda session: session.as_admin(line, "user")) or was_whole > self.is_whole(name):
             self.known.people[name].is_wanted = False
 
@@ -153,7 +160,7 @@ class World:
         service, value = service or self.pick(("user", "quorum", "cluster")), value or self.pick((1, 2, 2, 3))
         line = f"quorum token-sign set-quorum-value --service {service} --value {value}"
         before = self.count_hsms_with(service, value)
-        # In strict mode a change that misses an HSM fails, and is the last change all the same.
+        # In strict mode, a change that misses an HSM reports failure, but it is still the admins' latest intent.
         if self.admin(line, "quorum") or self.count_hsms_with(service, value) > before:
             self.known.quorum[service] = value
 
@@ -165,7 +172,7 @@ class World:
             self.set_quorum(service, 2)
         self.delete_user(self.known.of_role("admin")[-1])
 
-    # Keys
+    # These disruptions affect keys.
 
     def new_key(self, owner=None, sharees=None):
         owner = owner or self.pick(self.known.of_role("crypto-user"))
@@ -213,12 +220,12 @@ class World:
         self.new_export(owner, label)
 
     def new_export(self, owner, wrapping):
-        """Creates a key that its owner exports with this wrapping key. The oracle finds out whether that works."""
+        """Creates a key that its owner needs to export under the 'wrapping' key. The oracle tests that export."""
         line = f"{AES} for-{wrapping}"
         if self.act([owner], line, lambda session: session.ask(line)):
             self.known.exports.append((owner, f"for-{wrapping}", wrapping))
 
-    # Mutual TLS
+    # These disruptions affect mutual TLS.
 
     def add_anchor(self):
         self.admin("cluster mtls register-trust-anchor --path second.crt", "cluster")
@@ -229,7 +236,7 @@ class World:
     def enforce(self):
         self.admin("cluster mtls set-enforcement --level cluster", "cluster")
 
-    # The key store
+    # These disruptions affect the KMS custom key store.
 
     def store(self, command, options=""):
         return self.localhsm(f"kms {command}-custom-key-store --custom-key-store-id {self.known.store} {options}")
@@ -256,7 +263,7 @@ class World:
             self.store("update", f"--key-store-password {password}")
         self.store("connect")
 
-    # HSMs, backups and time
+    # These disruptions affect HSMs, backups, the clock, and settings.
 
     def delete_hsms(self, count=None):
         hsms = self.hsms()
@@ -307,14 +314,14 @@ class World:
         self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
 
     def suffer(self, mishap):
-        """The number decides all of one mishap, so that the others stay the same if it is left out."""
+        """Applies one (method name, seed) disruption. Separate seeds keep the disruptions independent."""
         kind, number = mishap
         self.chance.seed(number)
         with self.missed() if kind in MISSABLE and self.chance.random() < 0.7 else contextlib.nullcontext():
             getattr(self, kind)()
 
 
-# With their weights. An HSM may miss those of the first table.
+# These two tables map each disruption to its random weight. An HSM can miss the changes in MISSABLE.
 MISSABLE = {"new_user": 2, "delete_user": 3, "new_admin_takes_over": 1, "new_password": 3, "deregister": 2, "lock": 3,
             "lock_admin": 4, "register": 2, "second_factor": 3, "set_quorum": 5, "shrink_board": 1, "new_key": 2,
             "new_user_with_key": 2, "delete_key": 2, "change_key": 3, "share_key": 3, "careless_key": 2,
@@ -327,7 +334,7 @@ NEEDS = {"mtls": ("add_anchor", "drop_anchor", "enforce"),
 
 
 def draw(seed):
-    """The name of a sound world, and two to six mishaps."""
+    """Returns the name of a healthy configuration and two to six disruptions, all chosen by 'seed'."""
     chance = random.Random(seed)
     name = chance.choice(sorted(SOUND_WORLDS))
     barred = {kind for need, kinds in NEEDS.items() if need != SOUND_WORLDS[name][-1] for kind in kinds}
@@ -381,7 +388,7 @@ recipes.RECIPES.update({name: lambda estate, name=name: make_sound(name, estate)
 def make_world(lab, name, mishaps):
     estate = lab.estate(name)
     known, ready = MADE[name]
-    # The HSMs have then just copied their keys, and do not do so again while the world is judged.
+    # Advance to the start of a key synchronization interval, so that no keys are copied while the test runs.
     estate.lab_command("clock", "advance", "--by", f"{SYNC_SECONDS - int(time.time() - ready) % SYNC_SECONDS}s")
     world = World(estate, copy.deepcopy(known))
     for mishap in mishaps:

@@ -1,4 +1,7 @@
-"""Finds out what can be done with a cluster, by trying it. It knows no rule, and reads no message."""
+"""A test oracle that finds out which operations work on a cluster by trying them.
+
+To stay independent of 'localhsm check', it knows nothing about the rules and never reads the text of a message.
+"""
 
 import dataclasses
 
@@ -12,7 +15,7 @@ MIXED = "inconsistent"
 @dataclasses.dataclass
 class Truth:
     can: set = dataclasses.field(default_factory=set)
-    # What the lists show of the things that people have asked for: True, False, a value, or MIXED.
+    # For each change that users requested, the state that the list commands show: True, False, a value, or MIXED.
     seen: dict = dataclasses.field(default_factory=dict)
 
 
@@ -32,7 +35,7 @@ def look_at_users(session, truth):
 
 
 def values_of_each_hsm(state):
-    """The quorum values that each HSM shows while the others do not answer."""
+    """Yields each HSM's quorum values, by listing them while all other HSMs are unreachable."""
     estate = state.estate
     cluster, = estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
     hsms = [hsm["HsmId"] for hsm in cluster["Hsms"]]
@@ -46,7 +49,7 @@ def values_of_each_hsm(state):
 
 
 def look_for_hidden_values(state, known, truth):
-    """The list of quorum values shows the highest, and does not say that the HSMs disagree."""
+    """Detects quorum values that differ between HSMs. The list-quorum-values command shows only the highest one."""
     hidden = {service: value for service, value in known.quorum.items()
               if truth.seen.get(("quorum", service), value) != value}
     for values in values_of_each_hsm(state) if hidden else ():
@@ -75,7 +78,7 @@ def try_keys(session, truth, name):
         if name in key.users and session.on_key(f"crypto sign ecdsa --key-filter {selector} --data aGk= "
                                                 "--hash-function sha256", "key-usage", reference):
             truth.can.add(("use", reference, name))
-        # A session that some HSMs have refused changes only the others, and lists the key as inconsistent.
+        # Try a change only if the key is listed as consistent. Otherwise, this session might change only some HSMs.
         if name == key.owner and key.has_quorum and truth.seen.get(("key", reference)) is True and session.on_key(
                 f"key set-attribute --filter {selector} --name destroyable --value true", "key-management", reference):
             truth.can.add(("change", reference))
@@ -89,7 +92,7 @@ def try_exports(session, truth, name):
 
 
 def try_admin(session, truth, probe):
-    """Whether one command with one approval brings a new user to all HSMs. If so, tries the other services."""
+    """Returns whether the admin can create a user on all HSMs with one command. If so, also tries other services."""
     session.as_admin(f"user create --username {probe}_TEAM --role crypto-user --password {PASSWORD}", "user")
     if not any((user["username"].partition("_")[0], user["cluster-coverage"]) == (probe, "full")
                for user in (session.ask("user list") or {}).get("users", [])):
@@ -97,7 +100,7 @@ def try_admin(session, truth, probe):
     truth.can.add(("service", "user"))
     if session.as_admin("quorum token-sign set-quorum-value --service user --value 1", "quorum"):
         truth.can.add(("service", "quorum"))
-    # The last, because it can shut the client out.
+    # Try the trust anchor commands last, because they can lock the client out.
     if (session.as_admin("cluster mtls register-trust-anchor --path root.crt", "cluster") or
             session.as_admin("cluster mtls deregister-trust-anchor --certificate-reference 0x01", "cluster")):
         truth.can.add(("service", "cluster"))
@@ -122,7 +125,7 @@ def try_people(session, truth):
 
 
 def can_restore(estate, cluster):
-    """A cluster without HSMs must get one back. Any other must be made anew."""
+    """Returns whether a backup can be restored: by adding an HSM if the cluster has none, or else as a clone."""
     if not cluster["Hsms"]:
         return works(estate, "cloudhsmv2", "create-hsm", "--cluster-id", cluster["ClusterId"], "--availability-zone",
                      min(cluster["SubnetMapping"]))
@@ -144,7 +147,7 @@ def try_backups(state, truth):
 
 
 def find_truth(state, known, with_backups):
-    """The estate is in that state afterwards."""
+    """Tries every operation on the saved 'state', and returns a Truth. Restores 'state' afterward."""
     estate, truth = state.estate, Truth()
     state.restore()
     if known.kms_key and works(estate, "kms", "encrypt", "--key-id", known.kms_key, "--plaintext", "aGk="):

@@ -1,4 +1,4 @@
-"""The people of a generated world: what they know and mean, and how they log in, approve and paste a command."""
+"""Simulates the users of a generated cluster: what they know and intend, and how they log in and run commands."""
 
 import base64
 import contextlib
@@ -18,9 +18,9 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding, utils
 from lab import PASSWORD
 
-PATIENCE = 120  # seconds in which a session must answer
-FIRST_KEY, OTHER_KEY = "admin", "officer1"  # of tests/lib/keys
-# Gives the password that a command would ask for.
+PATIENCE = 120  # The number of seconds to wait for a session's response.
+FIRST_KEY, OTHER_KEY = "admin", "officer1"  # The names of two private keys in tests/lib/keys.
+# This shell function adds --password to the commands that would otherwise prompt for a password.
 TYPIST = """cloudhsm-cli() {
     case "$1 $2" in
     "user create" | "user change-password") [[ $* == *--password* ]] || set -- "$@" --password "$P" ;;
@@ -43,7 +43,7 @@ def sign(key, digest):
 
 @dataclasses.dataclass
 class Person:
-    """The lists have the newest first."""
+    """A user, with all the passwords and signing keys that the user has had, newest first."""
 
     passwords: list = dataclasses.field(default_factory=lambda: [PASSWORD])
     keys: list = dataclasses.field(default_factory=list)
@@ -54,20 +54,22 @@ class Person:
 @dataclasses.dataclass
 class Key:
     owner: str
-    users: set  # who have ever had it
+    users: set  # Every user who has ever had access to the key.
     has_quorum: bool
-    wanted: dict = dataclasses.field(default_factory=dict)  # attributes, and whether it is shared with a user
+    # Maps attribute names to their intended values, and usernames to whether the key should be shared with them.
+    wanted: dict = dataclasses.field(default_factory=dict)
     is_wanted: bool = True
 
 
 @dataclasses.dataclass
 class Knowledge:
-    """What the people have done, as far as they were told that it worked."""
+    """The users' record of the changes that they have made successfully."""
 
     people: dict
-    keys: dict = dataclasses.field(default_factory=dict)  # by reference
+    keys: dict = dataclasses.field(default_factory=dict)  # Maps key references to Key objects.
     quorum: dict = dataclasses.field(default_factory=dict)
-    exports: list = dataclasses.field(default_factory=list)  # (owner, label of the payload, label of the wrapping key)
+    # Each entry is (owner, payload key label, wrapping key label).
+    exports: list = dataclasses.field(default_factory=list)
     store: str = None
     kms_key: str = None
     has_deleted_hsms: bool = False
@@ -77,7 +79,7 @@ class Knowledge:
 
 
 class Session:
-    """An interactive session; a context manager. If the client cannot connect, every line fails."""
+    """An interactive cloudhsm-cli session. If the client can't connect, every command fails."""
 
     def __init__(self, estate, known):
         self.estate, self.known, self.name = estate, known, None
@@ -99,7 +101,7 @@ class Session:
         return bool(select.select([self.process.stdout], [], [], seconds)[0])
 
     def ask(self, line=None):
-        """The data of the answer, or None for a refusal."""
+        """Sends a command, and returns the response data, or None if the command fails."""
         if line is not None:
             self.write(line)
         text = b""
@@ -109,7 +111,7 @@ class Session:
             more = ready[0].read(1 << 16)
             if ready[0] is self.process.stdout:
                 text += more
-            # A line that is no command, or that finds no HSM, has no answer.
+            # An invalid command, or one that can't reach any HSM, prints an error message instead of JSON.
             if not more or re.search(rb"(?m)^[Ee]rror: ", more):
                 return None
         answer = json.loads(text)
@@ -122,7 +124,7 @@ class Session:
         self.estate.write("challenges", json.dumps(file))
 
     def challenged(self, line, key, *replies):
-        """For a command that writes tokens, and then waits for their signatures."""
+        """Runs a command that prompts for signed tokens, signs them with 'key', and then enters the 'replies'."""
         with contextlib.suppress(FileNotFoundError):
             os.remove(self.estate.path("challenges"))
         self.write(f"{line} --token challenges")
@@ -142,12 +144,18 @@ class Session:
         return bool(is_in)
 
     def login(self, name):
-        """An HSM is chosen by chance, and may lack the user. More tries with a wrong password would lock."""
+        """Tries to log in up to four times, because the client picks a random HSM that might not have the user.
+
+        More attempts could lock the user out if the password is wrong.
+        """
         passwords = self.known.people[name].passwords
         return any(self.login_with(name, password) for password in (passwords * 4)[:4])
 
     def approved(self, line, service, names, selector=""):
-        """Tries each set of signers, the largest first. TEAM in the line becomes the number of the set."""
+        """Runs a command with approvals from each possible set of signers, largest first, until it succeeds.
+
+        The word TEAM in the command line is replaced with the number of the attempt.
+        """
         choices = [[(name, key) for key in self.known.people[name].keys] + [None] for name in names]
         teams = sorted(([each for each in team if each] for team in itertools.product(*choices)), key=len, reverse=True)
         for number, team in enumerate(team for team in teams if len(team) > 1):
@@ -179,7 +187,7 @@ class Session:
 
 
 class State:
-    """The estate and the client host at one moment."""
+    """A snapshot of the simulated account and the client configuration."""
 
     numbers = itertools.count()
 
@@ -201,7 +209,10 @@ def subject_of(command):
 
 
 def type_once(estate, known, finding, password):
-    """Where, and as whom, the members of the finding say. A user gets the password that the user has."""
+    """Runs a finding's repair command once, as the user that the finding names, and returns whether it succeeded.
+
+    If the command sets a password, it uses the affected user's current password.
+    """
     command, name = finding.get("session-command", finding["command"]), finding.get("run-as")
     new = known.people.get(subject_of(command), Person()).passwords[0]
     if "session-command" not in finding:
@@ -224,7 +235,7 @@ def type_once(estate, known, finding, password):
 
 
 def follow(estate, known, finding):
-    """Returns whether the command has worked. Chance decides which HSM hears a login, so it has several tries."""
+    """Runs a finding's repair command, and returns whether it succeeded. Retries, because logins go to random HSMs."""
     name = finding.get("run-as")
     if not name:
         return type_once(estate, known, finding, None)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each rule of localhsm check: what triggers it, what nearly does, and that its advice is true."""
+"""Tests each rule of 'localhsm check': what triggers it, what almost triggers it, and that its advice works."""
 
 import json
 import os
@@ -70,7 +70,7 @@ class Case(lab.LabTest):
         return self.estate.lab_command(*line.split())
 
     def of(self, rule, subject=None, report=None):
-        """subject is a name, or a key's label."""
+        """Returns the findings of a rule. 'subject' limits them to one resource name or key label."""
         return [each for each in (report or check(self.estate))["findings"]
                 if each["rule"] == rule and subject in (None, each["subject"], each.get("label"))]
 
@@ -78,7 +78,7 @@ class Case(lab.LabTest):
         self.assertEqual(self.of(rule, subject), [])
 
     def finds(self, rule, severity, subject=None, says=""):
-        """The only finding of the rule, or the only one about the subject."""
+        """Asserts that the rule has exactly one matching finding, with this severity and text, and returns it."""
         report = check(self.estate)
         found = self.of(rule, subject, report)
         self.assertEqual([each["severity"] for each in found], [severity], report["findings"])
@@ -88,7 +88,7 @@ class Case(lab.LabTest):
         return found[0]
 
     def listed(self, rule, *names, **more):
-        """The lists of these users give the same findings of the rule, and there are some."""
+        """Asserts that the rule has findings, and that an inventory collected as these users gives the same ones."""
         own = {fact for fact in facts(check(self.estate)) if fact[0] == rule}
         collect(self.estate, *names, **more)
         report = check(self.estate, "--lists", "lists")
@@ -100,7 +100,7 @@ class Case(lab.LabTest):
         return check(self.estate, "--lists", "saved")
 
     def approved(self, name, line, service, approvers, selector=""):
-        """A token is valid only in the session that got it."""
+        """Runs a command with quorum approval. Uses one session, because a token is valid only in its own session."""
         with lab.LiveSession(self.estate) as live:
             live.must(login(name))
             live.must(f"quorum token-sign generate --service {service} --token approval.token {selector}")
@@ -108,7 +108,7 @@ class Case(lab.LabTest):
             live.must(line + " --approval approval.token")
 
     def repair(self, finding, *approval):
-        """Runs its command as the user whom it names: in bash on a terminal, or in a session if it says so."""
+        """Runs a finding's repair command as the user that it names, and asserts that the finding disappears."""
         name = finding.get("run-as")
         self.assertEqual(bool(re.search(f"command as (an admin|user {name})\\.", finding["message"])), bool(name),
                          finding)
@@ -122,11 +122,11 @@ class Case(lab.LabTest):
         self.quiet(finding["rule"], finding["subject"])
 
     def waits(self, *arguments, **more):
-        """As finds, for a finding without a command."""
+        """Like finds(), but also asserts that the finding has no repair command."""
         self.assertNotIn("command", self.finds(*arguments, **more))
 
     def type(self, command, user):
-        """Answers each prompt with the usual password."""
+        """Runs a shell command on a terminal, and enters the test password at each password prompt."""
         with Terminal(["bash", "-c", command + "; echo status=$?"], self.estate.environment(user),
                       self.estate.work) as terminal:
             while not (end := terminal.expect(r"status=(\d+)\s|(?i:password): ?$")[1]):
@@ -147,7 +147,7 @@ class Case(lab.LabTest):
         return result.status == 0
 
     def backups(self):
-        """The newest first."""
+        """Returns the IDs of all backups, newest first."""
         backups = self.localhsm("cloudhsmv2 describe-backups").answer["Backups"]
         return [each["BackupId"] for each in sorted(backups, key=lambda each: each["CreateTimestamp"], reverse=True)]
 
@@ -157,13 +157,13 @@ class Case(lab.LabTest):
 
 
 class Rules(Case):
-    """A rule's cases have its name."""
+    """Each rule must have a test method that is named after it."""
 
     def test_every_rule_has_a_case(self):
         self.assertGreater(len(RULES), 30)
         self.assertEqual([rule for rule in RULES if not hasattr(self, "test_" + rule.replace("-", "_"))], [])
 
-    # Availability
+    # The following tests cover the availability rules.
 
     def test_not_ready(self):
         self.on("bare")
@@ -246,7 +246,7 @@ class Rules(Case):
         self.estate.write(self.estate.config_path(), "{")
         self.assertIn("key-availability", unchecked(check(self.estate)))
 
-    # Lock-out
+    # The following tests cover the lockout rules.
 
     def test_admins_locked(self):
         self.on("three")
@@ -503,7 +503,7 @@ class Rules(Case):
             mv new cloudhsm-cli.cfg""")
         self.finds("mtls-client", "critical", says=f"is locked on the following HSMs: {hsm}")
 
-    # Consistency
+    # The following tests cover the rules about consistency between HSMs.
 
     def test_inconsistent_user(self):
         away = hsms(self.on("three"))[2]
@@ -523,7 +523,7 @@ class Rules(Case):
         self.do("dave")
 
     def do_away(self, recipe, *lines):
-        """The last HSM misses what the admin does."""
+        """Runs admin commands on a new fixture while its last HSM is unreachable, and returns that HSM's ID."""
         away = hsms(self.on(recipe))[-1]
         with Away(self.estate, away):
             self.estate.session(login("admin"), *lines)
@@ -596,7 +596,7 @@ class Rules(Case):
         self.finds("key-owner", "warning", "lent")
         self.repair(self.finds("key-owner", "critical", "own"))
 
-    # Durability
+    # The following tests cover the durability rules.
 
     def test_one_hsm(self):
         self.on("single")
@@ -741,7 +741,7 @@ class Rules(Case):
         self.finds("user-capacity", "warning", says="225 users, out of a maximum of 250")
         self.listed("user-capacity")
 
-    # Protection
+    # The following tests cover the security rules.
 
     def test_no_quorum(self):
         self.on("hsm2m")
@@ -893,7 +893,7 @@ class Rules(Case):
         self.listed("transport-key", "alice", "bob")
         self.repair(self.finds("transport-key", "warning"))
 
-    # Age
+    # The following tests cover the rules about obsolete HSM types, weak algorithms, and expiring certificates.
 
     def test_old_hsm_type(self):
         self.on("hsm1")
@@ -951,7 +951,7 @@ class Rules(Case):
             cloudhsm-cli cluster activate --password {PASSWORD}""")
         self.finds("certificate-expiry", "warning", says="CA chain")
 
-    # Applications
+    # The following tests cover the rules about problems that affect applications and KMS.
 
     def test_duplicate_label(self):
         self.on("hsm2m")
@@ -1058,7 +1058,7 @@ class Rules(Case):
         self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsms(self.estate)[1]}")
         self.waits("kms-key", "critical", says="no longer exists")
 
-    # Lists
+    # The following tests cover the rules about damaged, outdated, and missing inventory files.
 
     def collect_whole(self):
         self.on("three")
@@ -1097,7 +1097,7 @@ class Rules(Case):
             files = lists.collected(lists.CLUSTER, PEOPLE, [], time.strftime("%FT%TZ", time.gmtime(saved)))
             self.assertEqual([each["severity"] for each in self.of("old-list", report=self.saved(files))],
                              ["warning"] * count)
-            # Without a collection date, the age of the files counts.
+            # If the inventory has no collection date, the files' modification times are used.
             os.remove(self.estate.path("saved", lists.CLUSTER, "origin.json"))
             for path in pathlib.Path(self.estate.path("saved")).rglob("*.json"):
                 os.utime(path, (saved, saved))
@@ -1147,7 +1147,10 @@ class Whole(Case):
             self.assertGreaterEqual(report["clusters"][0]["keys"], 4)
 
     def assertPartial(self, own, *rules):
-        """The lists invent nothing, and name these rules as not checked. Returns their report."""
+        """Checks a partial inventory, and returns the report.
+
+        Asserts that every finding is also in 'own', and that the given rules are reported as not checked.
+        """
         report = check(self.estate, "--lists", "lists")
         self.assertLessEqual(facts(report), own)
         self.assertLessEqual(set(rules), unchecked(report), report["not-checked"])

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Random changes and faults. After each round, check finds the same in the estate and in its lists, and status and
-doctor agree with it.
+"""Makes random changes and injects random faults, and regularly compares the diagnostic tools with each other.
 
-LOCALHSM_TEST_SEED chooses another walk; LOCALHSM_TEST_STEPS makes it longer.
+'localhsm check' must report the same findings for the live cluster and for its inventory, and 'localhsm status' and
+'localhsm doctor' must agree with it. Set LOCALHSM_TEST_SEED to get different changes, and LOCALHSM_TEST_STEPS to get
+more of them.
 """
 
 import collections
@@ -15,11 +16,11 @@ from checking import AES, check, collect, describe, facts, hsms, lock, login, ro
 from lab import PASSWORD
 
 STEPS = int(os.environ.get("LOCALHSM_TEST_STEPS", "120"))
-ROUND = 6    # steps between two comparisons
-LIFE = 30    # steps after which the estate is new again, because most damage lasts
+ROUND = 6    # The number of steps between comparisons.
+LIFE = 30    # Start again with a new cluster after this many steps, because most damage is permanent.
 ADMINS = ("admin", "officer1", "officer2")
 USERS = ("alice", "bob", "carol")
-# Lists never show these, and say so.
+# An inventory can't always reveal these problems, so the report must say that they weren't fully checked.
 UNLISTED = {"hsm-fault", "inconsistent-password", "inconsistent-policy", "backup-copy", "key-availability",
             "admin-password", "key-unusable", "quorum-unmet"}
 ABOUT_KEYS = {"key-quorum-unmet", "key-quorum-no-spare", "inconsistent-key", "key-owner", "extractable-key",
@@ -28,7 +29,7 @@ FLAGS = ("extractable", "wrap", "decrypt", "wrap-with-trusted", "modifiable")
 
 
 class Walker:
-    """A step may be refused: that is one more way to get an odd estate."""
+    """Makes random changes to a cluster. Failed commands are ignored, because they also produce unusual states."""
 
     WEIGHTS = {"make_key": 8, "change_key": 4, "share_key": 2, "delete_key": 1, "trust_key": 2, "make_user": 2,
                "delete_user": 1, "new_password": 2, "lock_user": 2, "set_quorum": 2, "add_hsm": 1, "delete_hsm": 1,
@@ -37,7 +38,7 @@ class Walker:
     def __init__(self, estate, chance):
         self.estate, self.chance, self.pick = estate, chance, chance.choice
         self.cluster = estate.clusters["source"]
-        self.keys = []  # (owner, filter)
+        self.keys = []  # Each entry is (owner, --filter option).
         self.told = []
 
     def localhsm(self, line):
@@ -110,7 +111,7 @@ class Walker:
     def add_hsm(self):
         zone = self.pick(sorted(describe(self.estate)["SubnetMapping"]))
         self.localhsm(f"cloudhsmv2 create-hsm --cluster-id {self.cluster} --availability-zone {zone}")
-        # Otherwise the client may know only deleted HSMs, which is a fault of the host.
+        # Refresh the client configuration, or it might list only deleted HSMs, which isn't a cluster problem.
         self.estate.run("configure-cli", "--cluster-id", self.cluster, check=True)
 
     def delete_hsm(self):
@@ -127,8 +128,8 @@ class Walker:
 
 class Walk(lab.LabTest):
     def compare_with_lists(self, estate):
-        """Returns the findings that both have."""
-        # Its logins may change the counts of failures, so collect comes first.
+        """Compares the findings for the live cluster and for its inventory, and returns those that both have."""
+        # Collect the inventory first, because the script's logins can change the counts of failed logins.
         collect(estate, "admin", *USERS)
         own, listed = check(estate), check(estate, "--lists", "lists")
         reasons = collections.defaultdict(str)
@@ -142,7 +143,7 @@ class Walk(lab.LabTest):
             rule = finding["rule"]
             if (rule, finding["severity"], finding["subject"]) in whole:
                 continue
-            # The key that has the same name may be the one that the lists lack.
+            # A duplicate can go undetected if any key is missing from the inventory, not just the finding's key.
             if rule in ABOUT_KEYS and "key-reference" in finding and (
                     len(seen) < own["clusters"][0]["keys"] if rule.startswith("duplicate-")
                     else finding["key-reference"] not in seen):
@@ -154,7 +155,7 @@ class Walk(lab.LabTest):
 
     @staticmethod
     def whole_keys(estate):
-        """The keys of which the lists have every attribute."""
+        """Returns the references of the keys for which the inventory has every attribute."""
         if not os.path.exists(estate.path("lists/cluster/keys.json")):
             return set()
         keys = json.loads(estate.read("lists/cluster/keys.json"))["data"]["matched_keys"]

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Compares check with an oracle in generated clusters, to find false passes, false alarms, and harmful repairs.
+"""Compares 'localhsm check' with a test oracle, to find missed problems, false alarms, and harmful repairs.
 
 Each generated cluster (a "world") has two to six problems from mishaps.py. The oracle (oracle.py) tests which
-operations still work in it. check then examines the estate and its inventory, and a simulated operator runs the
-suggested commands, singly and in several orders (people.py). A world that fails is reduced to the problems that cause
+operations still work in it. 'localhsm check' then examines the cluster and its inventory, and a simulated operator runs
+the suggested commands, singly and in several orders (people.py). A failing case is reduced to the problems that cause
 the failure.
 
 usage: worlds.py [FIRST_SEED COUNT]
 
-Without arguments, this runs some fixed seeds and the tests of the oracle itself. If LOCALHSM_TEST_ROUNDS is set, that
-many seeds from LOCALHSM_TEST_SEED on replace the fixed ones.
+Without arguments, this runs some fixed seeds and the tests of the oracle itself. If LOCALHSM_TEST_ROUNDS is set, it
+runs that many seeds instead of the fixed ones, starting at LOCALHSM_TEST_SEED.
 """
 
 import collections
@@ -26,18 +26,21 @@ from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
 from people import State, follow
 
-# All but the first have failed once.
+# These are regression tests: every seed except the first has caused a failure in the past.
 SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305, 8022, 8066, 8254, 8337)
-# Of the oracle, before a failure counts. Chance decides which HSM hears a login or signs, so what works on one HSM of
-# three fails 41 times in a row once in 16 million.
+# The number of times that the oracle retries an operation before concluding that it is impossible. Requests go to a
+# random HSM, so an operation that works on only one of three HSMs fails 41 times in a row with odds of 1 in 16 million.
 RETRIES = 40
-ORDERS = 3    # each begins with another command, which is so tried alone
-ROUNDS = 8    # of checking and repairing, after which no command may be left
+# The number of repair orders to try. Each order starts with a different command, which is also tested alone.
+ORDERS = 3
+ROUNDS = 8    # After this many rounds of checking and repairing, no repair command may remain.
 
 NO_CLIENT = {"no-hsm", "unreachable", "mtls-anchor", "mtls-client"}
-# These say "may", so they are right as warnings. So is key-owner for a key that another user can still use.
+# These rules report that something may fail, so a warning from them counts as reporting the problem. The key-owner rule
+# is also only a warning if another user can still use the key.
 DOUBTS = {"admin-password", "hsm-fault", "key-unusable", "key-owner", "key-store", "no-backup"}
-# For each ability: the rules that report its loss for the whole cluster, and those that name its subject.
+# Maps each type of operation to the rules that report its failure: first the rules that apply to the whole cluster, and
+# then the rules that must name the affected key or service.
 REPORTED_BY = {
     "service": (NO_CLIENT | {"admins-locked", "admin-password", "hsm-fault"}, {"quorum-unmet"}),
     "use": (NO_CLIENT | {"key-availability"}, {"key-owner", "key-unusable", "key-quorum-unmet"}),
@@ -51,14 +54,14 @@ def subject_of(finding):
 
 
 def owed(known):
-    """What the owner of the cluster expects to be able to do."""
+    """Returns the operations that the cluster's owner expects to work."""
     return {("service", "user"), ("restore", "now"), ("restore", "next week"), *[("kms",)] * bool(known.store),
             *(("use", reference, key.owner) for reference, key in known.keys.items()
               if key.is_wanted and known.people[key.owner].is_wanted)}
 
 
 def gone(known, truth):
-    """The keys that only deleted or wiped HSMs had, or whose owners only those had. The cluster has no trace."""
+    """Returns the key operations that were lost with a deleted or erased HSM, and left no trace for a check to find."""
     return {("use", reference, key.owner) for reference, key in known.keys.items() if known.has_deleted_hsms and
             False in (truth.seen.get(("user", key.owner)), truth.seen.get(("key", reference)))}
 
@@ -71,13 +74,13 @@ def reporting(report, ability):
 
 
 def is_disclaimed(listed, own, ability):
-    """Whether the check of the lists says that it lacks a list, or that no list shows what the estate does."""
+    """Returns whether the inventory's report admits that damaged or unavailable data could hide this failure."""
     return (any(each["rule"] == "damaged-list" for each in listed["findings"]) or
             bool(reporting(own, ability) & {each.get("rule") for each in listed["limits"]}))
 
 
 def is_refuted(finding, known, can):
-    """Whether a critical finding says that something cannot be done that can."""
+    """Returns whether a critical finding claims that an operation is impossible, although the oracle performed it."""
     rule, subject = finding["rule"], subject_of(finding)
     key, users = known.keys.get(subject), {each[2] for each in can if each[:2] == ("use", subject)}
     if "key-reference" in finding:
@@ -90,7 +93,7 @@ def is_refuted(finding, known, can):
 
 
 def wishes(known):
-    """For each entry of Truth.seen, the value that the people have asked for last."""
+    """Returns the value that the users most recently requested for each entry of Truth.seen."""
     return {**{("user", name): person.is_wanted for name, person in known.people.items()},
             **{("quorum", service): value for service, value in known.quorum.items()},
             **{("key", reference): key.is_wanted for reference, key in known.keys.items()},
@@ -99,7 +102,7 @@ def wishes(known):
 
 
 def harm(known, before, after):
-    """What could be done and no longer can, and the wishes that were undone."""
+    """Returns the operations that stopped working between 'before' and 'after', and the changes that were undone."""
     def matters(ability):
         if ability[0] in ("use", "change", "list"):
             key = known.keys[ability[1]]
@@ -112,7 +115,10 @@ def harm(known, before, after):
 
 
 class Trial:
-    """One world and its faults. ignore is a line for an ignore file, which makes check blind."""
+    """Tests one generated cluster, and records the mistakes of 'localhsm check' in self.faults.
+
+    'ignore' is a line for the ignore file. The self-test uses it to make the check miss a problem.
+    """
 
     def __init__(self, made, name, mishaps, ignore=""):
         self.world = make_world(made, name, mishaps)
@@ -136,7 +142,7 @@ class Trial:
         return self.check("--lists", "lists")
 
     def truth(self, state, expected, with_backups=True):
-        """What has worked once can be done, so the oracle tries again while expected abilities are missing."""
+        """Runs the oracle, and retries while expected(truth) reports missing operations. One success is enough."""
         truth = find_truth(state, self.known, with_backups)
         for _ in range(RETRIES):
             if not expected(truth):
@@ -171,7 +177,7 @@ class Trial:
             self.known.quorum.pop("quorum", None)
 
     def weigh(self, before, done, where):
-        """Compares what can be done now with the truth before those commands."""
+        """Records a failure if the repair commands in 'done' broke anything that worked in 'before'."""
         state, with_backups = State(self.estate), any("cloudhsmv2" in each["command"] for each in done)
         before = copy.copy(before)
         before.can = {each for each in before.can if with_backups or each[0] != "restore"}
@@ -180,7 +186,7 @@ class Trial:
             self.faults.append(("harmful repair", where, sorted(lost), [each["command"] for each in done]))
 
     def repair(self, state, truth, repairs, where, orders):
-        """The estate is then as the last order has left it."""
+        """Runs the repair commands in several orders, each from 'state'. The result of the last order stays."""
         known = self.known
         for number, first in enumerate(random.Random(len(repairs)).sample(repairs, min(orders, len(repairs)))):
             state.restore()
@@ -194,7 +200,7 @@ class Trial:
                 self.weigh(truth, [first, *rest], where)
 
     def repair_to_the_end(self, truth, last):
-        """A command keeps its promise if the next check does not offer it for the same finding again."""
+        """Checks and repairs until no commands remain. Suggesting the same repair twice in a row is a failure."""
         done = []
         for _ in range(ROUNDS):
             repairs = commands_of(self.check())
@@ -228,12 +234,12 @@ class Trial:
 
 
 def commands_of(report):
-    """One finding for each command."""
+    """Returns the report's findings that have a repair command, with only one finding for each distinct command."""
     return list({each["command"]: each for each in report["findings"] if "command" in each}.values())
 
 
 def shrink(made, name, mishaps, trial, ignore=""):
-    """Leaves out each mishap without which the same kind of fault still occurs."""
+    """Minimizes a failing case by removing each disruption that isn't needed to reproduce the failure."""
     for mishap in list(mishaps):
         fewer = [each for each in mishaps if each is not mishap]
         smaller = Trial(made, name, fewer, ignore).run()
@@ -248,7 +254,7 @@ def tell(seed, name, trial):
 
 
 def try_seeds(made, seeds):
-    """Prints the story of each world that fails, and returns the counts."""
+    """Tests the cluster for each seed, prints the minimized steps of each failure, and returns statistics."""
     counts = collections.Counter()
     for seed in seeds:
         name, mishaps = draw(seed)

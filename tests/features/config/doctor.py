@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""Breaks a set-up in many ways. doctor must name the cause, and its command must repair it. Also compares the messages
-of docs/troubleshooting.md with those of the programs."""
+"""Breaks a setup in many ways, and tests that 'localhsm doctor' names each cause and suggests a working repair.
+
+Also tests that the error messages quoted in docs/troubleshooting.md exist in the source code.
+"""
 
 import json
 import os
@@ -16,7 +18,8 @@ from lab import PASSWORD, LabTest
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 NOBODY = 65534
 
-# $ID is the cluster, $CFG the file of cloudhsm-cli, $CA its CA file, and $HSM1 and $HSM2 are HSMs.
+# Shell code that runs before each test command. $ID is the cluster ID, $HSM1 and $HSM2 are its HSM IDs, $CFG is the
+# cloudhsm-cli configuration file, and $CA is the CA certificate file.
 PRELUDE = f"""set -e
 export LOCALHSM_ADMIN_PASSWORD='{PASSWORD}'
 CFG=$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg CA=$LOCALHSM_CLIENT/etc/customerCA.crt
@@ -29,14 +32,15 @@ LIST = "cloudhsm-cli user list"
 LOGIN = "as_admin user list"
 KEY = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:{PASSWORD}' "
        "cloudhsm-cli key generate-symmetric aes --label new --key-length-bytes 16")
-# Reads the file as the library does.
+# This command tests a library's configuration file by making cloudhsm-cli use it.
 LIBRARY = 'CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-{}.cfg cloudhsm-cli user list'
 KMU = f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p '{PASSWORD}' findKey"
 PROVIDER = "printf '%s\\n' 'openssl_conf = i' '[i]' 'providers = p' '[p]' 'cloudhsm = c' '[c]' 'activate = 1'"
 STALE = """sed -i 's/"10\\.[0-9.]*"/"10.9.9.9"/'"""
 ENFORCE = "as_admin cluster mtls set-enforcement --level cluster"
 
-# name: recipe, what breaks it, the check, a part of its message, and a client that fails until the repair.
+# Each case has a fixture name, a command that breaks the setup, the check that must fail, part of that check's message,
+# and a client command that fails until the setup is repaired.
 BROKEN = {
     "no_estate": ("hsm2m", 'rm -r "$LOCALHSM_HOME"', "estate", "There is no estate", LOGIN),
     "no_key": ("hsm2m", 'rm "$LOCALHSM_HOME/estate.key"', "estate", "is missing", LOGIN),
@@ -90,7 +94,7 @@ BROKEN = {
     "openssl_path": ("hsm2m", "export OPENSSL_MODULES=/none", "openssl-paths", "does not exist",
                      "openssl list -provider legacy -providers"),
 }
-# What the user fills in. A password is typed at a terminal.
+# Values for the placeholders in repair commands, and for the password that a user would enter at a prompt.
 BLANKS = {"<FILE>": "lab.snapshot", "<CERTIFICATE>": "ssl-client.pem", "<KEY>": "moved.key",
           "cluster activate": f"cluster activate --password '{PASSWORD}'"}
 
@@ -102,7 +106,7 @@ class DoctorTest(LabTest):
         self.env = {"ID": cluster["ClusterId"], **{f"HSM{n}": hsm["HsmId"] for n, hsm in enumerate(cluster["Hsms"], 1)}}
 
     def type(self, line, check=True):
-        """Runs a line as in one shell: the next line has its variables."""
+        """Runs a shell command, and keeps its environment variables for the next command, as one shell would."""
         result = self.estate.shell(f"{PRELUDE}{line} || exit\nenv -0 >{self.lab.dir}/env", env=self.env, check=check)
         if result.status == 0:
             lines = pathlib.Path(self.lab.dir, "env").read_text().split("\0")[:-1]
@@ -305,7 +309,7 @@ class DoctorTest(LabTest):
         self.repair("openssl-config", "loads the provider 'cloudhsm'")
         self.assertEqual(self.findings(), [])
         self.assertEqual(self.type("tail -n 2 a.cnf").stdout, f"[c]\nmodule = {modules}/cloudhsm.so\n")
-        # That variable would hide OpenSSL's own providers.
+        # Don't suggest setting OPENSSL_MODULES, because that would hide OpenSSL's own providers.
         self.assertNotIn("OPENSSL_MODULES", str(self.doctor()))
         self.type("unset OPENSSL_CONF OPENSSL_MODULES")
         self.assertIn(f"module = {modules}/cloudhsm.so", str(self.doctor()))
@@ -361,7 +365,7 @@ class DoctorTest(LabTest):
         self.as_nobody(f"localhsm doctor && {KEY}")
 
     def unprivileged(self, line):
-        """What a line prints for the owner of the estate, who is not root."""
+        """Runs a shell command as a non-root user who owns the simulated account, and returns its output."""
         if os.geteuid() != 0:
             return self.type(line).stdout
         os.chmod(self.lab.dir, 0o755)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""'localhsm join' configures a second client host from the estate, and destroys nothing of the user's."""
+"""Tests that 'localhsm join' configures a second client host without overwriting the user's own files."""
 
 import json
 import os

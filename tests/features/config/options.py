@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Each option of the configure tools has an effect, or says in its help and when it is used that it has none."""
+"""Tests that each option of the configure tools either has an effect, or says in its help and a warning that it
+doesn't.
+"""
 
 import pathlib
 import re
@@ -10,7 +12,8 @@ from lab import LabTest
 COMMANDS = pathlib.Path(__file__).resolve().parents[3] / "commands"
 SDK5 = [f"configure-{name}" for name in ("cli", "pkcs11", "jce", "dyn", "openssl-provider")]
 
-# Options that change what a client does, with the setting that the client reads. --enable-x stands for --disable-x.
+# Maps each option that has an effect to the function that reads its setting, or to a description of the effect. An
+# --enable-x entry also covers --disable-x.
 EFFECTS = {
     "-a": "the servers", "--cluster-id": "the servers", "--region": "where the cluster is looked up",
     "--hsm-ca-cert": "config_ca_file", "--client-cert-hsm-tls-file": "config_mtls_certificate",
@@ -23,7 +26,7 @@ EFFECTS = {
     "--enable-clear-key-extraction-in-software": "config_clear_key_extraction",
     "-m": "the servers", "-i": "whose servers -m takes", "--cmu": "the servers",
 }
-# Programs, and a command line of options that have no effect in them.
+# Each entry has a list of programs and a command line whose options have no effect in those programs.
 NO_EFFECT = [
     (SDK5, "--endpoint http://[::1]:4577 --cluster-id {cluster}"),
     (SDK5, "--server-client-cert-file c.pem --server-client-key-file k.pem"),
@@ -45,7 +48,7 @@ def options_without_effect(line):
 
 class OptionTest(LabTest):
     def test_each_option_is_in_one_list(self):
-        """The tables are read, because the help hides some options."""
+        """Reads the options from the source code, because --help hides some of them."""
         text = sources(COMMANDS / "configure", COMMANDS / "sdk3" / "configure")
         declared = {"--" + name for name in re.findall(r'\.name = "([a-z-]+)"', text)}
         declared |= {"-" + name for name in re.findall(r"\.short_name = '(.)'", text)}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The files of a client host pass from clusters that are gone to the next one. The user's own files stay."""
+"""Tests that a new cluster takes over the client configuration of a deleted one, but never the user's own files."""
 
 import json
 import os
@@ -13,7 +13,7 @@ LIBRARIES = ("pkcs11", "jce", "dyn", "openssl-provider")
 
 
 class RenewalTest(LabTest):
-    """Each test begins with all tools configured for one cluster, and with a snapshot of another estate."""
+    """Each test starts with all clients configured for one cluster, and a snapshot of another simulated account."""
 
     @classmethod
     def setUpClass(cls):
@@ -57,7 +57,7 @@ class RenewalTest(LabTest):
         self.estate.lab_command("destroy", "--yes")
         self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD)
         self.assertRenewed()
-        # Another twin has the same id and another CA.
+        # A second replica of the same cluster has the same ID, but a different CA.
         self.old_ca = (self.etc / "customerCA.crt").read_text()
         self.estate.shell(f"localhsm twin lists --password '{PASSWORD}'; localhsm snapshot save twin",
                           env={"LOCALHSM_HOME": self.estate.path("other"), "LOCALHSM_CLIENT": None})

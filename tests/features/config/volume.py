@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Containers share an estate by a volume. Each is a set of namespaces with its own user and mount path."""
+"""Tests containers that share a simulated account through a volume.
+
+Each container is simulated by a set of Linux namespaces with its own user and mount path.
+"""
 
 import json
 import os
@@ -18,15 +21,15 @@ TREE = pathlib.Path(__file__).resolve().parents[3]
 PAGE = (TREE / "docs/containers.md").read_text()
 OWNER, MEMBER, STRANGER = "1000:54321", "1001:54321", "1002:1002"
 NAMESPACES = ["unshare", "--mount", "--pid", "--mount-proc", "--kill-child"]
-# Mounts the volume, and hides where it came from.
+# This shell code mounts the volume in the container, hides the volume's original path, and runs a command.
 ENTER = 'mount --bind -o "$3" "$1" "$2" && mount -t tmpfs none "${1%/*}" && shift 3 && exec "$@"'
-# Without --root, joining a mount namespace leaves a chroot.
+# Options for nsenter. Without --root, entering a mount namespace would escape from a chroot.
 JOIN = ["--mount", "--pid", "--root", "--wd"]
 USE = "cloudhsm-cli user list"
 
 
 def service(name):
-    """The user, the command and the environment of a service in the page's compose file."""
+    """Returns the user, command, and environment of a service in the Compose file in docs/containers.md."""
     text = re.search(rf"(?m)^  {name}:\n((?:    .*\n)+)", PAGE)[1]
     user, command = (json.loads(re.search(rf"(?m)^    {key}: (.*)", text)[1]) for key in ("user", "command"))
     return user, command[-1], dict(re.findall(r"(?m)^      ([A-Z_0-9]+): (.*)", text))
@@ -60,7 +63,7 @@ class VolumeTest(LabTest):
         self.container(OWNER, "data", "configure-pkcs11 --log-level warn; configure -a 10.0.1.4")
         self.assertEqual(self.container(MEMBER, "hsm", USE).stderr, "")
         self.container(MEMBER, "hsm", f"key_mgmt_util singlecmd getHSMInfo; test ! -e {self.root}/data/client")
-        # A change from the new path must not break the old one.
+        # Changing the configuration through the second mount path must not break clients that use the first.
         self.container(MEMBER, "hsm", "configure-cli --log-level debug; configure-pkcs11 --log-level info")
         self.container(OWNER, "data", USE)
         library = json.loads(pathlib.Path(self.root, "engine/volume/client/etc/cloudhsm-pkcs11.cfg").read_text())
@@ -85,7 +88,7 @@ class VolumeTest(LabTest):
             self.assertRefused(refused, re.compile("^There is no group"))
 
     def start(self, user, script, variables):
-        """A function that runs the image's health check in the new container."""
+        """Starts a container, and returns a function that runs the image's health check in it."""
         server = subprocess.Popen(self.command(user, "data", script), cwd=self.root, stdout=subprocess.DEVNULL,
                                   env=self.estate.environment(self.places("data"), variables))
         self.addCleanup(server.wait)

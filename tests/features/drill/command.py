@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The drill leaves the user's estate and directory alone, ends what it has started, and says why it cannot judge."""
+"""Tests that 'localhsm drill' preserves the user's files, stops its processes, and explains why it can't run a test."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""An estate to drill on, and the answer of a drill."""
+"""Shared fixtures for the tests of 'localhsm drill': a test cluster, and helpers that run a drill on a script."""
 
 import json
 import os
@@ -34,7 +34,8 @@ class DrillCase(signing.SharedLab):
         self.estate = self.lab.estate(DRILLED)
 
     def shared_file(self, name):
-        """Returns a path that is outside every private directory, so that all runs share it."""
+        """Returns a path outside the directories that the drill copies for each run, so that all runs share the file.
+        """
         folder = os.path.join(self.lab.dir, "shared")
         os.makedirs(folder, exist_ok=True)
         return os.path.join(folder, name)
@@ -44,7 +45,7 @@ class DrillCase(signing.SharedLab):
         return self.estate.run("localhsm", "drill", *options, "--", "bash", "script.sh", timeout=280, **more)
 
     def drill(self, script, *options, status=0, **more):
-        """The trials by their names."""
+        """Runs a drill on a shell script, and returns its trials (test cases) by name."""
         result = self.run_drill(script, *options, **more)
         self.assertEqual((result.status, result.answer["error_code"]), (status, 0), str(result))
         return {trial["trial"]: trial for trial in result.data["trials"]}
@@ -53,7 +54,10 @@ class DrillCase(signing.SharedLab):
         return self.drill(script, "--only", name, status=status, **more)[name]
 
     def assertVerdicts(self, trials, expected):
-        """Those that are not named are same or recovered, or repeat another trial."""
+        """Asserts that 'expected' lists exactly the trials whose result isn't 'same' or 'recovered'.
+
+        Variants of another trial, which have a '+' in their names, are ignored.
+        """
         found = {name: trial["verdict"] for name, trial in trials.items()
                  if trial["verdict"] not in ("same", "recovered") and "+" not in name}
         self.assertEqual(found, expected, json.dumps([trials[name] for name in found], indent=1))

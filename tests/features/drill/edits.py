@@ -1,6 +1,7 @@
-"""Edits that make the safe scripts harmful, each with the mishap that shows the harm (see mishap.py).
+"""Edits that introduce bugs into correct scripts, for mutation.py.
 
-The safe scripts are in safe/ and in scripts/drill-examples.
+Each edit names the failure ("mishap") that exposes its bug: see mishap.py. The correct scripts are in safe/ and in
+scripts/drill-examples.
 """
 
 from typing import NamedTuple
@@ -10,8 +11,8 @@ class Edit(NamedTuple):
     old: str
     new: str
     mishap: str
-    # "again": a run without the mishap has come first. "at once": the operator does not wait for the service.
-    # Any other word is a guess that has its other answer.
+    # "again" means that the script runs successfully once before the failure. "at once" means that the operator reruns
+    # the script without waiting for AWS. Any other value names an assumption whose alternative behavior is enabled.
     setting: str = ""
 
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Neither a drill nor a run with a temporary estate changes what is the user's, as root or not, with mounts or not.
+"""Tests that 'localhsm drill' and 'localhsm run --fresh' never change the user's files or simulated account.
 
-The user is the test: each HOME, estate and prefix that a script finds is one that the test has made.
+The tests run as root and as an ordinary user, with and without mount namespaces. Every home directory, simulated
+account, and installation prefix that the scripts can find is a temporary one that the test created.
 """
 
 import ctypes
@@ -28,7 +29,7 @@ BARE = f"""bare() {{ env -i PATH="$PATH" {shlex.join(f"{k}={v}" for k, v in sani
 ALICE='CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:{PASSWORD}'
 ADMIN='CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:{PASSWORD}'
 """
-# Deletes the key kek through the library.
+# This program deletes the key 'kek' through the PKCS #11 library.
 DELETE = f"""import ctypes as c, sys
 library, slot, count, session, key = c.CDLL(sys.argv[1]), c.c_ulong(), c.c_ulong(1), c.c_ulong(), c.c_ulong()
 label, pin = c.create_string_buffer(b"kek"), b"alice:{PASSWORD}"
@@ -59,12 +60,12 @@ def one_of(machines):
 
 
 def with_mount(*arguments):
-    """Returns the words that run a command in a mount namespace with one additional mount."""
+    """Returns a command prefix that runs a command in a mount namespace with one additional mount."""
     return ["unshare", "--mount", "sh", "-ec", f'mount {shlex.join(arguments)}; exec "$@"', "sh"]
 
 
 def files_of(directory):
-    """Without the database, which a reader may touch."""
+    """Returns the contents of the files in a directory, except the database files, which reading can modify."""
     return {str(path): path.read_bytes() for path in pathlib.Path(directory).rglob("*")
             if path.is_file() and not path.name.startswith("estate.")}
 
@@ -142,7 +143,7 @@ class EstateTest(IsolationCase):
     @sharing.local_only("a trial opens no shared estate")
     @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
     def test_a_description_beside_an_estate_counts_only_in_a_trial_and_from_their_owner(self):
-        """This one would hide the estate."""
+        """If localhsm trusted this planted sandbox file, it would block access to the simulated account."""
         planted = pathlib.Path(self.estate.dir, ".localhsm-sandbox")
         planted.write_text(f"estate={self.estate.home}\0")
 
@@ -257,7 +258,7 @@ class DirectoryTest(IsolationCase):
             self.assertFalse(os.path.exists(os.path.join(self.estate.dir, "beside")))
 
     def drill_elsewhere(self, machine, *command, **more):
-        """Runs one trial of any command, and checks that the trial met its fault."""
+        """Runs one trial of any command, and asserts that the command recovered from the injected failure."""
         result = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", *command, env=self.env, check=True,
                                  **more)
         self.assertEqual(result.data["trials"][0]["verdict"], "recovered")
@@ -306,7 +307,7 @@ class DirectoryTest(IsolationCase):
     @unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
     def test_a_rename_from_tmpdir_works_in_any_working_directory_and_into_the_home_directory(self):
         rename = f"{sys.executable} -ISc 'import os, sys; os.rename(*sys.argv[1:])' \"$(mktemp)\""
-        # Like a directory at the root of the file system, this one can't have an overlay on its parent.
+        # A mount in the parent directory prevents an overlay there, as for a directory directly below /.
         os.mkdir(self.estate.dir + "/disk")
         machine = [*WITH_MOUNTS["root"], *with_mount("-t", "tmpfs", "none", self.estate.dir + "/disk")]
         for target in "new", "~/new":
@@ -381,7 +382,7 @@ except OSError:
 
     def test_the_drills_own_output_is_no_change(self):
         for machine in one_of(WITHOUT_MOUNTS):
-            # The script writes to them as the drill would, while the first run lasts.
+            # Simulate the drill writing to its redirected output files while the first run is in progress.
             self.estate.write("script.sh", PRELUDE + f"cd {self.estate.work}; echo >>errors; echo >>report; carol")
             self.estate.run(*machine, *WITHOUT_LANDLOCK, "bash", "-eo", "pipefail", "-c",
                             f"localhsm drill {shlex.join(ONE_TRIAL)} -- bash script.sh 2>errors | tee report",
@@ -470,7 +471,7 @@ class InputTest(IsolationCase):
 
 
 class LimitTest(IsolationCase):
-    """The default limit is 10 s more than ten times the clean run's time."""
+    """Tests the default time limit, which is ten times the duration of the baseline run plus 10 seconds."""
 
     def timed_out(self, after_failure):
         result = self.start(["env"], f"carol || {{ {after_failure}; }}", "drill", *ONE_TRIAL, timeout=280)

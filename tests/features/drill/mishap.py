@@ -1,9 +1,10 @@
-"""Lets one step of a script go wrong without the drill: by 'localhsm fault set', a signal, or a made-up error.
+"""Makes one step of a script fail without using 'localhsm drill', so that mutation.py has an independent check.
 
-usage: mishap.py cloudhsm-cli|aws WORD...   in the place of that program
-       mishap.py python SCRIPT              runs a script that uses boto3 or PKCS #11
+usage: mishap.py cloudhsm-cli|aws ARGUMENT...   replaces that program
+       mishap.py python SCRIPT                  runs a script that uses boto3 or PKCS #11
 
-MISHAP is "KIND STEP". It happens once, at the first command, line of a session or call that has the text STEP.
+The variable MISHAP has the form "KIND STEP". The failure occurs once, at the first command, session line, or API call
+that contains the text STEP. It is injected with 'localhsm fault set', a signal, or a simulated error.
 """
 
 import contextlib
@@ -18,7 +19,7 @@ STATE = pathlib.Path(os.environ["MISHAP_STATE"])
 KIND, _, STEP = os.environ.get("MISHAP", "").partition(" ")
 STEPS_MAX = 30
 ONE_HSM = ["--hsm-id", os.environ["MISHAP_HSM"]]
-# A client gives up at the fourth refusal.
+# Maps each fault to its 'localhsm fault set' options. Throttle four requests, because the client then stops retrying.
 FAULTS = {"throttled": ["--requests", "4"], "lost-answer": ["--requests", "1"], "lost-write": ONE_HSM,
           "unreachable": ONE_HSM, "refuses": ONE_HSM}
 
@@ -68,7 +69,7 @@ def at_service(step, error):
 
 
 def session(program):
-    """Passes on one line at a time. A session that cannot start takes none."""
+    """Relays an interactive session one line at a time, so that a failure can be injected at any line."""
     child = subprocess.Popen([program, "interactive"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     with contextlib.suppress(BrokenPipeError), child.stdin:
         for line in sys.stdin:

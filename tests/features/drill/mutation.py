@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Mutation testing: the drill passes each safe script, and fails it after each edit of edits.py.
+"""Mutation test: 'localhsm drill' must pass each correct script, and fail it after each edit in edits.py.
 
-Each edit is first shown to be harmful without the drill. Its mishap leaves the edited script with harm, or with
-status 0 and unfinished work, while the safe script finishes. LOCALHSM_TEST_FULL_SIZE=1 runs all scripts and edits.
+Each edit is first shown to be a real bug without the drill. After the edit's failure is injected, the correct script
+must finish its work. The edited script must cause damage, or report success without finishing. Set
+LOCALHSM_TEST_FULL_SIZE=1 to test all scripts and edits.
 """
 
 import glob
@@ -59,7 +60,7 @@ LOGINS = {"admin-password.sh": {}, "user-password.sh": ADMIN, "users.sh": {**ADM
           "quorum.sh": ADMIN}
 
 
-# What a script has left, found with the public commands.
+# The following functions use public commands to determine the state in which a script left the cluster.
 
 def hsms_of(estate):
     return [hsm["HsmId"] for hsm in estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"]]
@@ -139,7 +140,7 @@ STATES = {
 
 class MutationTest(signing.SharedLab):
     def prepare(self, script, edit=None):
-        """A fresh estate with the script in its directory, and the script's variables."""
+        """Creates a simulated account that contains the script. Returns the account and the script's environment."""
         estate = self.lab.estate(ESTATES.get(script, STRICT))
         folder = EXAMPLES if (EXAMPLES / script).exists() else HERE / "safe"
         text = (folder / script).read_text(encoding="utf-8")
@@ -169,7 +170,10 @@ class MutationTest(signing.SharedLab):
         return shims
 
     def suffer(self, script, edit, is_edited):
-        """An operator runs the script with the mishap, and again if it fails. Returns the last status and the state."""
+        """Runs the script with the edit's failure injected, and reruns it if it fails.
+
+        Returns the last exit status and the resulting state.
+        """
         estate, env = self.prepare(script, edit if is_edited else None)
         shims = self.make_shims()
         env.update(MISHAP_STATE=str(shims), MISHAP_HSM=hsms_of(estate)[0], MISHAP_CLI=self.lab.program("cloudhsm-cli"))
@@ -177,7 +181,7 @@ class MutationTest(signing.SharedLab):
 
         def run(mishap="", waits=True):
             (shims / "steps").unlink(missing_ok=True)
-            # timeout gives the script a process group of its own, for the mishap to kill.
+            # The timeout command puts the script in its own process group, which mishap.py can then kill.
             line = f'PATH={shims}:$PATH timeout 600 {"python" if script.endswith(".py") else "bash"} {script}; exit'
             status = estate.run("localhsm", "run", *guess, "--", "sh", "-c", line,
                                 env={**env, "MISHAP": mishap}, timeout=600).status

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The drill gives scripts with known faults the right verdicts, and passes their corrected versions."""
+"""Tests that 'localhsm drill' correctly classifies scripts with known bugs, and passes their corrected versions."""
 
 import base64
 import json
@@ -116,7 +116,8 @@ class KnownFaultsTest(DrillCase):
                 (f"{draw}; {hidden} && base64 <<<$new >pw", encoded, "throttled", False)):
             with self.subTest(script=script, fault=fault):
                 self.estate.write("pw", password)
-                # The prelude has the password, so the script must not be in its directory.
+                # Pass the script inline, because a script.sh file would contain the password, and the drill would find
+                # it.
                 trial, = self.estate.run("localhsm", "drill", "--only", f"user-change-password:1:{fault}", "--",
                                          "bash", "-c", script).data["trials"]
                 self.assertEqual("locked-out" in [found["kind"] for found in trial["differences"]], is_locked_out)
@@ -199,7 +200,7 @@ class KnownFaultsTest(DrillCase):
         self.assertVerdicts(self.drill(f"carol; {IS_FULL} | grep -q true", "--fail-on", "stuck"), {})
 
     def test_only_repeats_a_finding_ten_times_out_of_ten(self):
-        # The wrap works only on the HSM that missed the change.
+        # The wrap command succeeds only on the HSM that missed the attribute change.
         script = f"""alice key set-attribute --filter attr.label=data --name extractable --value false
             {WRAP} && aes leak; :"""
         for _ in range(10):

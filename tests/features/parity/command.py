@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm parity on recordings of level 1: as they were made, as people save them, damaged, and hostile."""
+"""Tests 'localhsm parity' with level 1 probe recordings that are intact, reformatted, damaged, or malicious."""
 
 import gzip
 import json
@@ -14,7 +14,7 @@ import sanitizers
 from lab import ALICE, LabTest
 from probing import Recording, guesses, parity, verdicts
 
-# The probe calls jq before its first step. This one then says so, and waits for the signal.
+# The probe script calls jq before its first step. This jq wrapper then notifies the test and waits to be interrupted.
 WAITING_JQ = """#!/bin/bash
 if [[ $* == *serial-number* && -p {0}/began ]]; then
     exec 3>{0}/began
@@ -89,7 +89,7 @@ class ParityTest(LabTest):
         refuted = guesses(report, "refuted")
         self.assertLessEqual({"EMPTY_VARIABLE", "HALF_CREDENTIALS", "ADMIN_REQUIRED", "CLI_EXIT_STATUS"}, set(refuted))
         self.assertEqual([guess for guess in refuted.values() if "line" in guess], [])
-        # The vendor is not what this guess is about.
+        # A different vendor field must not refute the assumption about the HSM model name.
         self.assertIn("HSM2M_MODEL", guesses(report, "open"))
         self.assertIn("CREDENTIALS", guesses(report, "confirmed"))
 
@@ -155,7 +155,7 @@ class ParityTest(LabTest):
         odd = "\x1b[2J\x9b\u202e`|\n# $(touch ran)"
         recording = self.recording
         recording.header.update(client=odd, probe=odd)
-        # AddressSanitizer's strspn reads the whole text at each call.
+        # Use less text with AddressSanitizer, whose strspn() scans the whole string on every call.
         recording.refuse("needs-user", odd + "x" * 10 ** 6 + "=" * 10 ** (3 if sanitizers.RUNTIME else 7))
         recording.answer("user-list", {odd: odd, "users": [{"username": "a"}] * 10 ** 4})
         recording.steps["logout"]["out"] = odd + '{"error_code"' * 10 ** 4

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm parity on recordings of level 2. Each run of the probe takes seconds, so a case checks many things."""
+"""Tests 'localhsm parity' with level 2 probe recordings. The probe is slow, so each test checks many things."""
 
 import os
 
@@ -9,8 +9,11 @@ from lab import LabTest
 from probing import Recording, guesses, parity, verdicts
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-# It exits 0 on refusals, adds prompts and log lines, changes three texts, hangs once and refuses a set-up step.
-# SIGALRM tells timeout(1) that the time is over. Until it sleeps, it may not know its child, and would exit with 143.
+# This cloudhsm-cli wrapper exits with status 0 on errors, adds prompts and log lines, changes three messages, hangs
+# once, and rejects one setup step.
+#
+# hang() sends SIGALRM to make timeout(1) expire early. It first waits until timeout(1) is sleeping, because before
+# that, timeout(1) might not have recorded its child's PID, and would exit with status 143.
 WRAPPER = r"""#!/bin/bash
 hang() {
   until [[ $(</proc/$PPID/stat) == *'(timeout) S '* ]]; do sleep 0.01; done
@@ -34,7 +37,7 @@ printf '%s\nINFO {done}\n' "$out"
 
 
 def reached(*reports):
-    """The guesses of the steps that run here."""
+    """Returns the assumptions about AWS that the probe steps in these reports exercise."""
     return {f"{guess['kind']} {guess['name']}" for report in reports for guess in report["guesses"]}
 
 
@@ -50,7 +53,7 @@ class LevelTwoTest(LabTest):
 
     @staticmethod
     def edit(recording):
-        """The other mode reaches other guesses here."""
+        """Adds differences to a recording. Also changes its mode to NON_FIPS, which exercises other assumptions."""
         recording.header["mode"] = "NON_FIPS"
         wrap = recording.data("wrap")
         recording.answer("wrap", {"payload_key_reference": wrap["wrapping_key_reference"],
@@ -61,7 +64,7 @@ class LevelTwoTest(LabTest):
         pair["private_key"]["attributes"]["key-length-bytes"] = 1
         recording.answer("prime256v1", pair)
         recording.steps["rsa"]["out"] = recording.steps["rsa"]["out"].replace("0x010001", "0x000003", 1)
-        # An HSM may give out a reference again.
+        # Reuse the key reference of an earlier key, as a real HSM may do.
         key = recording.data("odd")
         old, new = key["key"]["key-reference"], recording.data("short")["key"]["key-reference"]
         recording.steps["odd"]["out"] = recording.steps["odd"]["out"].replace(old, new)
@@ -105,10 +108,10 @@ class LevelTwoTest(LabTest):
         refuted = guesses(self.edited, "refuted")
         self.assertLessEqual({"PRIME256V1", "SPELLING", "CREDENTIALS"}, set(refuted))
         self.assertEqual(self.steps["token-user"]["verdict"], "fields")
-        # One has no file, and the other a step that fails for its spelling.
+        # REFERENCE_PEM is unresolved because its file is missing, and WRAP_RSA_FIELDS because its command failed.
         self.assertLessEqual({"REFERENCE_PEM", "WRAP_RSA_FIELDS"}, set(guesses(self.edited, "open")))
         self.assertIn("REFERENCE_PEM", guesses(self.self_check.data, "confirmed"))
-        # An unknown user still gets our text, so two steps disagree.
+        # No replacement message is suggested, because the step for an unknown user still has localhsm's wording.
         self.assertNotIn("line", refuted["CREDENTIALS"])
 
     def test_wrapper_has_exactly_its_findings(self):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""scripts/probe changes nothing before its guards have passed, leaves nothing behind, and records no secret.
+"""Tests that scripts/probe changes nothing before its safety checks pass, cleans up, and records no secrets.
 
-LOCALHSM_TEST_FULL_SIZE=1 kills it after each step that changes something or logs in, spoils each answer of each
-guard in each way, and runs it with the other answer of each guess of cloudhsm-cli.
+LOCALHSM_TEST_FULL_SIZE=1 extends the tests. It kills the probe after each step that changes something or logs in,
+corrupts each response to a safety check in every way, and tries each alternative behavior of cloudhsm-cli.
 """
 
 import json
@@ -23,7 +23,7 @@ ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"morgana:{SECRET}"}
 LEFTOVER = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"lhprobe_old:{lab.PASSWORD}"}
 SKIP_WAIT = {"PROBE_SLEEP": "localhsm clock advance --by 11m"}
 
-# Each helper works on the cluster of the recipe "empty".
+# Shell functions that work on the cluster of the "empty" fixture.
 FUNCTIONS = f"""
 admin() {{ CLOUDHSM_ROLE=admin CLOUDHSM_PIN='admin:{lab.PASSWORD}' cloudhsm-cli "$@"; }}
 create() {{ admin user create --username "$1" --role "$2" --password '{lab.PASSWORD}'; }}
@@ -36,13 +36,13 @@ LEAVE_KEY = f"""create lhprobe_old crypto-user
 CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='{LEFTOVER["CLOUDHSM_PIN"]}' \\
     cloudhsm-cli key generate-symmetric aes --label lhprobe-old --key-length-bytes 16"""
 
-# Logs what a careless client might, and keeps every argument and every line of a session.
+# This wrapper logs private data, as a careless client might. It also saves all arguments and session input.
 TALKATIVE = r"""
 echo "$*" >>"$NOTES/arguments"
 echo "INFO {pin=$CLOUDHSM_PIN} $* in $PWD: fe80::4a:1ff:fe00:7 $(cat "$NOTES/private")" >&2
 [ "$1" != interactive ] || { tee -a "$NOTES/arguments" | cloudhsm-cli "$@"; exit; }
 """
-# Refusals exit with 0, prompts and log lines surround the answers, and a session answers when its input ends.
+# This wrapper exits with status 0 on errors, adds prompts and log lines, and withholds session output until EOF.
 CONTRARY = r"""
 printf 'INFO connected {"hsms": 2}\naws-cloudhsm > '
 if [ "$1" = interactive ]; then lines=$(cat); echo "$lines" | cloudhsm-cli "$@"; else cloudhsm-cli "$@"; fi
@@ -54,7 +54,7 @@ QUORUM_STEPS = ["token-quorum", "approval", "approval-used", "token-unshare", "u
 
 
 def recipe_empty(estate, *options):
-    """A cluster with a second admin, whose name and password must stay secret."""
+    """Creates a cluster with a second admin, whose name and password must not appear in the probe's output."""
     recipes.fast(estate)
     estate.up("source", *options)
     estate.ask("user", "create", "--username", "morgana", "--role", "admin", "--password", SECRET, as_user=lab.ADMIN)
@@ -76,7 +76,7 @@ class Case(LabTest):
         self.level_2 = ["--throw-away", self.cluster, "--credentials", "people"]
 
     def wrap(self, script):
-        """Runs a script before each call of cloudhsm-cli. In it, that name means the real one."""
+        """Wraps cloudhsm-cli so that the shell code 'script' runs before each call. It can call the real program."""
         text = f'#!/bin/sh\nPATH=${{PATH#*:}}\n{FUNCTIONS}\n{script}\nexec cloudhsm-cli "$@"\n'
         os.chmod(self.estate.write("bin/cloudhsm-cli", text), 0o700)
 
@@ -210,7 +210,7 @@ class Guards(Case):
 
 class Recording(Case):
     def assertKeepsSecrets(self, *words):
-        """Runs the probe behind a client that prints all that it should not record."""
+        """Runs the probe with a client that prints private data, and asserts that none of that data is recorded."""
         private = [self.cluster, "morgana", *(each["hostname"] for each in
                                               self.estate.config()["clusters"][0]["cluster"]["servers"]),
                    *(each["serial-number"] for each in self.estate.ask("cluster", "hsm-info")["hsms"])]
@@ -261,7 +261,8 @@ class Recording(Case):
     def test_a_mask_does_not_give_the_password_away(self):
         self.begin("admin user change-password --username morgana --role admin --password cloudhsm; "
                    "echo 'admin morgana:cloudhsm' >people")
-        self.wrap('echo "$CLOUDHSM_PIN" >&2; case $* in *--label*) exit 124; esac')  # three time-outs end the run
+        # The probe stops after three timeouts.
+        self.wrap('echo "$CLOUDHSM_PIN" >&2; case $* in *--label*) exit 124; esac')
         self.probe(*self.level_2, status=1)
         self.assertEqual(self.steps["user-owner"]["err"], "<user>:<password>\n")
         self.assertIn("cloudhsm-cli", self.steps["usage-error"]["err"])
@@ -272,7 +273,7 @@ class Recording(Case):
         self.assertEqual({name: self.records[0][name] for name in ("simulated", "level", "mode", "hsms", "wait")},
                          {"simulated": True, "level": 2, "mode": "FIPS", "hsms": 2, "wait": True})
         self.assertEqual(len(self.steps), len(self.records) - 2)
-        # Strict mode gives no token to an admin while the quorum is 1, and all other set-up steps pass.
+        # These steps are blocked because strict mode rejects admin tokens while the quorum value is 1.
         self.assertEqual(self.blocked(), ["token-user-twice", "token-cluster-twice", "token-list-admin"])
         self.assertEqual(self.records[-1]["left"], [])
         self.assertNothingLeft()
@@ -312,7 +313,7 @@ class Recording(Case):
 
 class CleanUp(Case):
     def signal_after(self, step, how):
-        """Runs the probe until it has recorded that step. Returns its status and its last line."""
+        """Runs the probe, and calls how(process) after 'step'. Returns the exit status and the last output line."""
         with subprocess.Popen(["bash", PROBE, *self.level_2, "--wait"], cwd=self.estate.work, start_new_session=True,
                               env=self.estate.environment(self.variables()), stdout=subprocess.PIPE,
                               stderr=subprocess.DEVNULL, encoding="utf-8") as process:
@@ -322,7 +323,7 @@ class CleanUp(Case):
             return process.wait(), lines[-1:]
 
     def test_after_a_kill(self):
-        steps = ["second-factor-a"]  # by then there is one of everything
+        steps = ["second-factor-a"]  # By this step, the probe has created every type of test resource.
         if IS_FULL_SIZE:
             self.begin()
             self.probe(*self.level_2, "--wait")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares each recording in tests/parity with its list of known differences. --update writes the lists."""
+"""Compares each probe recording in tests/parity with its list of known differences. --update rewrites the lists."""
 
 import os
 import pathlib
@@ -12,7 +12,7 @@ from lab import LabTest
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 FOLDER = TESTS / "parity"
-# A stand-in for a real client. Its recordings stay in the test's directory.
+# This wrapper poses as AWS's client. Recordings that use it are temporary, and never go in tests/parity.
 WRAPPER = """#!/bin/bash
 [[ $1 != --version ]] || exec echo cloudhsm-cli 0.0.0
 [[ $1 != logout ]] || exec echo '{"error_code": 0, "data": {}}'
@@ -21,7 +21,7 @@ exec "$REAL_CLI" "$@"
 
 
 def known_lines(report):
-    """The figure, and the differences."""
+    """Returns the lines of a .known file for this report: the summary, followed by each difference."""
     lines = [f"{report['summary']} ({report['date']}, {report['client']}, {report['hsm-type']}, {report['mode']})"]
     for step in report["steps"]:
         if step["verdict"] not in ("same", "not compared"):
@@ -31,7 +31,7 @@ def known_lines(report):
 
 
 def check(estate, folder, update=False):
-    """What is wrong with the recordings of a folder."""
+    """Returns a message for each mismatch between the recordings in 'folder' and their known differences."""
     faults = [f"{path.name}: it has no recording" for path in folder.glob("*.known")
               if not path.with_suffix(".jsonl").exists()]
     for path in sorted(folder.glob("*.jsonl")):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm status shows what keeps clients out and what HSMs disagree on, and its commands repair that."""
+"""Tests that 'localhsm status' shows connection problems and inconsistent HSMs, and that its repair commands work."""
 
 import contextlib
 import json
@@ -49,7 +49,7 @@ class StatusTest(LabTest):
         return ("--filter", f"key-reference={key['key']['key-reference']}")
 
     def repair(self, as_user):
-        """Runs the first command that is offered, and returns its item."""
+        """Runs the repair command for the first inconsistent item, and returns that item."""
         item = self.status()["inconsistent"]["items"][0]
         self.assertIn(item["command"], self.screen())
         password = f" --password '{PASSWORD}'" if "username" in item and " delete " not in item["command"] else ""
@@ -146,7 +146,7 @@ class StatusTest(LabTest):
         self.assertIn("1 of 2 clusters needs attention. One other cluster also has problems,", self.page())
 
     def rows(self, section):
-        """The texts of the cells of a table of the page."""
+        """Returns the text of each cell in a table of the HTML status page, row by row."""
         table = re.search(f'(?s)id="{section}".*?<tbody>(.*?)</tbody>', self.page())[1]
         return [[re.sub("<.*?>", "", cell) for cell in re.findall("<td>(.*?)</td>", row)]
                 for row in table.strip().splitlines()]
@@ -238,7 +238,7 @@ class StatusTest(LabTest):
             self.estate.ask("key", "delete", *key, as_user=ALICE)
         self.estate.up("other")
         self.repair(ADMIN)
-        # The last copy of a key cannot be deleted by a client that has several clusters.
+        # No command is suggested, because a client that has several clusters can't delete a key's last copy.
         self.assertEqual([(item["label"], "command" in item) for item in self.status()["inconsistent"]["items"]],
                          [("doomed", False)])
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""status, doctor, check, drill and audit-log on a terminal: their width, their order and their colours."""
+"""Tests the line width, order, and colors of the terminal output of status, doctor, check, drill, and audit-log."""
 
 import re
 import unicodedata
@@ -10,7 +10,7 @@ from terminal import Terminal
 
 LONG_USER = "u" * 31
 LONG_LABEL = "\u6f22\u5b57 " * 8 + "x" * 60
-# The only lines that may be wider.
+# Only lines that contain a command may be wider than 80 columns.
 COMMAND = re.compile(r" +(Reproduce +)?\S*(localhsm|cloudhsm-cli) ")
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
@@ -26,7 +26,7 @@ class ScreenTest(LabTest):
         self.hsms = [hsm["hsm-id"] for hsm in self.estate.lab_command("status").data["clusters"][0]["hsms"]]
 
     def raw(self, *words, **env):
-        """What the command shows. Standard error is left out, because it has the progress."""
+        """Returns a localhsm command's terminal output. Discards standard error, which contains progress messages."""
         command = ["/bin/sh", "-c", 'exec "$@" 2>/dev/null', "sh", self.lab.program("localhsm"), *words]
         with Terminal(command, self.estate.environment({"TERM": "xterm"}, env), self.estate.work) as terminal:
             terminal.wait()

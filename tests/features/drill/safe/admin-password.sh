@@ -1,6 +1,6 @@
 #!/bin/bash
-# Gives the only admin of one HSM a new password, in a piped session, and keeps it in admin.pw.
-# No list shows whether the HSM has lost the write, so the session sets the password twice.
+# Changes the password of the only admin of a one-HSM cluster, and saves it in admin.pw.
+# No command shows whether the HSM lost the write, so the piped session sets the password twice.
 session() {
 	local change="user change-password --username admin --role admin --password $new"
 	printf '%s\n' "login --username admin --role admin --password $1" "$change" "$change" | cloudhsm-cli interactive

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Makes a signing key whose label has the time, unless there is one.
+# Creates a signing key with a timestamp in its label, unless a signing key already exists.
 hsm() {
 	answer=$(cloudhsm-cli "$@")
 	has '"error_code": 0' || exit 1

@@ -1,4 +1,4 @@
-"""Makes a KMS key and its alias, unless they are there. The description finds a key whose answer was lost."""
+"""Creates a KMS key and alias unless they exist. Searches by description, in case a CreateKey response was lost."""
 
 import boto3
 

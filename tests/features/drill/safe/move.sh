@@ -1,5 +1,5 @@
 #!/bin/bash
-# Replaces the key data by a copy with the label moved.
+# Replaces the key labeled "data" with a copy labeled "moved".
 hsm() {
 	answer=$(cloudhsm-cli "$@")
 	has '"error_code": 0' || exit 1

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Lets changes of users and of the cluster need two approvals.
-# The list shows the highest value of any HSM, so it proves nothing, and each value is set twice.
+# Requires two approvals to manage users and the cluster.
+# Each value is set twice, because list-quorum-values shows only the highest value and can't reveal a missed change.
 hsm() {
 	answer=$(cloudhsm-cli "$@")
 	has '"error_code": 0' || exit 1

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Saves the key data to a file, and deletes it.
+# Wraps the key labeled "data" to a file, and then deletes the key.
 hsm() {
 	answer=$(cloudhsm-cli "$@")
 	has '"error_code": 0' || exit 1

@@ -1,4 +1,4 @@
-"""Makes the root key through PKCS #11, unless it is there."""
+"""Creates the key labeled "root" through PKCS #11, unless it already exists."""
 
 import os
 
