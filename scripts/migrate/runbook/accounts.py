@@ -221,7 +221,7 @@ class Account:
             if not (self.can_log_in or self.user.has_conflicts or isinstance(cause, (Throttled, Silence))):
                 self._remember_rejection()
         self.can_log_in, self.was_rejected = False, True
-        self.obstacle = f"The login failed. To avoid a lockout, the script won't try it again. {cause} {advice}"
+        self.obstacle = f"The login failed. To avoid a lockout, the script won't retry the login. {cause} {advice}"
         self.require_login()
 
     def _outage_ends(self) -> bool:

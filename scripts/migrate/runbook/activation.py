@@ -117,7 +117,8 @@ class CertificateAuthority:
         flush(self._directory)
 
     def _report_lost_ca(self, cluster: Cluster) -> None:
-        problem = f"The CA files in {self._directory} are damaged. Cluster {cluster.id} was initialized with that CA."
+        problem = (f"The CA files in {self._directory} are damaged. Cluster {cluster.id} depends on that CA, which "
+                   "signed the cluster's certificate.")
         configuration = cluster.configuration()
         if not configuration:
             raise Fatal(f"{problem} No client can connect without the CA certificate. Restore the CA files from a "

@@ -82,13 +82,13 @@ class Backups:
                 # A subnet has at least 16 addresses, so it contains the block of 16 around an HSM's address.
                 addresses = [f"{match[1]}.{int(match[2]) // 16 * 16 + offset}" for offset in range(14, 7, -1)]
                 return hsm.zone, [address for address in addresses if all(address != each.address for each in hsms)]
-        raise Fatal(f"Can't add a temporary HSM in the planned Availability Zone, {self._zone}. The script chooses an "
-                    "IP address near that of an existing HSM, but the source cluster has no HSM in that zone. "
-                    f"{REPLAN}")
+        raise Fatal(f"Can't add a temporary HSM in the planned Availability Zone, {self._zone}. The source cluster "
+                    "has no HSM in that zone. The script needs an existing HSM's IP address to determine the subnet's "
+                    f"address range. {REPLAN}")
 
     def _add_extra_hsm(self) -> str:
         zone, addresses = self._free_addresses()
-        problem = "No IP address is available."
+        problem = "The script found no free IP address for the temporary HSM."
         for address in addresses:
             self._progress.save(EXTRA_HSM, address)
             try:
@@ -130,13 +130,14 @@ class Backups:
             for hsm in hsms:
                 self._report.fail("An earlier run may have added a temporary HSM to the source. The script can't "
                                   "delete that HSM, because the file that identifies it is damaged. AWS charges for "
-                                  "the HSM until it is deleted. Review the following HSMs, and delete the one that you "
-                                  "didn't create.", f"{hsm.id} at {hsm.address}")
+                                  "the HSM until it is deleted. Find the temporary HSM in the following list, and "
+                                  "delete it. Keep the HSMs that you created yourself.", f"{hsm.id} at {hsm.address}")
 
     def report_extra_hsm(self) -> None:
         if self.may_have_extra_hsm:
             self._report.note(f"The source may still have the temporary HSM ({self._progress.read(EXTRA_HSM)}) that "
-                              "this script added. AWS charges for it until the next run deletes it.")
+                              "this script added. AWS charges for that HSM until it is deleted. To delete the HSM, run "
+                              "this script again.")
 
     # Backups
 

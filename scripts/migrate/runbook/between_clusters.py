@@ -103,8 +103,8 @@ class ClusterRoute(CopyingRoute):
                                 f"{self.client_setup.network_advice()}")
         else:
             self.report.finding(Level.NOT_CHECKED, "The destination is not in the client configuration. The script "
-                                "will add the destination when the migration starts. It will then check the "
-                                "destination's users and keys before it changes any cluster.")
+                                "will add the destination to that configuration when the migration starts. It will "
+                                "then check the destination's users and keys before it changes any cluster.")
             self.client_setup.check_can_configure()
             self.client_setup.check_ca_has_signed(self.destination)
 

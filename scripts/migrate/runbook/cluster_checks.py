@@ -14,8 +14,8 @@ from .plan import REPLAN, Plan
 from .report import Level, Report
 
 FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration. If they are marked as trusted, they can "
-                          "be used to export protected keys. If that migration is no longer running, delete these "
-                          "keys.")
+                          "be used to export keys that have wrap-with-trusted=true. If that migration is no longer "
+                          "running, delete these temporary keys.")
 
 
 def describe_cluster(cluster: Cluster, report: Report) -> bool:

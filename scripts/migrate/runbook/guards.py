@@ -54,7 +54,8 @@ def find_programs(host: Host, mode: str, report: Report) -> Programs:
     match = re.search(r"cloudhsm-cli v?(\d+)\.(\d+)", banner)
     version = (int(match[1]), int(match[2])) if match else None
     if not version:
-        report.warn(f"'{cli} --version' printed no version number. Assuming that the client is new enough.")
+        report.warn(f"'{cli} --version' printed no version number. The script assumes that cloudhsm-cli is version "
+                    "5.15 or later.")
     elif version < OLDEST_CLIENT:
         raise Fatal(f"{cli} is older than 5.15. Upgrade the CloudHSM CLI.")
     configure = shutil.which(f"{os.path.dirname(cli)}/configure-cli") or shutil.which("configure-cli")
@@ -103,8 +104,8 @@ def guard_real(host: Host, programs: Programs) -> None:
         raise Fatal("You can't pass --real when you start the script with 'localhsm run'. Use --rehearsal, or start "
                     "the script directly.")
     if programs.is_simulated_cli:
-        raise Fatal(f"A real migration can't use the program {programs.cli}, which is localhsm's simulated client. Put "
-                    "AWS's client first on the PATH.")
+        raise Fatal(f"A real migration can't use the program {programs.cli}, which is localhsm's simulated client. "
+                    "Change the PATH so that the real cloudhsm-cli from AWS is found first.")
     for name, value in os.environ.items():
         if name.startswith("AWS_ENDPOINT_URL") and LOCAL_URL.match(value):
             raise Fatal(f"You passed --real, but the environment variable {name} points to this host instead of AWS. "

@@ -145,7 +145,7 @@ class Route(BaseRoute):
                        self.options.approval_timeout, is_secret=False)
         if reply != "yes":
             raise Fatal("The migration wasn't confirmed, so it was not started.")
-        self.report.log("The operator confirmed the migration.")
+        self.report.log("The person running the script typed 'yes' to confirm the migration.")
 
     def _override_warnings(self) -> None:
         for level, text in self.report.pending_findings():
@@ -332,8 +332,8 @@ class Route(BaseRoute):
     def aws_activity(self) -> list[str]:
         if not self._is_request_unconfirmed:
             return super().aws_activity()
-        return [f"The request to migrate {self.source.id} was sent, but AWS doesn't show the migration yet. A "
-                "migration can take several minutes to appear, so AWS might already be replacing the HSMs."]
+        return [f"The request to migrate {self.source.id} was sent, but AWS doesn't show the migration yet. The "
+                "cluster's state can take several minutes to change, so AWS might already be replacing the HSMs."]
 
     # Step 3: the verification
 
@@ -383,8 +383,8 @@ class Route(BaseRoute):
     def _verify_label(self, row: Row, labels: dict[str, str], owner: Account) -> None:
         """Checks the reference and the label, which are all that an admin can see of another user's key."""
         if labels.get(row.reference) != row.label:
-            raise Failure("The cluster no longer has a key with this reference and label, according to the admin's key "
-                          f"list. {self.source_check.replan_advice()}")
+            raise Failure("The admin's key list no longer includes a key with this key reference and label. "
+                          f"{self.source_check.replan_advice()}")
         row.new_reference, row.proof = row.reference, LABEL_ONLY
         self.results.succeed(row, f"User {owner.name} can't log in. {owner.obstacle}")
 

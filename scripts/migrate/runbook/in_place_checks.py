@@ -49,8 +49,8 @@ class InPlaceSourceCheck(SourceCheck):
         if not self.is_migrated and not self.is_changing_type:
             return REPLAN
         return ("To restore the earlier state, roll back with the command that this script prints. To accept the "
-                "change instead, repeat your original 'localhsm plan' command, and exclude the changed key or user "
-                f"with --leave-key or --leave-user. {KEEP_INVENTORY}")
+                "change instead, repeat your original 'localhsm plan' command. In that command, exclude the changed "
+                f"key or user with --leave-key or --leave-user. {KEEP_INVENTORY}")
 
     def can_skip_user(self, username: str) -> bool:
         return super().can_skip_user(username) or username not in self.plan.users
@@ -93,8 +93,8 @@ class InPlaceSourceCheck(SourceCheck):
         is_stop = "--allow-warnings" in self._overrides and not self.is_migrated
         self.report.finding(Level.STOP if is_stop else Level.NOT_CHECKED,
                             "The script doesn't have a list of these users' keys, so it might not notice if one of "
-                            f"their keys is lost during the migration. Fix the cause, or pass {option} to accept that "
-                            "risk.",
+                            f"their keys is lost during the migration. Fix the problem that is listed for each user. "
+                            f"To migrate without checking their keys, pass {option}.",
                             reason)
 
     # Before the change

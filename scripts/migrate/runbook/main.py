@@ -147,7 +147,7 @@ def report_edited_files(launcher: Path, report: Report) -> None:
     for name, path in code_files(launcher).items():
         if path.is_file() and not has_expected_checksum(path, launcher):
             report.announce(f"Warning: {name} has been edited, or comes from another version of localhsm. Review the "
-                            "code in that file, because it has access to your passwords.")
+                            "code in that file, because that code can read your passwords.")
 
 
 def log_inputs(launcher: Path, arguments: Sequence[str], report: Report) -> None:

@@ -57,7 +57,8 @@ class Quotas:
         elif quota is None and needed > DEFAULT_QUOTAS[resource]:
             self._report.finding(Level.WARNING, f"The migration needs a quota of {needed} {resource} in Region "
                                  f"{region}, but the default quota is {DEFAULT_QUOTAS[resource]}. The script can't "
-                                 f"read your account's actual quota. {advice}")
+                                 "read your account's actual quota, so check whether that quota is high enough. "
+                                 f"{advice}")
 
 
 def record_cluster_id(cluster: Cluster, plan: Plan, options: Options) -> None:

@@ -36,15 +36,16 @@ which must be in the same directory as the script.
   --signing-keys DIR              Sign quorum and MFA tokens with the private keys in DIR. Name each key file
                                   DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem.
   --approval-timeout SECONDS      Wait this long for quorum approvals, typed input, or network access to the
-                                  destination. The default is 1800 seconds. In a rehearsal that has no terminal, the
-                                  default is 30 seconds.
+                                  destination. The default is 1800 seconds. If you run a rehearsal without a terminal,
+                                  the default is 30 seconds.
   --rsa-bits 2048|3072|4096       Set the size of the temporary RSA wrapping keys. The default is 4096 bits for a
                                   real migration and 2048 bits for a rehearsal.
 
 The following options override the safety checks of an in-place migration. The script logs each override.
   --allow-connected-key-store     Continue even if a connected KMS custom key store prevents logging in as kmsuser.
-                                  The script then checks only the references and labels of the key store's keys.
-  --allow-missing-passwords       Continue even if the script can't log in as an admin or as some crypto users.
+                                  For keys in that key store, the script then checks only the key reference and label.
+  --allow-missing-passwords       Continue even if the script can't log in as an admin, or can't log in as every
+                                  crypto user.
   --allow-rolled-back             Migrate again even if an earlier migration of this cluster was rolled back.
   --allow-warnings                Continue despite warnings, such as a key that changed after the plan was created.
 

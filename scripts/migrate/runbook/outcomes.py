@@ -22,7 +22,7 @@ class Outcome(enum.Enum):
     EXCLUDED = "%d key was excluded.", "%d keys were excluded."
     UNMOVABLE = "%d key can't be migrated.", "%d keys can't be migrated."
     FAILED = "%d key failed.", "%d keys failed."
-    PENDING = "%d key is still waiting to be migrated.", "%d keys are still waiting to be migrated."
+    PENDING = "%d key hasn't been migrated yet.", "%d keys haven't been migrated yet."
 
 
 ROW_OUTCOMES = {FAILED: Outcome.FAILED, UNVERIFIED: Outcome.NOT_VERIFIED, PENDING: Outcome.PENDING}

@@ -20,7 +20,7 @@ def check_source_identity(source: Cluster, mode: str, report: Report) -> bool:
     if actual == source.planned.certificate_sha256:
         return True
     if mode == "rehearsal" and (source.planned.certificate_sha256 or source.planned.is_twin):
-        report.say("The source is a simulated replica of your cluster, and contains dummy keys. The script won't "
+        report.say("The source is a local replica of your cluster, and contains dummy keys. The script won't "
                    "compare their public keys or key check values with the real values in the plan.")
         return False
     if source.planned.certificate_sha256:

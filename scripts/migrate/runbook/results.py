@@ -35,16 +35,16 @@ EQUAL_LISTS = "equal lists"
 EARLIER_RUN = "an earlier run"
 LABEL_ONLY = "reference and label only"
 PROOF_DESCRIPTIONS = {
-    CHECK_VALUE: "verified by key check value",
-    WITNESS: "verified by wrapping the original and the copy, and comparing the results",
-    EARLIER_WITNESS: "verified in an earlier run",
-    PUBLIC_KEY: "verified by public key",
-    SIGNATURE: "verified by comparing public keys and testing a signature",
-    SECOND_IMPORT: "verified by importing the key material again",
-    EARLIER_SECOND_IMPORT: "verified in an earlier run",
-    EQUAL_LISTS: "all listed attributes match",
-    EARLIER_RUN: "verified in an earlier run",
-    LABEL_ONLY: "only the key reference and label were checked",
+    CHECK_VALUE: "The key was verified by its key check value.",
+    WITNESS: "The key was verified, because wrapping the original key and the copy produced identical output.",
+    EARLIER_WITNESS: "The key was verified in an earlier run of this script.",
+    PUBLIC_KEY: "The key was verified by comparing public keys.",
+    SIGNATURE: "The key was verified by comparing public keys and testing a signature.",
+    SECOND_IMPORT: "The key was verified by a second import, which AWS KMS accepts only for identical key material.",
+    EARLIER_SECOND_IMPORT: "The key was verified in an earlier run of this script.",
+    EQUAL_LISTS: "All of the key's listed attributes match.",
+    EARLIER_RUN: "The key was verified in an earlier run of this script.",
+    LABEL_ONLY: "Only the key reference and label were checked.",
 }
 
 # The "detail" of a key in a resumed rehearsal of an in-place migration.
@@ -158,8 +158,8 @@ class Results:
         self._progress_shown_at = now
         seconds = int((now - self._started_at) * (total - self._work_done) / self._work_done)
         remaining = plural(seconds, "second") if seconds < 120 else plural(seconds // 60, "minute")
-        self._report.say(f"Progress: {100 * self._work_done // total}% of {plural(self.keys_to_migrate, 'key')}, about "
-                         f"{remaining} remaining")
+        self._report.say(f"Progress: The migration of {plural(self.keys_to_migrate, 'key')} is "
+                         f"{100 * self._work_done // total}% complete, with about {remaining} remaining.")
 
     # The CSV file
 

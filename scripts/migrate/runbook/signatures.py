@@ -19,7 +19,7 @@ class SignatureTest:
         self._host = host
         self._report = report
         self._message = host.scratch / "message"
-        self._message.write_text(f"This message is signed to test a migrated key. Migration ID: {marker}\n")
+        self._message.write_text(f"migrate.sh signs this sample text to test a migrated key. Migration ID: {marker}\n")
         self._unsupported_curves: set[str] = set()
 
     def check_curves(self, keys: Iterable[Key]) -> None:

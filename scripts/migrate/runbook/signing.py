@@ -54,9 +54,9 @@ class Signer:
             self._passphrase_of[key] = self._find_passphrase(key) if is_encrypted else ""
         passphrase = self._passphrase_of[key]
         if passphrase is None:
-            raise Failure(f"The private key {key} requires a passphrase. Add the passphrase to the environment "
-                          "variable SIGNING_KEY_PASS_PHRASE, or run the script on a terminal so that it can prompt "
-                          "you.")
+            raise Failure(f"The private key {key} requires a passphrase. Set the environment variable "
+                          "SIGNING_KEY_PASS_PHRASE to your passphrases, one per line. Alternatively, run the script in "
+                          "a terminal, and enter the passphrase at the prompt.")
         return passphrase
 
     def _find_passphrase(self, key: Path) -> str | None:

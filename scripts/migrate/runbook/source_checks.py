@@ -84,10 +84,10 @@ class SourceCheck:
         user = self.plan.users.get(row.owner)
         level, advice = Level.STOP, "To continue without these keys, pass --allow-new-keys."
         if user and user.is_unlisted and user.name != KMS_USER and not self.can_skip_user(user.name):
-            advice = (f"Add the password for {user.name} to the credentials file that you pass to 'collect', so that "
-                      "the new plan includes that user's keys.")
+            advice = (f"Before you run the 'collect' script, add the password for user {user.name} to the credentials "
+                      "file. Otherwise, the new plan won't include that user's keys.")
         elif self.allow_new_keys:
-            level, advice = Level.WARNING, "A later run can then migrate these keys."
+            level, advice = Level.WARNING, "To migrate these keys, run this script again with the new plan."
             self.report.override("--allow-new-keys", "The source has keys that are not in the plan.")
         self.report.finding(level, f"The source has new keys that are not in the plan. {self.replan_advice()} {advice}",
                             f"{row} of {row.owner}" if row.owner else str(row))

@@ -36,8 +36,8 @@ def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> 
                              f"still be in progress. {failure} To check, run: {shell_command(command)}")
             continue
         if operations:
-            sentences.append(f"AWS is still working on {cluster.id} ({listing(operations)}). That work will continue "
-                             "after this script exits.")
+            sentences.append(f"An AWS operation is still in progress on {cluster.id} ({listing(operations)}). The "
+                             "operation will continue after this script exits.")
         else:
             sentences.append(f"AWS shows no operation in progress on {cluster.id}. The cluster's state is "
                              f"{cluster.description.state}.")
@@ -70,7 +70,7 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
 
 def describe_dry_run(results: Results) -> str:
     failing = len(results.having(FAILED) + results.having(UNVERIFIED))
-    return (f"Nothing was changed. The migration would fail for {plural(failing, 'key')}. It would skip "
+    return (f"Nothing was changed. The migration would fail for {plural(failing, 'key')}. The migration would skip "
             f"{plural(len(results.having(LEFT)), 'key')}, as planned.")
 
 
@@ -79,13 +79,17 @@ def describe_counts(counts: KeyCounts) -> str:
     total, left = sum(counts.outcomes.values()), counts.only_on_source
     if total == 0:
         return "The plan has no keys to migrate."
-    verb = "was" if 1 in (counts.migrated, total) else "were"
-    if left == 0:
-        text = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated."
-    elif left == 1:
-        text = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated, and 1 exists only on the source."
+    if total == 1:
+        text = (f"{counts.migrated} of 1 key was migrated." if left == 0 else
+                f"{counts.migrated} of 1 key was migrated, and 1 exists only on the source.")
+    elif counts.migrated == 1:
+        text = (f"1 of {total} keys was migrated." if left == 0 else
+                f"1 of {total} keys was migrated, and 1 exists only on the source." if left == 1 else
+                f"1 of {total} keys was migrated, and {left} exist only on the source.")
     else:
-        text = f"{counts.migrated} of {plural(total, 'key')} {verb} migrated, and {left} exist only on the source."
+        text = (f"{counts.migrated} of {total} keys were migrated." if left == 0 else
+                f"{counts.migrated} of {total} keys were migrated, and 1 exists only on the source." if left == 1 else
+                f"{counts.migrated} of {total} keys were migrated, and {left} exist only on the source.")
     return " ".join([text, *(outcome.value[counts.outcomes[outcome] != 1] % counts.outcomes[outcome]
                              for outcome in Outcome if counts.outcomes[outcome])])
 
@@ -93,11 +97,11 @@ def describe_counts(counts: KeyCounts) -> str:
 def note_simulated_signatures(used_keys: Iterable[Path], options: Options, report: Report) -> None:
     for key in sorted(used_keys):
         if options.mode == "rehearsal" and simulated_signing_keys().resolve() in key.resolve().parents:
-            report.note("This rehearsal signed tokens on behalf of these users, with private keys that localhsm "
-                        "generated. For the real migration, you can pass the users' own private keys with "
+            report.note("During this rehearsal, the script signed tokens for these users with private keys that "
+                        "localhsm generated. For the real migration, you can pass the users' own private keys with "
                         "--signing-keys. Otherwise, the users must approve each request and register their signing "
-                        "keys on the destination themselves. The script also needs a user's private key to log in with "
-                        "MFA.", key.stem)
+                        "keys on the destination themselves. To log in as a user who has MFA enabled, the script "
+                        "always needs that user's private key.", key.stem)
 
 
 def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results, counts: KeyCounts, report: Report,
@@ -121,4 +125,4 @@ def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results,
     if inventory:
         command = ["localhsm", "verify", "--plan", str(plan), "--inventory", str(inventory)]
         command += ["--allow-new-keys"] if options.allow_new_keys else []
-        report.say(f"To verify the migration: {shell_command(command)}")
+        report.say(f"To verify the migration, run this command: {shell_command(command)}")

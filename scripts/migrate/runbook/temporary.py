@@ -99,8 +99,8 @@ class TemporaryKeys:
     def import_wrapping_key(self, cluster: Cluster, owner: str, pem: Path) -> TemporaryKey:
         """Imports the destination's public RSA key, and logs its fingerprint for auditors."""
         fingerprint = "FINGERPRINT" if self._is_dry_run else pem_fingerprint(pem)
-        self._report.log(f"Importing a temporary wrapping key for user {owner}. Its fingerprint is SHA-256 "
-                         f"{fingerprint}")
+        self._report.log(f"The script is importing a temporary wrapping key for user {owner} into the {cluster.side} "
+                         f"cluster. Its fingerprint is SHA-256 {fingerprint}")
         key = self.create(cluster, owner, ["key", "import", "pem", "--path", str(pem), "--key-type-class", "rsa-public",
                                            "--attributes", "wrap=true"])
         key.fingerprint = fingerprint
@@ -120,11 +120,11 @@ class TemporaryKeys:
                 account.change("key", "set-attribute", "--filter", key.filter, "--name", flag, "--value", "true")
             except Failure as failure:
                 key.errors[flag] = failure
-            raise Failure(f"Some HSMs in the {key.cluster.side} cluster haven't yet set the '{flag}' attribute of the "
-                          f"temporary key {key.reference} to true.")
+            raise Failure(f"The '{flag}' attribute of temporary key {key.reference} isn't yet true on every HSM in the "
+                          f"{key.cluster.side} cluster.")
 
         if flag not in key.flags:
-            self._waiter.for_hsms(f"Waiting for every HSM to set the '{flag}' attribute of a temporary key",
+            self._waiter.for_hsms(f"Waiting for a temporary key's '{flag}' attribute to be true on every HSM",
                                   check_and_set)
             key.flags.add(flag)
 
@@ -196,8 +196,8 @@ class TemporaryKeys:
         for (cluster, owner), reason in self._leftovers.items():
             self._report.fail(
                 f"Temporary keys with the label {TAG}-{owner} may remain on the {cluster.side} cluster. {reason} If "
-                "these keys are marked as trusted, they can be used to export protected keys. To delete them, run the "
-                "same command again. If one of these keys exists on only one HSM, first turn off the client's key "
-                "availability check. To turn off the check, add "
+                "these keys are marked as trusted, they can be used to export keys that have wrap-with-trusted=true. "
+                "To delete the temporary keys, run the same command again. If one of these keys exists on only one "
+                "HSM, first turn off the client's key availability check. To turn off the check, add "
                 """'"options": {"disable_key_availability_check": true}' after """
                 f"the cluster_id in {client_config}. Remove that setting after the run.")

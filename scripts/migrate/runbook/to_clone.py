@@ -142,7 +142,7 @@ class Route(ClusterRoute):
         else:
             self.use_existing_cluster()
         if self.destination.is_assumed:
-            self.report.say("Replicate the planned users and keys that the clone doesn't have.")
+            self.report.say("Replicate any users and keys that are in the plan but missing from the clone.")
             return
         if self.options.backup_id and not self.options.dry_run:
             self.destination_check.check_contents(self.saved_keys())  # An old backup restores deleted users and keys.

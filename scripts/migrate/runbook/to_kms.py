@@ -235,8 +235,8 @@ class Route(CopyingRoute):
                 self.results.fail(row, "The key was imported, but AWS KMS no longer lists the KMS key "
                                   f"{row.new_reference}.")
             elif state != "Enabled":
-                self.results.fail(row, f"The key was imported, but its KMS key {row.new_reference} is now in the "
-                                  f"{state} state.")
+                self.results.fail(row, f"The key was imported, but the resulting KMS key {row.new_reference} is now in "
+                                  f"the {state} state.")
 
     def _check_earlier_imports(self, kms_keys: Sequence[KmsKey]) -> None:
         """Reports unusable KMS keys that earlier plans created for keys that can no longer be migrated."""
@@ -251,8 +251,9 @@ class Route(CopyingRoute):
             if any(copy.state == "Enabled" for copy in copies):
                 self.results.imported_earlier.add(reference)
             else:
-                self.report.fail("An earlier run created KMS keys for these source keys, but the KMS keys aren't "
-                                 "usable. The source keys can no longer be migrated, so the script can't import them "
-                                 "again. If one of the KMS keys is disabled, enable it instead of deleting it. A KMS "
+                self.report.fail("An earlier run tried to import these keys into AWS KMS, but the resulting KMS keys "
+                                 "aren't usable. The script can't repeat the import, because the current plan says "
+                                 "that the source keys can't be migrated. "
+                                 "If one of the KMS keys is disabled, enable it instead of deleting it. A KMS "
                                  "key in the PendingImport state has no material, so you can schedule its deletion.",
                                  f"{planned.key}: {copies[-1].arn} is {copies[-1].state}")

@@ -25,7 +25,8 @@ def describe_shortage(cluster: Cluster, candidates: Iterable[str], role: str, re
     if required < 2 or registered >= required:
         return ""
     advice = ("These users can register a signing key on the destination with 'user change-quorum token-sign "
-              f"register': {listing(unregistered)}." if unregistered else "No other user is allowed to approve.")
+              f"register': {listing(unregistered)}." if unregistered else
+              "No additional users are eligible to approve these operations.")
     return (f"Each operation requires {required} approvals, but only {registered} of the eligible approvers have "
             f"registered a signing key. {advice}")
 

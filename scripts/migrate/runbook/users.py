@@ -105,7 +105,7 @@ class Users:
             command = shell_command(["cloudhsm-cli", *words, *self.destination.selector])
             words += ["--approval", self.approvals.obtain(
                 admin, self.destination.accounts(ADMIN), self.quorum,
-                purpose=f"Approval is required on the destination to create the user {user.name}.",
+                purpose=f"Quorum approval is required to create user {user.name} on the destination.",
                 details=[f"Command: {command}"], token_options=["--service", "user"])]
         self.run_with_new_password(admin, words, self.destination.passwords[user.name, user.role])
 

@@ -59,8 +59,8 @@ class Wrapper:
             return owner.change(*words)
         token = self._approvals.obtain(
             owner, possible_approvers(cluster, key), key.manage_quorum,
-            purpose=f"Approval is required on the {cluster.side} to run '{' '.join(words[:2])}' on key "
-                    f"{key.reference} of user {key.owner}.",
+            purpose=f"Quorum approval is required to run '{' '.join(words[:2])}' on key {key.reference}. The key "
+                    f"belongs to user {key.owner} on the {cluster.side} cluster.",
             details=[f"Key: {key} of {key.owner}, in {cluster.id}",
                      f"Command: {shell_command(['cloudhsm-cli', *words, *cluster.selector])}", *details],
             token_options=["--service", "key-management", "--filter", key.filter])
@@ -73,8 +73,8 @@ class Wrapper:
             try:
                 self._temporary.set_flag(wrapping_key, "trusted")
             except Failure as failure:
-                raise Failure("This key can be exported only with a trusted wrapping key (wrap-with-trusted=true), but "
-                              f"the script couldn't mark the wrapping key as trusted. {failure} If the next run "
+                raise Failure("This key can be exported only with a trusted wrapping key (wrap-with-trusted=true). "
+                              f"The script couldn't mark its temporary key as trusted. {failure} If the next run "
                               f"reports the same error, migrate key {key.reference} to a clone instead, or replace it "
                               "with a new key.") from None
         words = ["key", "wrap", *mechanism, "--payload-filter", key.filter, "--wrapping-filter", wrapping_key.filter]
