@@ -28,13 +28,13 @@ SHARES = {"half": 1 / 2, "three-fifths": 3 / 5, "two-thirds": 2 / 3, "three-quar
 # Maps each API area to the source files that raise its errors. CloudHSM Classic is omitted because errors.def already
 # marks its errors as guesses.
 API_AREAS = {"cloudhsmv2": ["src/api/cloudhsmv2/*.c", "src/estate/**/*.c"], "KMS": ["src/api/kms/*.c", "src/kms/*.c"],
-             "Malformed JSON, CBOR, HTTP, or signatures in either API": ["src/api/*.c", "src/server/*.c"]}
+             "Malformed or incorrectly signed API requests": ["src/api/*.c", "src/server/*.c"]}
 RAISE = re.compile(r"\berror_v?raise(f|_known|_advice)?\(\s*[\w>-]+,[^,;\"]*(?:\bERR_(?:API|KMS)_|\bcode\b)(?=([^;]*))")
 HTTP_REFUSAL = re.compile(r"\s(?:answer_refuse|refuse_in_xml|refuse)\(\s*(?:answer|check),[^;]*\"[^;]* [^;]*\"[^;]*")
 
 
 def row(title, kinds):
-    return f"| {title} | {len(kinds)} | {kinds.count('GUESS')} |"
+    return f"| {title} | {len(kinds)} messages | {kinds.count('GUESS')} with guessed wording |"
 
 
 def api_kinds(patterns):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs each call in the table of docs/softhsm.md against SoftHSM and localhsm, and compares the results with the page.
 
-SoftHSM must accept every call. localhsm must return the codes in the FIPS and NON_FIPS columns in strict mode, and the
-same codes without strict mode, except in the rows that say otherwise.
+SoftHSM must accept every call. localhsm must return the code in the Result column in both cluster modes, with and
+without strict mode, except in the rows that say otherwise.
 """
 
 import collections
@@ -23,7 +23,7 @@ from cryptoki import Mechanism
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "softhsm.md"
 HEADING = "## Calls that SoftHSM accepts and CloudHSM rejects"
 ACCEPTED = "Accepted"
-SAME_AS_FIPS = "Same"
+FIPS_ONLY = "In FIPS mode"
 STRICT_ONLY = "`--strict`"
 
 CKM_RSA_PKCS, CKM_DES3_CBC, CKM_AES_KEY_WRAP = 0x1, 0x133, 0x2109
@@ -117,13 +117,19 @@ CALLS = {
 }
 
 
+def results_by_mode(cell):
+    """Returns the result that a cell of the Result column documents for each cluster mode."""
+    code = re.search(r"`CKR_\w+`", cell)[0]
+    return {"FIPS": code, "NON_FIPS": ACCEPTED if cell.startswith(FIPS_ONLY) else code}
+
+
 def read_table():
     """Returns the rows of the page's table, by the text of their first column."""
     section = PAGE.read_text(encoding="utf-8").split(HEADING)[1].split("\n## ")[0]
     rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in re.findall(r"(?m)^\|.*", section)]
-    return {call.strip("*"): Row({"FIPS": fips, "NON_FIPS": fips if non_fips == SAME_AS_FIPS else non_fips},
-                                 is_bold=call.startswith("**"), needs_strict=STRICT_ONLY in advice)
-            for call, fips, non_fips, advice in rows[2:]}
+    return {call.strip("*"): Row(results_by_mode(result), is_bold=call.startswith("**"),
+                                 needs_strict=STRICT_ONLY in advice)
+            for call, result, advice in rows[2:]}
 
 
 def return_code(cell):
