@@ -246,7 +246,7 @@ class LackTest(Case):
         self.variables["CLIENT_VERSION"] = "cloudhsm-cli 5.16.2"
         self.assertRegex(self.run_runbook("--preflight", status=1), r"require cloudhsm-cli 5.17 or later.*\n.*wallet")
         self.variables["CLIENT_VERSION"] = "unknown"
-        self.assertIn("Assuming that the client is new enough", self.run_runbook("--preflight"))
+        self.assertIn("assumes that cloudhsm-cli is version 5.15 or later", self.run_runbook("--preflight"))
 
 
 if __name__ == "__main__":

@@ -136,7 +136,7 @@ class CollectTest(Case):
 
     def test_a_line_for_an_unknown_user_is_a_gap_only_if_it_may_be_a_slip(self):
         stale = f"admin officer:{PASSWORD}\n"
-        self.assertGap(self.collect("new", people=ALICE + BOB + stale), "role admin who doesn't exist", "new")
+        self.assertGap(self.collect("new", people=ALICE + BOB + stale), "on the cluster with the role admin", "new")
         self.assertWhole(self.collect("new", people=ALICE + BOB + ADMIN + stale), "new")
 
     def test_missing_user(self):
@@ -315,7 +315,8 @@ class CollectTest(Case):
         self.assertGap(result, "alice: the 'key list' command failed: Incorrect authentication credentials", "new")
         self.assertIn("lock out user alice", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
-        self.assertGap(self.collect(f"--cluster-id {self.cluster} new"), "alice: the login was skipped", "new")
+        self.assertGap(self.collect(f"--cluster-id {self.cluster} new"),
+                       "alice: the 'key list' command failed for this user on another cluster", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
 
     def test_a_nightly_job_does_not_repeat_a_rejected_login(self):
@@ -401,7 +402,7 @@ class CollectTest(Case):
         self.assertEqual(cluster["BackupRetentionPolicy"]["Value"], "90")
 
     def test_mask_names_files_of_earlier_runs(self):
-        self.assertGap(self.collect("--mask lists", ALICE), "cluster/keys.json: this run did not write the file")
+        self.assertGap(self.collect("--mask lists", ALICE), "cluster/keys.json: this run didn't write this file")
         self.assertWhole(self.collect("--mask lists"))
 
 
@@ -423,7 +424,7 @@ class KeyStore(Case):
             self.assertGap(result, "kmsuser: the 'key list' command failed", directory)
             self.assertEqual(self.marks(directory), 2 * ["kmsuser"])
             before_failure = result.stderr.partition("kmsuser: the 'key list' command failed")[0]
-            self.assertEqual("KMS would lose access" in before_failure, number == 0)
+            self.assertEqual("KMS could no longer use" in before_failure, number == 0)
         shutil.rmtree(self.estate.path("state"))
         self.wrap("aws", "export AWS_REGION=eu-west-1")
         self.assertGap(self.collect(people=ADMIN + KMS_USER),

@@ -172,7 +172,7 @@ class InPlaceTest(RunbookTest):
     def test_an_interrupted_run_says_that_aws_is_still_working(self):
         self.estate.lab_command("set", "lag", "realistic")
         output = self.migrate_with(130, MODIFY='kill -TERM "$RUNBOOK"').stdout
-        self.assertRegex(output, f"interrupted(?s:.*)AWS is still working on {SOURCE}(?s:.*){ROLLBACK}")
+        self.assertRegex(output, f"interrupted(?s:.*)is still in progress on {SOURCE}(?s:.*){ROLLBACK}")
         self.assertIn("AWS is already changing the HSM type", self.migrate_with(0, MODIFY="exit 9").stdout)
 
     def test_a_lost_response_is_not_taken_for_a_rejection(self):

@@ -165,7 +165,7 @@ class RunbookTest(LabTest):
 
     def verify(self, output, status=0):
         """Runs the verification command that migrate.sh printed in 'output', and returns the response data."""
-        command = re.search("^To verify the migration: (.*)", output.stdout, re.M)[1]
+        command = re.search("^To verify the migration, run this command: (.*)", output.stdout, re.M)[1]
         result = self.estate.shell(command, check=False)
         self.assertEqual(result.status, status, str(result))
         return result.data

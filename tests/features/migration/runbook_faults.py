@@ -82,7 +82,7 @@ class FaultTest(Estate):
     def test_a_signal_still_removes_the_transport_keys(self):
         signal = 'grep -q "key unwrap" "$CALLS" && mkdir signalled && kill "$RUNBOOK"'
         output = self.migrate(status=130, env={"HOOK_PATTERN": "key list", "HOOK_TIMES": "99", "BEFORE": signal}).stdout
-        self.assertIn("7 keys are still waiting to be migrated", output)
+        self.assertIn("7 keys haven't been migrated yet", output)
         self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))
 
     def test_a_signal_waits_for_the_result_of_the_current_change(self):
@@ -195,7 +195,7 @@ class SessionTest(Estate):
         self.assertNotIn("w0rd", result.stdout + result.stderr)
 
     def test_the_option_keeps_passwords_off_the_pipe(self):
-        self.assertIn("on a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
+        self.assertIn("in a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
         self.estate.make_users("user0", cluster=self.other)
         self.migrate("--single-commands")
         self.assertMigrated()

@@ -104,7 +104,7 @@ class RecoveryTest(SmallEstate):
         self.estate.lab_command("set", "lag", "realistic")
         output = self.migrate(status=130, env={"HOOK_PATTERN": "create-hsm", "AFTER": 'kill "$RUNBOOK"'}).stdout
         self.assertIn("Migration interrupted", output)
-        self.assertRegex(output, r"AWS is still working on cluster-\w+ \(hsm-\w+ is CREATE_IN_PROGRESS\)")
+        self.assertRegex(output, r"is still in progress on cluster-\w+ \(hsm-\w+ is CREATE_IN_PROGRESS\)")
         self.estate.write("shims/aws", """#!/bin/sh
             PATH=${PATH#*:}
             if [ "$2" = describe-clusters ] && rm fail 2>/dev/null; then echo 'Could not connect' >&2; exit 255; fi

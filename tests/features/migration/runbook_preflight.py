@@ -71,8 +71,9 @@ class DriftTest(SmallEstate):
         self.assertIn('"late"', output)
         self.assertNotIn("no longer exists", output)
         output = self.migrate("--allow-new-keys").stdout
-        self.assertEqual({output.count(f'"pair{number}": verified by public') for number in range(25)}, {2})
-        self.assertRegex(output, r"(?m)^Progress: \d+% of 54 keys, about \d+ \w+ remaining$")
+        self.assertEqual({output.count(f'"pair{number}": The key was verified by comparing public keys.')
+                          for number in range(25)}, {2})
+        self.assertRegex(output, r"(?m)^Progress: The migration of 54 keys is \d+% complete, with about \d+ \w+ rem")
 
     def test_a_key_that_comes_during_the_run_is_not_left_in_silence(self):
         self.plan_to_other("data")

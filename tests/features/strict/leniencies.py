@@ -94,7 +94,7 @@ TRIGGERS = {
     "CONFIG_OPTION": ("hsm2m", "lists_users 'user list' --config $CONFIG", "unexpected argument '--config'"),
     "CONFIG_VARIABLE": ("hsm2m", "cp $CONFIG named; configure-cli -a 10.9.9.9; "
                         "CLOUDHSM_CONFIG_FILENAME=named cloudhsm-cli user list", ""),
-    "ENGINE_OAEP": ("keys", "engine_decrypts oaep oaep", "cannot decrypt with OAEP"),
+    "ENGINE_OAEP": ("keys", "engine_decrypts oaep oaep", "RSA decryption with OAEP padding"),
     "ENGINE_NO_PADDING": ("keys", "engine_decrypts_raw", "without padding"),
 }
 

@@ -435,7 +435,7 @@ class World:
 
     def run(self):
         result = self.migrate()
-        command = re.search("^To verify the migration: (.*)", result.stdout, re.M)
+        command = re.search("^To verify the migration, run this command: (.*)", result.stdout, re.M)
         if command:
             self.excuses.discard("a run was killed")
             self.judge("run", result, self.estate.shell(command[1], check=False))
