@@ -1,8 +1,11 @@
 /*
+ * Checks that a localhsm library doesn't disturb the application's OpenSSL error queue.
+ *
  * usage: error-queue ENTRIES pkcs11|engine|provider LIBRARY
  *
- * Calls a library while OpenSSL's error queue has so many entries of the application, with marks,
- * and checks the queue after each call. It uses the PIN of CLOUDHSM_PIN, and the file ec.key.
+ * Before each library call, the program puts ENTRIES errors in the queue, separated by marks. After
+ * the call, the queue must be unchanged. The PIN comes from CLOUDHSM_PIN, and the key from the file
+ * ec.key.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED
 
@@ -17,7 +20,7 @@
 #include <string.h>
 
 #define TEXT "of the application"
-/* The condition holds, and evaluating it leaves the queue as it was. */
+/* Checks that the condition is true, and that evaluating it leaves the error queue unchanged. */
 #define KEEPS_QUEUE(condition)                                                                     \
 	(fill_queue(), require(condition, #condition),                                             \
 	    require(is_queue_intact(), "the queue after " #condition))
@@ -34,7 +37,10 @@ static void require(bool holds, const char *what)
 	exit(1);
 }
 
-/* A library that took these for its own would report that it is out of memory. */
+/*
+ * Fills OpenSSL's error queue with allocation failures. If the library mistook these errors for its
+ * own, it would report that it is out of memory.
+ */
 static void fill_queue(void)
 {
 	ERR_clear_error();
@@ -60,7 +66,7 @@ static bool is_queue_intact(void)
 	return ERR_peek_error() == 0;
 }
 
-/* The point and the signature cause errors inside OpenSSL. */
+/* Passes an invalid EC point and an invalid signature, which both raise errors inside OpenSSL. */
 static void send_bad_input(const CK_FUNCTION_LIST *hsm, CK_SESSION_HANDLE session)
 {
 	unsigned char curve[] = {0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
@@ -115,7 +121,7 @@ static bool signs(EVP_PKEY_CTX *context, size_t hash_len)
 	return EVP_PKEY_sign(context, signature, &len, hash, hash_len) == 1;
 }
 
-/* The library reports this error on purpose. */
+/* True if signing a SHA-1 digest fails, and the library adds an error to the queue to say why. */
 static bool refuses_sha1(EVP_PKEY_CTX *context)
 {
 	const char *text = "";

@@ -1,9 +1,10 @@
 /*
+ * Calls the PKCS #11 library from an exit handler, and prints the return codes.
+ *
  * usage: exit-handler MODULE PIN alone|openssl
  *
- * Uses the PKCS #11 library in an exit handler that was registered before anything else, and prints
- * the return codes. With "openssl" the program is the first to use OpenSSL, which then shuts down
- * before the handler runs.
+ * The handler is registered first, so it runs after all other exit handlers. With the argument
+ * "openssl", the program initializes OpenSSL itself, so OpenSSL shuts down before the handler runs.
  */
 #include <dlfcn.h>
 #include <openssl/crypto.h>

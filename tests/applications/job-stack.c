@@ -1,8 +1,10 @@
 /*
+ * Measures how much stack a signing operation uses inside an OpenSSL async job.
+ *
  * usage: job-stack KEY COMMAND...
  *
- * Runs each command of the shell, and after it uses the key in an async job of OpenSSL. Prints for
- * each use whether it worked, and how many bytes of the job's stack it has touched.
+ * The program runs each shell command, and then signs with the key in an async job. For each job,
+ * it prints whether signing succeeded and how many bytes of stack were used.
  */
 #include <openssl/async.h>
 #include <openssl/err.h>
@@ -12,7 +14,7 @@
 #include <string.h>
 
 #define JOB_STACK 32768
-#define ABOVE 512 /* at most so much of it lies above the frame of job() */
+#define ABOVE 512 /* Upper bound on the stack bytes in use when job() is entered */
 #define PAINT 0xa5
 
 static const char *path;
@@ -62,7 +64,7 @@ int main(int argc, char **argv)
 		ASYNC_JOB *running = NULL;
 		int ok = 0;
 
-		/* NOLINTNEXTLINE(cert-env33-c): the commands are the test's. */
+		/* NOLINTNEXTLINE(cert-env33-c): the test script supplies the commands. */
 		if (system(argv[i]) != 0 ||
 		    ASYNC_start_job(&running, waiting, &ok, job, NULL, 0) != ASYNC_FINISH)
 			return 1;

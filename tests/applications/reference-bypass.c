@@ -1,9 +1,11 @@
 /*
+ * Detects whether OpenSSL bypasses the HSM and uses a reference key file as a real private key.
+ *
  * usage: reference-bypass PUBLIC_KEY KEY...
  *
- * Uses each key file (PEM, DER, or PKCS #12 without a password) through each interface of OpenSSL,
- * and prints whether the result is good, wrong or an error. The configuration of OpenSSL loads the
- * engine or the provider.
+ * The program uses each key file (PEM, DER, or PKCS #12 without a password) through several OpenSSL
+ * APIs, and prints "good", "wrong", or "error" for each result. The OpenSSL configuration file must
+ * load the engine or the provider.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED
 
@@ -15,10 +17,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define BLOCK 256 /* RSA-2048 */
+#define BLOCK 256 /* Size of an RSA-2048 block, in bytes */
 
 static const unsigned char hash[32] = {1, 2, 3};
-/* Results are checked in a context that the configuration does not affect. */
+/* Results are verified in a separate library context, which ignores the OpenSSL configuration. */
 static OSSL_LIB_CTX *judge;
 static EVP_PKEY *public_key;
 
@@ -109,7 +111,7 @@ static const char *agree(EVP_PKEY *key)
 	return result;
 }
 
-/* Without padding, which would reveal a wrong result. */
+/* Tests RSA decryption without padding. A padding check would turn a wrong result into an error. */
 static const char *decrypt(EVP_PKEY *key)
 {
 	static const unsigned char plain[BLOCK] = {0, 1, 2, 3};

@@ -1,8 +1,10 @@
 /*
+ * Uses one HSM key from several threads and child processes at the same time.
+ *
  * usage: signers KEY PUBLIC_KEY
  *
- * Uses a key in children that are forked before the first login, in threads, and in children that
- * are forked after it. The configuration of OpenSSL loads the engine or the provider.
+ * Some children are forked before the first login, and others after it. The OpenSSL configuration
+ * file must load the engine or the provider.
  */
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -38,7 +40,10 @@ static bool signs(void)
 	return ok;
 }
 
-/* As a TLS server does: with a wrong version it succeeds, but gets another secret. */
+/*
+ * Decrypts a premaster secret as a TLS server does, and returns true if the result is as expected.
+ * If the TLS version is wrong, decryption must succeed but return a different secret.
+ */
 static bool exchanges(unsigned version)
 {
 	EVP_PKEY_CTX *client = EVP_PKEY_CTX_new(public_key, NULL),

@@ -1,4 +1,4 @@
-/* Slot ids of the PKCS #11 library, with the width that they have on 32-bit systems. */
+/* Checks that the PKCS #11 library's slot IDs work when CK_SLOT_ID is only 32 bits wide. */
 #include "libraries/pkcs11/cryptoki.h"
 
 #include <stdint.h>

@@ -1,10 +1,12 @@
-/* An application that uses the standard's headers as the standard describes: it has to compile. */
+/* Checks that an application compiles if it uses our headers as the PKCS #11 standard describes. */
 #include <cryptoki.h>
 
 #include <cloudhsm_pkcs11_vendor_defs.h>
 #include <stddef.h>
 
-/* Each function again, with the arguments of pkcs11f.h: they must be those of pkcs11.h. */
+/*
+ * Redeclare each function from pkcs11f.h, so that the compiler reports any mismatch with pkcs11.h.
+ */
 #define CK_NEED_ARG_LIST
 #define CK_PKCS11_FUNCTION_INFO(name) extern CK_DECLARE_FUNCTION(CK_RV, name)
 #include <pkcs11f.h>

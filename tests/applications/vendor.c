@@ -1,4 +1,4 @@
-/* An application that includes the service's header and nothing else: it has to compile. */
+/* Checks that an application compiles if it includes only the CloudHSM vendor header. */
 #include <cloudhsm_pkcs11_vendor_defs.h>
 
 CK_MECHANISM counter_kdf(CK_SP800_108_KDF_PARAMS *parameters, CK_PRF_DATA_PARAM fields[4],

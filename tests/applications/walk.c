@@ -1,7 +1,7 @@
 /*
- * Calls functions of a PKCS #11 module in any order, with arguments that fit and that do not, from
- * several threads. Each must answer with a code that PKCS #11 2.40 lists for it, or that the real
- * library was seen to give.
+ * Calls the functions of a PKCS #11 module in random order from several threads, with valid and
+ * invalid arguments. Each function must return a code that PKCS #11 2.40 lists for it, or a code
+ * that AWS's library is known to return.
  *
  * usage: walk MODULE PIN SEED STEPS THREADS
  */
@@ -30,7 +30,7 @@ static CK_SLOT_ID slot;
 static unsigned char *pin;
 static size_t steps;
 
-/* What the threads have in common: a value may be another's, or old, by the time it is used. */
+/* All threads share these handles, so a handle might be invalid by the time a thread uses it. */
 static _Atomic CK_SESSION_HANDLE sessions[SESSIONS];
 static _Atomic CK_OBJECT_HANDLE keys[KEYS];
 static _Atomic unsigned failures;
@@ -40,7 +40,7 @@ struct walker {
 	unsigned char in[DATA_MAX], out[2 * DATA_MAX];
 };
 
-/* xorshift64: Marsaglia 2003. */
+/* Returns a pseudorandom number less than 'count', using xorshift64 (Marsaglia, 2003). */
 static size_t pick(struct walker *walker, size_t count)
 {
 	walker->state ^= walker->state << 13;
@@ -71,7 +71,7 @@ static CK_ULONG any_length(struct walker *walker)
 	return lengths[pick(walker, ARRAY_LENGTH(lengths))];
 }
 
-/* Parameters that some mechanism takes: static, since the module may keep a pointer to an IV. */
+/* These mechanism parameters are static because the module might keep a pointer to an IV. */
 static unsigned char zeros[16];
 static CK_RSA_PKCS_PSS_PARAMS pss = {CKM_SHA256, CKG_MGF1_SHA256, 32};
 static CK_RSA_PKCS_OAEP_PARAMS oaep = {CKM_SHA_1, CKG_MGF1_SHA1, CKZ_DATA_SPECIFIED, NULL, 0};
@@ -105,7 +105,7 @@ static CK_MECHANISM any_mechanism(struct walker *walker)
 	return list[pick(walker, ARRAY_LENGTH(list))];
 }
 
-/* Functions */
+/* Each function below makes one PKCS #11 call with random arguments. */
 
 static CK_RV open_session(struct walker *walker)
 {
@@ -328,7 +328,7 @@ static CK_RV unwrap(struct walker *walker)
 	return code;
 }
 
-/* Codes */
+/* These groups of return codes are each allowed for several functions. */
 
 #define MECHANISM_CODES CKR_MECHANISM_INVALID, CKR_MECHANISM_PARAM_INVALID
 #define TEMPLATE_CODES                                                                             \
@@ -342,7 +342,7 @@ static CK_RV unwrap(struct walker *walker)
 	CKR_BUFFER_TOO_SMALL, CKR_DATA_INVALID, CKR_DATA_LEN_RANGE, CKR_OPERATION_NOT_INITIALIZED, \
 	    CKR_OPERATION_ACTIVE
 
-/* Any function may answer these. */
+/* Any PKCS #11 function is allowed to return these codes. */
 static const CK_RV common[] = {CKR_OK, CKR_HOST_MEMORY, CKR_FUNCTION_FAILED, CKR_GENERAL_ERROR,
     CKR_DEVICE_ERROR, CKR_DEVICE_MEMORY, CKR_SESSION_HANDLE_INVALID, CKR_SESSION_CLOSED,
     CKR_ARGUMENTS_BAD};
@@ -443,7 +443,7 @@ static void start(const char *path)
 	}
 }
 
-/* The process goes on without it, and its children, too. */
+/* Unloads the library, and then checks that fork() still works in the parent and the child. */
 static void end(void)
 {
 	pid_t child;

@@ -1,8 +1,11 @@
 /*
- * One call of the API, for who speaks to the control plane in another program's stead:
- * api-call HOME REGION OPERATION <input >answer. The operation is that of KMS if it begins with
- * "TrentService.". A refusal is the exception's name and its message, each on a line of its own,
- * and status 1.
+ * Makes one call to the simulated AWS API, so that tests can run the AWS CLI without a server.
+ *
+ * usage: api-call HOME REGION OPERATION <input >output
+ *
+ * OPERATION is a cloudhsmv2 operation, unless it has the target prefix of KMS ("TrentService.") or
+ * CloudHSM Classic. If the call fails, the program prints the exception name and the message on
+ * separate lines, and exits with status 1.
  */
 #include "base/bytes.h"
 #include "base/error.h"

@@ -3,7 +3,7 @@ import java.security.KeyStore;
 import java.security.Security;
 import java.util.Scanner;
 
-/** Answers each line of its input with the number of keys, or with "refused" and the cause. */
+/** For each input line, prints the number of keys, or prints "refused" and the exception. */
 class Counter {
     public static void main(String[] arguments) throws Exception {
         Security.addProvider(new CloudHsmProvider());
