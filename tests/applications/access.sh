@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# An application of another user of the machine, who is in a group that the estate is open to.
+# Tests 'localhsm set access', which lets applications of other Unix users in a given group use the simulated HSMs.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 
@@ -12,12 +12,12 @@ cp "$MODULE" "$lab/module.so"
 chmod 755 "$lab" "$lab/bin"
 chmod 644 "$lab/module.so"
 
-# guest COMMAND...: as that user.
+# guest COMMAND...: runs the command as the user nobody, in the group www-data.
 guest() {
 	setpriv --reuid "$other" --regid "$other" --groups "$group" "$@"
 }
 
-# signs: whether an application of that user can.
+# Succeeds if an application that runs as the user nobody can sign with the test key.
 signs() {
 	guest pkcs11-tool --module "$lab/module.so" --login --pin "$PIN" --token-label hsm1 --sign -m SHA256-RSA-PKCS --id 01 \
 		-i data -o /dev/null >/dev/null 2>sign.err

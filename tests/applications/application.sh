@@ -1,5 +1,5 @@
-# What the tests with applications share: an estate with a crypto user, the module, and a key pair of his.
-# Sourced by bash; LOCALHSM_TEST_PKCS11 is the module.
+# Shared setup for the application tests, which source this file from Bash. It creates a cluster and the crypto user
+# cu1, and defines functions that generate keys. LOCALHSM_TEST_PKCS11 must contain the path of the PKCS #11 library.
 # shellcheck shell=bash
 
 applications=$(dirname -- "$(realpath -- "${BASH_SOURCE[0]}")")
@@ -11,17 +11,17 @@ export MODULE=$LOCALHSM_TEST_PKCS11 PIN=cu1:Password123
 localhsm set password-cost fast >/dev/null
 localhsm up --hsms 2 --admin-password 'Passw0rd!' >/dev/null
 as admin admin cloudhsm-cli user create --username cu1 --role crypto-user --password Password123 >/dev/null
-# The suite thorough repeats some tests with a setting, such as "strict on".
+# The 'thorough' suite repeats some tests with a localhsm setting changed, such as "strict on".
 read -ra setting <<<"${LOCALHSM_TEST_SETTING-}"
 [ ${#setting[@]} -eq 0 ] || localhsm set "${setting[@]}" >/dev/null
 printf 'what is signed\n' >data
 
-# key ARGUMENT...: a command of cu1.
+# key ARGUMENT...: runs a 'cloudhsm-cli key' command as the crypto user cu1.
 key() {
 	CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=$PIN cloudhsm-cli key "$@" >/dev/null
 }
 
-# rsa_pair LABEL HEX [ATTRIBUTE...]: of 2048 bits, to sign and verify, whose halves have the same id.
+# rsa_pair LABEL ID: generates a 2048-bit RSA key pair for signing and encryption. Both keys get the label and the ID.
 rsa_pair() {
 	key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048 \
 		--public-label "$1" --private-label "$1" \
@@ -34,7 +34,7 @@ ec_pair() {
 		--public-attributes id="$2" verify=true --private-attributes id="$2" sign=true
 }
 
-# openssl_config: for programs that use the engine of libp11.
+# Writes an OpenSSL configuration that loads the libp11 engine, and points OPENSSL_CONF at it.
 openssl_config() {
 	export OPENSSL_CONF=$PWD/openssl.cnf
 	cat >openssl.cnf <<-END

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The libraries leave the application's OpenSSL error queue alone.
+# Tests that the libraries don't change the application's OpenSSL error queue.
 # usage: error-queue.sh ERROR-QUEUE
 program=$(realpath -- "$1")
 # shellcheck source=tests/applications/references.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The PKCS #11 library in an exit handler.
+# Tests calls to the PKCS #11 library from an exit handler.
 # usage: exit-handler.sh EXIT-HANDLER
 program=$(realpath -- "$1")
 # shellcheck source=tests/applications/application.sh
@@ -10,7 +10,7 @@ codes=$("$program" "$MODULE" "$PIN" alone)
 [ "$codes" = 'generate=0 logout=0 close=0 finalize=0 initialize=0 finalize=0' ] || fail "$codes"
 
 step 'after OpenSSL has shut down, closing succeeds and the rest fails'
-# What OpenSSL held for the library can no longer be freed.
+# Disable leak detection, because the library can't free its OpenSSL objects after OpenSSL has shut down.
 codes=$(ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 "$program" "$MODULE" "$PIN" openssl)
 [ "$codes" = 'generate=5 logout=0 close=0 finalize=0 initialize=5 finalize=0' ] || fail "$codes"
 grep -q 'OpenSSL has been shut down' "$LOCALHSM_HOME"/client/run/*pkcs11*

@@ -1,4 +1,5 @@
-// Encrypts and decrypts with AES-GCM through github.com/miekg/pkcs11. MODULE and PIN are in the environment.
+// This program encrypts and decrypts with AES-GCM through github.com/miekg/pkcs11.
+// It reads the library path from $MODULE and the PIN from $PIN.
 package main
 
 import (

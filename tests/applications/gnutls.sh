@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# p11tool and certtool of GnuTLS.
+# Tests the PKCS #11 library with the GnuTLS programs p11tool and certtool.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# A Go program encrypts with GCM. It needs golang-go and golang-github-miekg-pkcs11-dev, and is skipped without them.
+# Tests AES-GCM from a Go program. The test is skipped unless the packages golang-go and golang-github-miekg-pkcs11-dev
+# are installed.
 export GOPATH=/usr/share/gocode GO111MODULE=off GOPROXY=off
 if ! command -v go >/dev/null || [ ! -d "$GOPATH/src/github.com/miekg/pkcs11" ]; then
 	echo 'skipped: Go or its package miekg/pkcs11 is not installed'

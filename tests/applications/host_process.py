@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""The libraries in applications that fork, close descriptors, unload them, or open the estate's files themselves."""
+"""Tests the libraries in applications that fork, close file descriptors, unload a library, or open localhsm's database
+files directly.
+"""
 
 import _ctypes
 import contextlib
@@ -28,7 +30,7 @@ ROUNDS = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))
 
 
 def start(function, fork=os.fork):
-    """Runs a function in a child process, and returns its pid."""
+    """Runs a function in a child process, and returns the child's process ID."""
     child = fork()
     if child == 0:
         try:
@@ -46,13 +48,13 @@ def in_child(function, fork=os.fork):
 
 
 def application(test):
-    """The test has a process of its own."""
+    """Decorates a test so that it runs in a separate process."""
     return functools.wraps(test)(lambda self: in_child(lambda: test(self)))
 
 
 @contextlib.contextmanager
 def repeating(function):
-    """Another thread calls the function again and again."""
+    """Calls the function repeatedly in another thread until the 'with' block ends."""
     done = threading.Event()
 
     def repeat():
@@ -86,7 +88,10 @@ def make_key(session):
 
 
 def is_locked(path):
-    """Whether any byte has a lock. Only for a process that holds no POSIX lock on the file."""
+    """Returns true if any byte of the file is locked.
+
+    The calling process must not hold POSIX locks on the file, because closing the file would release them.
+    """
     with open(path, "rb") as file:
         answer = fcntl.fcntl(file, fcntl.F_OFD_GETLK, struct.pack("hhqqi4x", fcntl.F_WRLCK, 0, 0, 0, 0))
     return struct.unpack_from("h", answer)[0] != fcntl.F_UNLCK
@@ -99,7 +104,11 @@ class HostProcessTest(lab.LabTest):
         os.environ.update(LOCALHSM_HOME=self.estate.home, LOCALHSM_CLIENT=self.estate.client)
 
     def read_with_sqlite3(self):
-        """It deletes the log when it ends, unless it sees the locks of another connection."""
+        """Checks the database with the sqlite3 program.
+
+        This also tests the library's locks. On exit, sqlite3 deletes the write-ahead log unless another connection has
+        the database locked.
+        """
         if not self.estate.schema:
             self.assertEqual(self.estate.run("sqlite3", self.database, "PRAGMA integrity_check").stdout, "ok\n")
 
@@ -126,7 +135,10 @@ class HostProcessTest(lab.LabTest):
 
     @contextlib.contextmanager
     def own_files(self):
-        """Gives the library's descriptor numbers to other files. The library must not touch them."""
+        """Closes the library's file descriptors and reuses their numbers for other files.
+
+        When the block ends, checks that the library didn't write to, lock, or close those files.
+        """
         os.closerange(3, 64)
         paths = [pathlib.Path(self.estate.path(f"own-{number}")) for number in range(16)]
         files = [os.open(path, os.O_RDWR | os.O_CREAT | os.O_TRUNC) for path in paths]
@@ -176,7 +188,7 @@ class HostProcessTest(lab.LabTest):
         session = module.open()
         with self.own_files():
             if self.estate.schema:
-                # Without a login, nothing is lost with the connection.
+                # No user was logged in when the PostgreSQL connection closed, so the library can reconnect.
                 session.login(lab.ALICE["CLOUDHSM_PIN"])
             else:
                 self.assertRaises(ck.Refused, session.login, lab.ALICE["CLOUDHSM_PIN"])
@@ -231,7 +243,7 @@ class HostProcessTest(lab.LabTest):
         finalize(second)
         _ctypes.dlclose(second.module.library._handle)
         self.assertEqual(self.open_files(), before)
-        # Neither fork nor SQLite's list of VFSs may lead into what was unloaded.
+        # The unloaded library must not leave a fork handler or an SQLite VFS registered.
         in_child(lambda: self.assertRaises(sqlite3.Error, sqlite3.connect, "file:none?vfs=none", uri=True))
         self.assert_still_works(session)
 
@@ -273,7 +285,7 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(log_in(), 2)
 
     def go_on_beside(self, function):
-        """Starts a thread that waits in the function, and uses the library meanwhile."""
+        """Starts a thread that blocks in the function, and checks that other threads can still use the library."""
         thread = threading.Thread(target=function, daemon=True)
         thread.start()
         for _ in range(10):
@@ -296,7 +308,8 @@ class HostProcessTest(lab.LabTest):
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][1]["hsm-id"]
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.lab_command("fault", "set", "--kind", "unreachable", "--hsm-id", hsm)
-        # Started first, because a fork waits for the thread, and ThreadSanitizer turns vfork into fork.
+        # Start the shell before the thread, because fork() would wait for the blocked thread. Python normally uses
+        # vfork(), but ThreadSanitizer replaces it with fork().
         with subprocess.Popen(["sh", "-c", "read -r line; localhsm fault clear"], env=self.estate.environment({}),
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
             thread = self.go_on_beside(lambda: signatures.append(session.run("Sign", ck.Mechanism(CMAC), key, b"a")))
@@ -362,7 +375,7 @@ class HostProcessTest(lab.LabTest):
         self.assertIn("Permission denied. Nothing was changed", done.stdout + done.stderr)
 
     def signer(self, kind):
-        """Loads the engine or the provider. Returns a function that signs with a key of the HSM."""
+        """Loads the OpenSSL engine or provider, and returns a function that signs with a key in the HSM."""
         library = os.environ["LOCALHSM_TEST_" + kind]
         sections = {"ENGINE": f"engines=all\n[all]\ncloudhsm=hsm\n[hsm]\ndynamic_path={library}\n"
                               "default_algorithms=ALL\n",
@@ -411,7 +424,7 @@ class HostProcessTest(lab.LabTest):
         sign = self.signer(kind)
         sign()
         self.estate.shell("replace-hsms")
-        # A new login would need the PIN.
+        # Remove the PIN, so that signing works only if the existing login is still valid.
         del os.environ["CLOUDHSM_PIN"]
         sign()
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Java: keytool makes a key with its certificate in the HSM, and jarsigner signs with it.
+# Tests Java's SunPKCS11 provider. keytool creates a key and certificate in the HSM, and jarsigner signs with the key.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 

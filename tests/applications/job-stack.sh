@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# An async job of OpenSSL has a stack of 32 KiB, and nothing notices an overflow. 12 KiB are left to the application.
+# Tests that the OpenSSL engine and provider use at most 20 KiB of stack. An OpenSSL async job has a 32 KiB stack with
+# no overflow detection, so this limit leaves 12 KiB for the application.
 # usage: job-stack.sh JOB-STACK
 program=$(realpath -- "$1") limit=20480
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh" provider
 
-# uses KEY RESULTS COMMAND...: the use after each command has its result, and stays within the limit.
+# uses KEY RESULTS COMMAND...: signs with KEY after each command. Fails if the outcomes differ from RESULTS, or if a job
+# exceeds the stack limit.
 uses() {
 	OPENSSL_CONF=$PWD/hsm.cnf "$program" "$1.key" "${@:3}" >depths 2>errors || fail "$(cat depths errors)"
 	xargs <depths

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Kills libraries, programs and sqlite3 at random while they use one estate. No acknowledged key may be lost, and no
-request may fail."""
+"""Kills processes at random while they use the same database through the PKCS #11 library, cloudhsm-cli, or sqlite3. No
+request may fail, and no key may be lost after its creation was acknowledged.
+"""
 
 import argparse
 import glob
@@ -18,10 +19,11 @@ from host_process import AES_KEY_GEN, MODULE, log_in
 
 
 def labels(estate):
-    """Yields labels. Asking for the next one acknowledges the last."""
+    """Yields random key labels. Each label is recorded as acknowledged when the caller requests the next label."""
     record = os.open(estate.path("acknowledged"), os.O_WRONLY | os.O_APPEND | os.O_CREAT)
     while True:
-        label = os.urandom(8).hex()[1:]  # with the line break, 16 bytes never cross a page
+        # Each line is 16 bytes with its newline, so a write never crosses a page boundary.
+        label = os.urandom(8).hex()[1:]
         yield label
         os.write(record, f"{label}\n".encode())
 
@@ -74,7 +76,10 @@ def wait_for_a_key(estate, workers):
 
 
 def kill_writers(estate, kills, release):
-    """Every tenth round kills all workers, so that the next one has to recover the log."""
+    """Repeatedly kills and restarts a random worker.
+
+    Every tenth round kills all workers, so that a new worker has to recover SQLite's write-ahead log.
+    """
     chance = random.Random(lab.SEED)
     workers = [Worker(estate, job) for job in jobs(estate, release)]
     try:

@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""Every mechanism of the PKCS #11 library: what it makes is checked by openssl or Python, its lengths are asked for,
-and what does not fit it is refused."""
+"""Tests every mechanism of the PKCS #11 library.
+
+Results are verified with the openssl program or with Python. The tests also cover output length queries and invalid
+input.
+"""
 
 import ctypes
 import hashlib
@@ -18,7 +21,7 @@ PIN = f"alice:{PASSWORD}"
 MESSAGE = b"what is signed, and longer than a block of any cipher here"
 HASHES = {"sha1": 0x220, "sha224": 0x255, "sha256": 0x250, "sha384": 0x260, "sha512": 0x270}
 MGF = {"sha1": 1, "sha256": 2, "sha384": 3, "sha512": 4, "sha224": 5}
-# Numbers of the mechanisms that hash and then sign, by hash.
+# These tables map each hash name to the number of the mechanism that signs with that hash.
 RSA_PKCS = {"sha1": 0x6, "sha224": 0x46, "sha256": 0x40, "sha384": 0x41, "sha512": 0x42}
 RSA_PSS = {"sha1": 0xe, "sha224": 0x47, "sha256": 0x43, "sha384": 0x44, "sha512": 0x45}
 ECDSA = {"sha1": 0x1042, "sha224": 0x1043, "sha256": 0x1044, "sha384": 0x1045, "sha512": 0x1046}
@@ -40,7 +43,7 @@ def oaep(name):
 
 
 def gcm(iv=b"", tag_bits=128, aad=b""):
-    """For CloudHSM's own mechanism without an IV."""
+    """Returns a CK_GCM_PARAMS structure. Omit the IV for CKM_CLOUDHSM_AES_GCM."""
     place = buffer(iv) if iv else None
     made = structure(place, len(iv), 0, buffer(aad) if aad else None, len(aad), tag_bits)
     made.iv = place
@@ -48,7 +51,7 @@ def gcm(iv=b"", tag_bits=128, aad=b""):
 
 
 class MechanismTest(unittest.TestCase):
-    """In NON_FIPS mode, which has them all."""
+    """Tests the mechanisms in NON_FIPS mode, which allows all of them."""
 
     MODE = "NON_FIPS"
 
@@ -70,7 +73,7 @@ class MechanismTest(unittest.TestCase):
         self.assertEqual(hex(code), hex(caught.exception.code))
 
     def logs(self, text):
-        """What the log says last of a refusal: its cause."""
+        """Asserts that the logged cause of the most recent error contains the text."""
         folder = os.path.join(self.estate.client, "run")
         name, = (name for name in os.listdir(folder) if name.startswith("cloudhsm-pkcs11.log"))
         with open(os.path.join(folder, name), encoding="utf-8") as file:
@@ -94,7 +97,7 @@ class MechanismTest(unittest.TestCase):
                                     **(flags.get("more") or {ck.SIGN: True, ck.VERIFY: True})})
 
     def public_file(self, key, name="public.der"):
-        """The public key, made from its attributes by openssl."""
+        """Builds a DER public key file from the key's PKCS #11 attributes, and returns the path."""
         if self.session.get(key, ck.KEY_TYPE) == bytes(ck.ULONG(ck.RSA)):
             modulus, exponent = (self.session.get(key, type_).hex() for type_ in (ck.MODULUS, ck.PUBLIC_EXPONENT))
             text = ("asn1=SEQUENCE:spki\n[spki]\na=SEQUENCE:algorithm\nb=BITWRAP,SEQUENCE:key\n"
@@ -120,7 +123,10 @@ class MechanismTest(unittest.TestCase):
         self.assertEqual(b"Verified OK\n", said)
 
     def check_both_ways(self, mechanism, private, public, pieces=True):
-        """Signs whole and in pieces, verifies, and refuses what was changed. Returns the signature."""
+        """Tests single-part and multi-part signing, and returns the single-part signature.
+
+        Verification must succeed for the original data, and fail if the signature or the message is changed.
+        """
         signature = self.session.run("Sign", mechanism, private, MESSAGE)
         if pieces:
             other = self.session.run_in_pieces("Sign", mechanism, private, MESSAGE, 20)
@@ -132,7 +138,7 @@ class MechanismTest(unittest.TestCase):
         self.assertEqual(ck.SIGNATURE_LEN_RANGE, self.session.verify(mechanism, public, MESSAGE, signature[1:]))
         return signature
 
-    # Signatures
+    # Tests for signatures, MACs, and digests
 
     def test_rsa_pkcs(self):
         public, private = self.rsa_pair()
@@ -226,10 +232,10 @@ class MechanismTest(unittest.TestCase):
                     self.session.call("C_DigestUpdate", buffer(part), len(part))
                 self.assertEqual(wanted, self.session.output("C_DigestFinal"))
 
-    # Encryption
+    # Tests for encryption and decryption
 
     def ciphers(self):
-        """(name of openssl, mechanism, whether it pads)"""
+        """Yields a tuple for each AES mode: its OpenSSL name, its mechanism, and whether it uses padding."""
         iv = os.urandom(16)
         yield "ecb", Mechanism(0x1081), False
         yield "cbc", Mechanism(0x1082, iv), False
@@ -283,7 +289,7 @@ class MechanismTest(unittest.TestCase):
                                                        key, own))
             self.assertEqual(MESSAGE, self.session.run("Decrypt", Mechanism(GCM, gcm(own[:12], tag_bits, aad)), key,
                                                        own[12:]))
-        # The HSM makes the IV.
+        # The HSM generates the IV, so an IV that the caller chose is rejected.
         self.refuses(ck.MECHANISM_PARAM_INVALID, self.session.run, "Encrypt", Mechanism(GCM, gcm(b"1" * 12)), key,
                      MESSAGE)
         self.refuses(ck.MECHANISM_INVALID, self.session.run_in_pieces, "Encrypt", Mechanism(GCM, gcm(bytes(12))), key,
@@ -318,7 +324,7 @@ class MechanismTest(unittest.TestCase):
         self.refuses(ck.DATA_LEN_RANGE, self.session.run, "Encrypt", Mechanism(0x1), public, bytes(250))
         self.refuses(ck.ENCRYPTED_DATA_LEN_RANGE, self.session.run, "Decrypt", Mechanism(0x1), private, bytes(250))
 
-    # Wrapping and deriving
+    # Tests for key wrapping and key derivation
 
     def test_wrapping(self):
         public, private = self.rsa_pair()
@@ -357,11 +363,11 @@ class MechanismTest(unittest.TestCase):
         self.refuses(ck.WRAPPING_KEY_HANDLE_INVALID, self.session.wrap, mechanism, 1, key)
         self.refuses(ck.WRAPPING_KEY_TYPE_INCONSISTENT, self.session.wrap, mechanism, public, key)
         self.refuses(ck.KEY_NOT_WRAPPABLE, self.session.wrap, mechanism, wrapping, public)
-        # In the list of mechanisms, and nowhere else.
+        # CKM_AES_KEY_WRAP (0x2109) appears in the mechanism list, but is rejected in the default configuration.
         self.refuses(ck.MECHANISM_INVALID, self.session.wrap, Mechanism(0x2109), wrapping, key)
 
     def test_templates_are_read(self):
-        """As C applications do: how many, how long each is, and then the values."""
+        """Reads a wrap template in three calls, as C applications do: the count, the lengths, and the values."""
         session = self.session
         given = {ck.KEY_TYPE: ck.AES, ck.LABEL: "data", ck.ID: b"\1", ck.ENCRYPT: True}
         template = ck.template(given)
@@ -384,7 +390,7 @@ class MechanismTest(unittest.TestCase):
         self.assertEqual(0x150, session.ask("C_GetAttributeValue", wrapping, outer, 1))
 
     def test_templates_of_wrapping_keys(self):
-        """A key that wraps only AES keys which encrypt, and unwraps keys that stay."""
+        """A wrap template restricts which keys can be wrapped. An unwrap template sets the new key's attributes."""
         zero_pad = Mechanism(ZERO_PAD)
         wraps = ck.template({ck.KEY_TYPE: ck.AES, ck.ENCRYPT: True})
         unwraps = ck.template({ck.EXTRACTABLE: False, ck.DECRYPT: True})
@@ -415,7 +421,7 @@ class MechanismTest(unittest.TestCase):
                          ["without-template"])
 
     def derived(self, mechanism, base, length=32):
-        """What a derived key encrypts: it cannot be read."""
+        """Derives an AES key, and returns a block encrypted with it, because the key's value can't be read."""
         key = self.session.derive(mechanism, base, {ck.CLASS: ck.SECRET_KEY, ck.KEY_TYPE: ck.AES, ck.VALUE_LEN: length,
                                                     ck.ENCRYPT: True})
         return self.session.run("Encrypt", Mechanism(0x1081), key, bytes(16))
@@ -438,12 +444,12 @@ class MechanismTest(unittest.TestCase):
             for form in (point, wrapped):
                 parameter = structure(0x80000006, 4, buffer(b"info"), len(form), buffer(form))
                 self.assertEqual(self.sealed_with(wanted), self.derived(Mechanism(ECDH, parameter), private))
-            # Not on the curve, and at infinity.
+            # Points that aren't on the curve are rejected, and so is the point at infinity.
             for bad in (b"\4" + bytes(64), point[:-1] + bytes([point[-1] ^ 1]), b"\0"):
                 self.refuses(ck.MECHANISM_PARAM_INVALID, self.derived,
                              Mechanism(ECDH, structure(0x80000006, 0, None, len(bad), buffer(bad))), private)
             self.logs("Key derivation failed")
-            # Without a function only where the configuration allows it.
+            # ECDH without a key derivation function is rejected unless the client configuration enables it.
             self.refuses(ck.MECHANISM_PARAM_INVALID, self.derived,
                          Mechanism(ECDH, structure(1, 0, None, len(point), buffer(point))), private)
 
@@ -480,7 +486,7 @@ class MechanismTest(unittest.TestCase):
         self.assertEqual([change["what"] for change in changes if "pair" not in change["what"]],
                          ["key imported in clear", "key derived"])
 
-    # Keys from outside
+    # Tests for importing plaintext keys
 
     def test_private_keys_in_clear(self):
         public, _ = self.rsa_pair()
@@ -522,7 +528,7 @@ class MechanismTest(unittest.TestCase):
 
 
 class FipsTest(MechanismTest):
-    """In FIPS mode, which refuses some of them."""
+    """Repeats the tests in FIPS mode, which rejects some mechanisms."""
 
     MODE = "FIPS"
 
@@ -551,7 +557,7 @@ class FipsTest(MechanismTest):
 
 
 class DsaTest(unittest.TestCase):
-    """Keys that only key_mgmt_util makes."""
+    """Tests DSA keys, which only the key_mgmt_util program can create."""
 
     def test_they_can_be_listed_and_deleted(self):
         with Lab() as lab:

@@ -1,12 +1,12 @@
-# Applications that use the keys of an estate through the libraries.
+# These tests run applications against the PKCS #11 library and the OpenSSL engine and provider.
 
 applications_env = base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}
 
-# With the directories that such a program names.
+# Check that our PKCS #11 headers compile with the include directories that an application would use.
 static_library('vendor', 'vendor.c', 'standard.c', include_directories: include_directories('../../include/pkcs11'),
   dependencies: p11_kit.partial_dependency(compile_args: true, includes: true))
 
-# A refusal without a cause does not compile.
+# Check that library code doesn't compile if it returns a PKCS #11 error code without a message for the log.
 foreach what, body : {
   'a cause': ['refuse(CKR_DATA_INVALID, "why")', true],
   'a bare code': ['CKR_DATA_INVALID', false],
@@ -43,7 +43,7 @@ foreach name : is_sanitized ? [] : hosts
     env: applications_env, suite: ['applications', name == 'java' ? 'thorough' : []], timeout: 120)
 endforeach
 
-# The engine and the provider of OpenSSL.
+# The following tests also use the OpenSSL engine and provider.
 openssl_env = base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}
 openssl_tested = [programs, pkcs11_module, openssl_libraries]
 foreach kind, module : openssl_modules
@@ -106,7 +106,7 @@ if not is_sanitized
   test('node', bash, args: files('node.sh'), depends: openssl_tested, env: openssl_env,
     suite: ['applications', 'openssl'], timeout: 120)
 
-  # The same programs under the settings that change what the libraries do.
+  # Repeat some application tests with each localhsm setting that changes the libraries' behavior.
   foreach setting : ['strict on', 'logs changes']
     foreach name, arguments : {
       'java': files('java.sh'),

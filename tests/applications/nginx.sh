@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# nginx with two workers: each logs in for itself after the fork.
+# Tests the PKCS #11 library in nginx with two worker processes. Each worker logs in separately after it is forked.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 
@@ -33,7 +33,7 @@ http {
 	}
 }
 END
-# The workers run as the user who started them.
+# When nginx is started by root, keep the workers running as root so that they can open localhsm's database.
 [ "$(id -u)" -ne 0 ] || sed -i '1i user root;' nginx.conf
 
 step 'two workers answer'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Node.js with the configuration and the check of docs/applications.md.
+# Tests the OpenSSL provider in Node.js, using the configuration file and check script from docs/applications.md.
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh" provider
 
@@ -7,7 +7,7 @@ certify rsa
 certify ec
 unset OPENSSL_MODULES OPENSSL_ENGINES
 
-# from_manual FILE: runs the lines of the page that write it.
+# from_manual FILE: creates FILE by running the commands that docs/applications.md shows for it.
 from_manual() {
 	sed -n "/^cat >$1 /,/^END/p" "$applications/../../docs/applications.md" | bash
 	[ -s "$1" ] || fail "the manual has no $1"

@@ -1,20 +1,20 @@
 #!/usr/bin/env bash
-# The openssl program with keys of the HSM, through the engine or the provider.
+# Tests the openssl program with HSM keys, using the CloudHSM engine or provider.
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh"
 
-# signs LABEL [OPTION...]: OpenSSL alone verifies the signature.
+# signs LABEL [OPTION...]: signs with the key, and verifies the signature with plain OpenSSL.
 signs() {
 	hsm dgst -sign "$1.key" "${@:2}" -out sig data && openssl dgst -verify "$1.pub" "${@:2}" -signature sig data
 }
 
-# decrypts LABEL [OPTION...]
+# decrypts LABEL [OPTION...]: encrypts with plain OpenSSL, and checks that the key decrypts the result.
 decrypts() {
 	openssl pkeyutl -encrypt -pubin -inkey "$1.pub" "${@:2}" -in data -out secret &&
 		hsm pkeyutl -decrypt -inkey "$1.key" "${@:2}" -in secret -out plain && cmp data plain
 }
 
-# signs_messages LABEL: for Ed25519 and ML-DSA.
+# signs_messages LABEL: tests signatures and certificates with an Ed25519 or ML-DSA key, which signs unhashed messages.
 signs_messages() {
 	hsm pkeyutl -sign -rawin -inkey "$1.key" -in data -out sig
 	openssl pkeyutl -verify -rawin -pubin -inkey "$1.pub" -in data -sigfile sig
@@ -23,25 +23,25 @@ signs_messages() {
 	hsm verify -check_ss_sig -CAfile "$1.crt" "$1.crt"
 }
 
-# pair LABEL ENCODING ARGUMENT...
+# pair LABEL ENCODING ARGUMENT...: generates a signing key pair in the HSM, and writes LABEL.key and LABEL.pub.
 pair() {
 	key generate-asymmetric-pair "${@:3}" --public-label "$1" --private-label "$1" --private-attributes sign=true
 	key_files "$1" "$2"
 }
 
-# real_key LABEL OPTION...: made with the library loaded.
+# real_key LABEL OPTION...: generates an ordinary software key while the engine or provider is loaded.
 real_key() {
 	hsm genpkey -quiet "${@:2}" -out "$1.key"
 	openssl pkey -in "$1.key" -check -noout
 	openssl pkey -in "$1.key" -pubout -out "$1.pub"
 }
 
-# logged TEXT
+# logged TEXT: fails unless the library's log contains TEXT.
 logged() {
 	grep -qF -- "$1" "$LOCALHSM_HOME/client/run/cloudhsm-$program".log* || fail "no '$1' in the log"
 }
 
-# other_estate NAME OPTION...: is used from now on.
+# other_estate NAME OPTION...: creates a new simulated account with one cluster, and uses it for all later commands.
 other_estate() {
 	export LOCALHSM_HOME=$lab/$1
 	localhsm set password-cost fast >/dev/null
@@ -137,7 +137,7 @@ step 'real keys need no login'
 step 'the public key decides which key a file means'
 openssl ec -in ec.key -outform DER -out ec.der
 openssl ec -in secp384r1.key -outform DER -out other.der
-# The last 8 bytes of the private number are the reference: this file gets that of another key.
+# The last 8 bytes of the private key value contain the key reference. Replace them with another key's reference.
 dd if=other.der of=ec.der bs=1 skip=48 seek=31 count=8 conv=notrunc status=none
 openssl ec -inform DER -in ec.der -out moved.key
 cp ec.pub moved.pub
@@ -153,7 +153,7 @@ logged 'not shared with cu2'
 
 step 'wrong credentials count towards a lock-out'
 CLOUDHSM_PIN=Password123 fails_with 'has no colon' signs ec
-# Each of the two HSMs allows five.
+# Each of the two HSMs allows five failed logins, so 11 attempts lock the user out of at least one HSM.
 for _ in {1..11}; do
 	CLOUDHSM_PIN=cu1:wrong-password fails_with 'Incorrect authentication credentials' signs ec
 done

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A web server with keys of the HSM.
-# usage: openssl-server.sh WAY nginx|apache|haproxy
+# Tests a web server whose TLS keys are in the HSM.
+# usage: openssl-server.sh engine|provider|provider-first nginx|apache|haproxy
 # shellcheck source=tests/applications/servers.sh
 . "$(dirname -- "$0")/servers.sh"
 
@@ -21,7 +21,7 @@ if [ "$(id -u)" -eq 0 ]; then
 	step 'workers of another user need access'
 	"start_$2"
 	fails_with alert request
-	# HAProxy does not log the errors of OpenSSL.
+	# Skip the log check for HAProxy, which doesn't log OpenSSL errors.
 	[ "$2" = haproxy ] || eventually grep -q 'localhsm set access' server.log
 	localhsm set access --group www-data >/dev/null
 else

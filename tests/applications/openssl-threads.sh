@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Threads and forked children sign at the same time. It also runs under the sanitizers.
-# usage: openssl-threads.sh WAY SIGNERS
+# Tests concurrent signing from threads and forked child processes. This test also runs in sanitizer builds.
+# usage: openssl-threads.sh engine|provider|provider-first SIGNERS
 signers=$(realpath -- "$2")
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh"

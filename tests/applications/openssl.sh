@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The openssl command through the engine of libp11: certificates, signatures, CMS.
+# Tests certificates, signatures, and CMS with the openssl program, which loads the PKCS #11 library through libp11.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# osslsigncode signs a Windows cabinet file.
+# Tests that osslsigncode can sign a Windows cabinet file with a key in the HSM.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 
@@ -12,7 +12,7 @@ openssl_config
 openssl req -new -x509 -days 30 -engine pkcs11 -keyform engine -key 'pkcs11:token=hsm1;object=web;type=private' \
 	-subj /CN=signer -addext extendedKeyUsage=codeSigning -out web.pem 2>/dev/null
 unset OPENSSL_CONF
-# A cabinet with one file: the header, the folder, the file and its data.
+# Build a minimal cabinet file from a header, a folder entry, a file entry, and a data block.
 python3 - >in.cab <<'END'
 import struct, sys
 sys.stdout.buffer.write(struct.pack("<4s5I2B5H", b"MSCF", 0, 72, 0, 44, 0, 3, 1, 1, 1, 0, 0, 0) +

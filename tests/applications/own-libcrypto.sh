@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# A program with a static OpenSSL gets a correct result from the engine and the provider, or an error with its cause.
+# Tests the engine and the provider in a program that links OpenSSL statically. Each operation must either return a
+# correct result or fail with a clear error.
 # usage: own-libcrypto.sh STATIC-REFERENCE-BYPASS
 program=$(realpath -- "$1")
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh" provider
 
-# never_wrong TEXT...: the results and the errors have each text.
+# never_wrong TEXT...: fails if any operation returns a wrong result, or if any TEXT is missing from the output.
 never_wrong() {
 	for name in ec rsa; do
 		OPENSSL_CONF=$PWD/hsm.cnf "$program" $name.pub $name.key || fail "status $? with $(cat hsm.cnf)"
@@ -24,7 +25,8 @@ for library in default,cloudhsm engine cloudhsm,default; do
 	else
 		providers "${library%,*}" "${library#*,}"
 	fi
-	# In this order OpenSSL reads the file itself, and no guard keeps an EC_KEY from signing with a reference-pem.
+	# If the cloudhsm provider is listed first, OpenSSL decodes a reference-pem file itself, and an EC_KEY could
+	# sign with the fake private key. Use the cloudhsm-reference-pem encoding in that case.
 	[ $library != cloudhsm,default ] || { rm ec.key && key_files ec cloudhsm-reference-pem; }
 	never_wrong 'ec.key sign=good' 'rsa.key sign=good' decrypt=good 'does not support ECDH'
 	CLOUDHSM_PIN=nobody:Password123 never_wrong 'ec.key sign=error' 'Incorrect authentication credentials'

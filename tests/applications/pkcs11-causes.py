@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Mistakes of programs that were written for another token: the log of the PKCS #11 library names each cause."""
+"""Tests that the PKCS #11 library logs the cause of each error that is typical of code written for another HSM."""
 
 import ctypes
 import os
@@ -61,10 +61,10 @@ class CauseTest(p.Pkcs11Case):
             self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", label,
                             "--private-label", label, "--private-attributes", f"id=0x{label.encode().hex()}",
                             as_user=BOB)
-        # The user can see the public key with this label.
+        # Alice can see the public key that has this label, but its key type doesn't match the search.
         [cause] = causes({ck.LABEL: b"bobs", ck.KEY_TYPE: ck.AES}, times=50)
         self.assertIn("(bobs) has the requested label, but its CKA_KEY_TYPE doesn't match", cause)
-        # A search for a certificate is not meant to find a key.
+        # A search for a certificate isn't expected to find a key, so nothing is logged.
         self.assertEqual(causes({**named, ck.CLASS: CERTIFICATE}), [])
         for template, label in ({**named, ck.ID: b"bobs", ck.TOKEN: True}, "bobs"), ({ck.ID: b"other"}, "other"):
             [cause] = causes(template, times=50)
@@ -270,7 +270,7 @@ class MissingLoginTest(p.Pkcs11Case):
             self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "16", "--label", label,
                             as_user=ALICE)
         self.session.call("C_Logout")
-        # An empty template is that of `pkcs11-tool --list-objects`.
+        # 'pkcs11-tool --list-objects' searches with an empty template.
         [cause] = self.causes({})
         self.assertIn("exists, but no user is logged in. Log in before you search.", cause)
         label = "other" if "(one)" in cause else "one"
@@ -305,7 +305,7 @@ class OneHsmTest(p.Pkcs11Case):
 
 
 class AdviceTest(p.Pkcs11Case):
-    """It changes the configuration, so it has an estate of its own."""
+    """Tests that the advice in the log works. This class is separate because it changes the client configuration."""
 
     def restart(self, pin=p.PIN):
         self.module.call("C_Finalize", None)
@@ -339,7 +339,7 @@ class AdviceTest(p.Pkcs11Case):
             call()
 
     def follow(self, call, command, *options, user=ALICE):
-        """The call is refused with advice to run a command of cloudhsm-cli, which is then run."""
+        """Asserts that the call fails and that the log recommends the cloudhsm-cli command. Then runs the command."""
         self.assertRaises(ck.Refused, call)
         self.assertIn(f"cloudhsm-cli {command}", self.log()[-2])
         self.estate.ask(*command.split(), *options, as_user=user)

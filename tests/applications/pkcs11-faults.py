@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The PKCS #11 library with busy and slow HSMs, lost answers, and a configuration that it cannot read."""
+"""Tests the PKCS #11 library with throttled or slow HSMs, lost responses, and unreadable configuration files."""
 
 import ctypes
 import os
@@ -135,7 +135,7 @@ class FaultTest(unittest.TestCase):
             self.assertGreaterEqual(time.monotonic() - begun, 0.05)
 
     def initialize(self, **environment):
-        """Fails in another process. Returns its standard error."""
+        """Calls C_Initialize in a new process, asserts that the call fails, and returns the standard error output."""
         done = self.estate.run(sys.executable, "-c", INITIALIZE, MODULE, env={**sanitizers.for_python(), **environment})
         self.assertEqual("5\n", done.stdout)
         return done.stderr

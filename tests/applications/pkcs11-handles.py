@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""In strict mode, PKCS #11 handles belong to one run. By default they last, and the log and the report say so."""
+"""Tests how long PKCS #11 object handles stay valid.
+
+In strict mode, a handle is valid only until C_Finalize. By default, a handle from an earlier run still works, but its
+use is noted in the log and in 'localhsm report'.
+"""
 
 import os
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each size limit of the PKCS #11 library: the greatest size works there and back, and the next one is refused."""
+"""Tests each size limit of the PKCS #11 library. The maximum size must work, and the next larger size must fail."""
 
 import ctypes
 import math
@@ -90,7 +90,7 @@ class LimitTest(p.Pkcs11Case):
         for bits in 1792, 2056, 4352:
             self.refuses(VALUE, "2048", lambda: self.session.generate_pair(
                 p.RSA_GEN, {ck.MODULUS_BITS: bits, ck.PUBLIC_EXPONENT: b"\1\0\1"}, {}))
-        # Generating such a key takes seconds. These are Mersenne primes.
+        # Generating a 4096-bit key takes seconds, so import a modulus that is a product of Mersenne primes.
         modulus = math.prod(2 ** bits - 1 for bits in (3217, 521, 127, 107, 61, 31, 19, 13))
         key = self.session.create({ck.CLASS: ck.PUBLIC_KEY, ck.KEY_TYPE: ck.RSA, ck.PUBLIC_EXPONENT: b"\1\0\1",
                                    ck.MODULUS: modulus.to_bytes(512, "big")})

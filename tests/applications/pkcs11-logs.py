@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""`set logs changes` changes no answer: seeded programs with faults get the same under both settings.
+"""Tests that 'localhsm set logs changes' doesn't affect the results of PKCS #11 calls.
 
-On PostgreSQL they must also get what they get on SQLite.
+The same random sequence of calls and injected faults runs with each log setting, and the results must match. On
+PostgreSQL, the results must also match those on SQLite.
 """
 
 import contextlib
@@ -25,7 +26,10 @@ FAULTS = (["unreachable"], ["unreachable"], ["lost-write"], ["refuses", "--reque
 
 
 class Program:
-    """Chooses its steps by a seed. It knows keys by their labels, because handles are random."""
+    """A PKCS #11 application whose calls are determined by a random seed.
+
+    Results identify keys by label, because handles differ from run to run.
+    """
 
     def __init__(self, estate, seed):
         self.estate, self.random = estate, random.Random(seed)
@@ -44,7 +48,7 @@ class Program:
         return self.random.choice(self.sessions)
 
     def key(self):
-        """One of the last keys, which may have gone."""
+        """Returns the handle of a recently created key. The key might have been destroyed."""
         return self.random.choice(self.keys[-12:] or [0])
 
     def template(self):
@@ -123,7 +127,10 @@ class LogsTest(unittest.TestCase):
 
     @staticmethod
     def answers(estate, logs, seed, room):
-        """With room, an idle login of bob leaves only that much on each HSM."""
+        """Runs the random application, and returns the result of each step.
+
+        If 'room' is set, an idle login by the user bob fills each HSM until only that many more keys fit.
+        """
         estate.lab_command("set", "logs", logs)
         estate.run("configure-pkcs11", "--disable-key-availability-check", check=True)
         with Asker(estate) as bob:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""NULL in the place of each pointer of PKCS #11: in arguments, templates and the parameters of mechanisms."""
+"""Passes NULL for each pointer in the PKCS #11 API, including pointers in templates and mechanism parameters."""
 
 import ctypes
 import os
@@ -13,12 +13,13 @@ P256 = bytes.fromhex("06082a8648ce3d030107")
 WRAP_TEMPLATE, UNWRAP_TEMPLATE, SUBJECT, CERTIFICATE_TYPE = 0x40000211, 0x40000212, 0x101, 0x80
 SECRET = {ck.CLASS: ck.SECRET_KEY, ck.KEY_TYPE: ck.AES}
 CERTIFICATE = {ck.CLASS: 1, CERTIFICATE_TYPE: 0, SUBJECT: b"subject", ck.VALUE: b"value"}
-# Every standard attribute of keys and certificates lies in these ranges.
+# These ranges cover every standard attribute of keys and certificates.
 ATTRIBUTES = [*range(4), 0x11, *range(0x80, 0x91), *range(0x100, 0x129), *range(0x160, 0x173), 0x180, 0x181, 0x210,
               WRAP_TEMPLATE, UNWRAP_TEMPLATE]
 
-# The arguments after the session, or all of them after "-". A word in capitals is a pointer that must not be NULL;
-# "out" may be. "in:X" runs C_XInit first.
+# Each entry lists a function and its arguments. A session handle is passed first, unless the arguments begin with "-".
+# An uppercase word is a pointer that must not be NULL, and "out" is a pointer that can be NULL. "in:X" means that
+# C_XInit is called first.
 FUNCTIONS = """
 GetInfo - OUT; GetFunctionList - OUT; GetSlotList - 1 out LEN; GetSlotInfo - slot OUT; GetTokenInfo - slot OUT
 GetMechanismList - slot out LEN; GetMechanismInfo - slot 4225 OUT; OpenSession - slot 6 0 0 OUT; GetSessionInfo OUT
@@ -38,7 +39,7 @@ DecryptVerifyUpdate DATA 16 out LEN; GenerateKey GENERATE TEMPLATE 3 OUT
 GenerateKeyPair PAIR TEMPLATE 3 TEMPLATE 3 OUT OUT; WrapKey WRAP key key out LEN
 UnwrapKey WRAP key DATA 24 TEMPLATE 3 OUT; DeriveKey KDF key TEMPLATE 3 OUT
 """
-# These have no pointer, or take NULL.
+# These functions either have no pointer arguments or accept NULL.
 OTHERS = """Initialize Finalize CloseSession CloseAllSessions Logout DestroyObject FindObjectsFinal DigestKey
 GetFunctionStatus CancelFunction""".split()
 MECHANISMS = {"ECB": 0x1081, "SHA": 0x250, "CMAC": 0x108a, "GENERATE": 0x1080, "PAIR": 0x1040, "WRAP": 0x8000216f,
@@ -48,7 +49,7 @@ STARTS = {"Encrypt": "ECB key", "Decrypt": "ECB key", "Sign": "CMAC key", "Verif
 
 
 def with_null(attributes, type_, length):
-    """A template and its count. The last attribute has a length, but no value."""
+    """Returns a template and its attribute count. The last attribute has the given length and a NULL value."""
     others = {key: value for key, value in attributes.items() if key != type_}
     made = ck.template({**others, type_: bytes(length)})
     made[len(others)].value = None
@@ -121,14 +122,14 @@ class NullTest(lab.LabTest):
                 inner, _ = with_null({}, type_, length)
                 for outer in (WRAP_TEMPLATE, UNWRAP_TEMPLATE):
                     self.assertNotEqual(ck.OK, calls["generate"][1](ck.template({**new, outer: inner}), 4), type_)
-                # Here NULL asks for the length.
+                # For C_GetAttributeValue, a NULL value is valid and requests the attribute's length.
                 self.assertIn(ask("C_GetAttributeValue", key, inner, 1),
                               (ck.OK, ck.ATTRIBUTE_TYPE_INVALID, ck.ATTRIBUTE_SENSITIVE))
         self.assertEqual(ck.ATTRIBUTE_VALUE_INVALID, ask("C_FindObjectsInit", *with_null({}, ck.LABEL, 1)))
         self.assertEqual([key], self.session.find({ck.LABEL: "k"}))
 
     def uses(self, mechanism, key):
-        """The return codes of each function that takes a mechanism."""
+        """Passes the mechanism to each function that accepts one, and returns the list of return codes."""
         session, given, out, new = self.module.open(), ctypes.byref(mechanism), self.out, self.argument("TEMPLATE")
         codes = [session.ask(f"C_{name}Init", given, key) for name in ("Encrypt", "Decrypt", "Sign", "Verify")] + [
             session.ask("C_DigestInit", given),
@@ -147,7 +148,7 @@ class NullTest(lab.LabTest):
         ec = self.session.generate_pair(0x1040, {ck.EC_PARAMS: P256}, {ck.SIGN: True, ck.DERIVE: True})[1]
         listed, count = (ck.ULONG * 256)(), ck.ULONG(256)
         self.module.call("C_GetMechanismList", self.module.slots()[0], listed, ctypes.byref(count))
-        # A mechanism without a parameter ignores it, so these only have to return.
+        # Mechanisms that need no parameter ignore the NULL pointer, so check only that these calls don't crash.
         for number in listed[:count.value]:
             for length in (8, 16, 24, 40, 48):
                 mechanism = Mechanism(number)

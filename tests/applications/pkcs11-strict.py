@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""What the PKCS #11 library accepts like AWS's, and its leniencies: each is logged, and refused under strict."""
+"""Tests the PKCS #11 library in strict mode.
+
+Calls that AWS accepts must always work. Calls that AWS might reject must be logged by default, and must fail in strict
+mode.
+"""
 
 import ctypes
 import hmac
@@ -116,12 +120,12 @@ class FipsTest(StrictCase):
         copy = self.session.unwrap(Mechanism(p.ZERO_PAD), self.key,
                                    self.session.wrap(Mechanism(p.ZERO_PAD), self.key, private), kind)
         self.assertEqual([point, point], [self.session.get(key, ck.EC_POINT) for key in (private, copy)])
-        # The point of the number 1 is the generator of the curve.
+        # If the private key is 1, the public point is the curve's generator.
         one = self.session.create({**kind, ck.EC_PARAMS: p.P256, ck.VALUE: bytes(31) + b"\1"})
         self.assertEqual("0441046b17d1f2", self.session.get(one, ck.EC_POINT)[:7].hex())
 
     def test_gcm_with_the_parameters_of_go(self):
-        """miekg/pkcs11 always fills ulIvBits."""
+        """The Go package miekg/pkcs11 always sets ulIvBits, so the library must accept that field."""
         self.strict("on")
         mechanism = p.gcm(iv_bits=96)
         sealed = self.session.run("Encrypt", mechanism, self.key, b"message")
@@ -139,12 +143,12 @@ class FipsTest(StrictCase):
         self.assertEqual(hmac.digest(value, b"data", "sha256"),
                          self.session.run("Sign", Mechanism(p.SHA256_HMAC), base, b"data"))
         for fields, message in (
-                # AWS's header
+                # These cases use the field type numbers from AWS's header file.
                 ([(3, b"a"), (1, COUNTER), (3, b"b"), (2, LENGTH)], b"a" + one + b"b" + bits),
                 ([(1, COUNTER), (3, LENGTH), (2, LENGTH)], one + LENGTH + bits),
                 ([(1, COUNTER), (3, b"sixteen bytes...")], one + b"sixteen bytes..."),
                 ([(4, COUNTER), (7, LENGTH), (5, b"a"), (6, b"b")], one + b"a\0b" + bits),
-                # The header that localhsm had before
+                # These cases use the field type numbers from an earlier version of localhsm's header file.
                 ([(4, b"a"), (1, COUNTER), (4, b"b"), (3, LENGTH)], b"a" + one + b"b" + bits),
                 ([(1, COUNTER), (8, b"a"), (3, LENGTH)], one + b"a" + bits)):
             with self.subTest(fields):

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# pkcs11-tool of OpenSC makes, uses and deletes keys; OpenSSL checks what it makes.
+# Creates, uses, and deletes keys with OpenSC's pkcs11-tool, and verifies the results with OpenSSL.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 
@@ -11,7 +11,7 @@ user() {
 	tool --login --pin "$PIN" --token-label hsm1 "$@"
 }
 
-# refused_as_on_aws CODE OPTION...
+# refused_as_on_aws CODE OPTION...: checks that pkcs11-tool fails with the error CODE when given these options.
 refused_as_on_aws() {
 	! (user "${@:2}") >/dev/null 2>&1 || fail "strict mode accepts ${*:2}"
 	grep -q "$1" tool.err || fail "another error: $(cat tool.err)"
@@ -38,7 +38,7 @@ fi
 same 'keys' 8 "$(user -O | grep -c 'Object;')"
 same 'labels in cloudhsm-cli' 'aes1 dec dec e2 e2 mac1 web web' "$(CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=$PIN \
 	cloudhsm-cli key list --verbose | jq -r '[.data.matched_keys[].attributes.label] | sort | join(" ")')"
-# It asks for public keys that everybody sees, unless it is told otherwise.
+# Without --private, pkcs11-tool sets CKA_PRIVATE to false on the public key, which CloudHSM rejects.
 if pkcs11-tool --module "$MODULE" --login --pin "$PIN" --keypairgen --key-type rsa:2048 --label x >/dev/null 2>x.err; then
 	fail 'a key is not private'
 fi

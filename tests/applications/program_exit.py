@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""estate.db is whole when programs have ended without C_Finalize, and a log of another database is refused."""
+"""Tests the SQLite database file, estate.db, after programs exit without calling C_Finalize.
+
+The file must contain all changes without its write-ahead log. A write-ahead log that belongs to a different copy of the
+database must be rejected.
+"""
 
 import _ctypes
 import contextlib
@@ -19,7 +23,8 @@ from sharing import local_only
 
 FOREIGN = "does not belong to estate.db"
 LIBC = ctypes.CDLL(None)
-# A new process: this one has used OpenSSL, which would clean up under the threads.
+# This script needs a new process. The test process has already initialized OpenSSL, whose exit handler would run while
+# the threads are still working.
 THREADS = """
 import ctypes, os, sys, threading, cryptoki as ck
 
@@ -41,7 +46,7 @@ ctypes.CDLL(None).exit(0)
 
 
 def program(function):
-    """Runs a function in a child, which then ends as a C program does."""
+    """Runs a function in a child process, which then calls the C library's exit() so that exit handlers run."""
     in_child(lambda: (function(), LIBC.exit(0)))
 
 

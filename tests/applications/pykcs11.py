@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Signs and encrypts with PyKCS11; what is signed is left for openssl to check."""
+"""Signs and verifies data with PyKCS11, and saves the signature so that python.sh can verify it with OpenSSL."""
 
 import os
 

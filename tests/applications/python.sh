@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Python with PyKCS11.
+# Tests the PKCS #11 library from Python, using PyKCS11.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 

@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# With the engine or the provider loaded, a reference gives a correct result or an error, however OpenSSL is configured.
+# Tests reference key files, which identify an HSM key but contain no real private key. When the engine or provider is
+# loaded, each operation must return a correct result or an error, regardless of how OpenSSL is configured.
 # usage: reference-bypass.sh REFERENCE-BYPASS SANITIZERS
 program=$(realpath -- "$1") sanitizers=$2
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "$0")/references.sh" provider
 
-# use LABEL: with each form of its key file.
+# use LABEL: runs the test program on every encoding of the key's file.
 use() {
 	OPENSSL_CONF=$PWD/hsm.cnf "$program" "$1.pub" "$1".key*
 }
 
-# never_wrong [TEXT...]: the results and the errors have each text.
+# never_wrong [TEXT...]: fails if any operation returns a wrong result, or if any TEXT is missing from the output.
 never_wrong() {
 	{ use ec && use rsa; } >results 2>errors || fail "$(cat hsm.cnf errors)"
 	! grep -q =wrong results || fail "$(cat hsm.cnf results)"
@@ -19,7 +20,7 @@ never_wrong() {
 	done
 }
 
-# query QUERY: adds the default property query to the configuration.
+# query QUERY: sets the default property query in the OpenSSL configuration.
 query() {
 	printf '%s\n' '[init]' 'alg_section = algorithms' '[algorithms]' "default_properties = $1" >>hsm.cnf
 }
@@ -34,9 +35,9 @@ for name in ec rsa; do
 done
 openssl ec -in ec.key -no_public -out ec.key.bare
 openssl ec -in ec.key -conv_form compressed -param_enc explicit -out ec.key.explicit
-# python3-cryptography loads this provider.
+# Make the legacy provider available, because python3-cryptography loads it.
 ln -s "$(openssl info -modulesdir)/legacy.so" "$OPENSSL_MODULES"
-# A real key whose private number is as short as a reference.
+# Create a real key whose private value is so small that it could be mistaken for a key reference.
 /usr/bin/python3 - >short.key <<'END'
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The errors of the PKCS #11 library, as localhsm run summarizes them and localhsm report counts them."""
+"""Tests how 'localhsm run' summarizes PKCS #11 errors, and how 'localhsm report' counts them."""
 
 import os
 import re
@@ -31,7 +31,10 @@ class RunErrorsTest(LabTest):
         self.estate = self.lab.estate("hsm2m")
 
     def application(self, code, status=3):
-        """The command line of an application. It sets its own variables, so that env -i can precede it."""
+        """Returns a command line that runs the Python code as a PKCS #11 application.
+
+        The command sets the environment variables that it needs, so it also works after 'env -i'.
+        """
         return ["env", *(f"{name}={value}" for name, value in sanitizers.for_python().items()),
                 sys.executable, "-c", f"{PRELUDE}{code}\nsys.exit({status})"]
 

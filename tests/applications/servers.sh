@@ -1,5 +1,10 @@
-# Web servers with the keys rsa and ec of references.sh. Sourced by bash. Each start_ function sets server, its process;
-# address, for s_client; and reload, a signal. Started by root, workers run as nobody in the group www-data.
+# Functions that start web servers with the RSA and EC keys from references.sh. Tests source this file from Bash. If
+# root starts a server, the workers run as the user nobody in the group www-data.
+#
+# The start_* functions set these variables:
+# - server: the server's process ID
+# - address: the options that connect 'openssl s_client' to the server
+# - reload: the signal that reloads the server
 # shellcheck shell=bash
 # shellcheck source=tests/applications/references.sh
 . "$(dirname -- "${BASH_SOURCE[0]}")/references.sh"
@@ -15,7 +20,7 @@ stop() {
 }
 trap 'stop; rm -rf "$lab"' EXIT
 
-# eventually COMMAND...
+# eventually COMMAND...: retries the command until it succeeds. Fails if the server exits or after 600 attempts.
 eventually() {
 	for _ in $(seq 600); do
 		! "$@" || return 0
@@ -25,7 +30,7 @@ eventually() {
 	fail "$*: $(tail server.log)"
 }
 
-# request OPTION...: of s_client.
+# request OPTION...: sends an HTTPS request to the server, passing the options to 'openssl s_client'.
 request() {
 	printf 'GET /data HTTP/1.0\r\n\r\n' |
 		timeout 60 openssl s_client "${address[@]}" -CAfile trusted.crt -verify_return_error -ign_eof "$@"
@@ -67,7 +72,8 @@ for_engine() {
 	[ "$way" != engine ] || echo "$1"
 }
 
-# As for the service: no line tells the workers where the estate is.
+# Starts nginx with the configuration that AWS CloudHSM needs. The workers must find localhsm's database without an
+# 'env LOCALHSM_HOME' directive.
 start_nginx() {
 	cat >nginx.conf <<-END
 		$(for_engine 'ssl_engine cloudhsm;')
@@ -122,7 +128,8 @@ start_apache() {
 	launch apache2 -d "$PWD" -f apache.conf -DFOREGROUND
 }
 
-# HAProxy loads the provider itself, and changes its root if jail is set. One key is in each of the two forms.
+# Starts HAProxy, which loads the provider itself. If $jail is set, HAProxy uses that directory as a chroot. The RSA key
+# uses the cloudhsm-reference-pem encoding and the EC key uses reference-pem, so that both encodings are tested.
 start_haproxy() {
 	[ "$way" = provider-first ] || providers default
 	key_files rsa cloudhsm-reference-pem

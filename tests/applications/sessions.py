@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Sessions, logins and objects of the PKCS #11 library, and what it says when somebody else changes something."""
+"""Tests PKCS #11 sessions, logins, and objects, including what happens when another process changes the cluster."""
 
 import ctypes
 import hashlib
@@ -30,7 +30,7 @@ class SessionTest(unittest.TestCase):
         cls.module = ck.Module(MODULE)
 
     def start(self, recipe="hsm2m", **environment):
-        """An application that begins."""
+        """Creates the test cluster that 'recipe' names, and initializes the library for it."""
         self.estate = self.lab.estate(recipe)
         os.environ.update(LOCALHSM_HOME=self.estate.home, LOCALHSM_CLIENT=self.estate.client, **environment)
         self.module.call("C_Initialize", None)
@@ -60,7 +60,7 @@ class SessionTest(unittest.TestCase):
                     text += file.read()
         return text
 
-    # The library
+    # Tests for library initialization and exported symbols
 
     def test_nothing_before_initialize(self):
         count = ck.ULONG()
@@ -97,10 +97,10 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(68, len(listing))
         self.assertEqual([], [name for name in listing if not name.startswith("C_")])
 
-    # What an operation that has begun depends on
+    # Tests for changes that happen while an operation is active
 
     def begin(self, session, key):
-        """Signing begins. What is returned ends it, and gives the code."""
+        """Calls C_SignInit, and returns a function that calls C_Sign and returns the result code."""
         session.call("C_SignInit", ctypes.byref(Mechanism(0x1044)), key)
         data, signature, size = ck.buffer(b"a"), ck.buffer(bytes(64)), ck.ULONG(64)
         return lambda: session.ask("C_Sign", data, 1, signature, ctypes.byref(size))
@@ -140,7 +140,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(0x30, sign())
         self.assertEqual(0x30, user.ask("C_GenerateRandom", ck.buffer(bytes(8)), 8))
 
-    # Templates
+    # Tests for attribute templates
 
     def test_templates_that_are_refused(self):
         self.start()
@@ -204,7 +204,7 @@ class SessionTest(unittest.TestCase):
         self.module.call("C_Initialize", None)
         self.assertEqual(2, len(self.module.slots()))
 
-    # Sessions and logins
+    # Tests for sessions and logins
 
     def test_sessions(self):
         self.start()
@@ -229,7 +229,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(ck.USER_TYPE_INVALID, session.ask("C_Login", 0, ALICE_PIN.encode(), len(ALICE_PIN)))
         self.assertEqual(ck.USER_NOT_LOGGED_IN, session.ask("C_Logout"))
         session.login(ALICE_PIN)
-        # It is one for the slot.
+        # All sessions on a slot share one login.
         self.refuses(ck.USER_ALREADY_LOGGED_IN, other.login, BOB_PIN)
         session.call("C_CloseSession")
         self.refuses(ck.USER_ALREADY_LOGGED_IN, other.login, ALICE_PIN)
@@ -254,7 +254,7 @@ class SessionTest(unittest.TestCase):
         self.refuses(ck.SESSION_READ_ONLY, reader.generate, AES_KEY_GEN, {ck.VALUE_LEN: 16})
         self.assertEqual(ck.SESSION_READ_ONLY, reader.ask("C_DestroyObject", private))
 
-    # Keys
+    # Tests for keys and certificates
 
     def test_session_keys_end_with_their_session(self):
         self.start()
@@ -296,7 +296,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(b"\1", session.get(public, ck.PRIVATE))
         self.refuses(ck.ATTRIBUTE_SENSITIVE, session.get, private, ck.VALUE)
         self.refuses(ck.ATTRIBUTE_TYPE_INVALID, session.get, private, ck.MODULUS)
-        # What can be given is given all the same.
+        # Even though the call fails, it still returns the length of each readable attribute.
         wanted = (ck.Attribute * 3)(*(ck.Attribute(type_, None, 0) for type_ in (ck.MODULUS, ck.LABEL, ck.VALUE)))
         self.assertIn(session.ask("C_GetAttributeValue", private, wanted, 3),
                       (ck.ATTRIBUTE_TYPE_INVALID, ck.ATTRIBUTE_SENSITIVE))
@@ -333,7 +333,7 @@ class SessionTest(unittest.TestCase):
         template = {ck.CLASS: 1, 0x80: 0, 0x101: b"subject", ck.VALUE: b"a certificate", ck.LABEL: "c"}
         self.start()
         session = self.module.open()
-        # Without the option there are none.
+        # Certificates can't be stored until certificate storage is enabled in the client configuration.
         self.refuses(ck.USER_NOT_LOGGED_IN, session.create, template)
         session.login(ALICE_PIN)
         self.refuses(ck.FUNCTION_FAILED, session.create, template)
@@ -379,7 +379,8 @@ class SessionTest(unittest.TestCase):
             self.estate.lab_command("clock", "advance", "--by", "1s")
             for _ in range(served):
                 call()
-            # On a busy machine the next second may have begun, and the calls may never reach the limit.
+            # The rate limit resets every second, so a busy machine might be too slow to reach it. If all 500 calls
+            # succeed, check that they took long enough to stay within the limit.
             begin = time.monotonic()
             try:
                 for _ in range(500):
@@ -391,7 +392,7 @@ class SessionTest(unittest.TestCase):
         self.assertIn("Too many requests to the certificate storage",
                       self.estate.shell('cat "$LOCALHSM_CLIENT"/run/cloudhsm-pkcs11.log*').stdout)
 
-    # What others do
+    # Tests for changes that other processes make
 
     def test_a_change_by_another_process_counts_at_once(self):
         self.start()
@@ -435,16 +436,16 @@ class SessionTest(unittest.TestCase):
         _, private = self.pair(session)
         hsms = [hsm["hsm-id"] for hsm in self.estate.lab_command("status").data["clusters"][0]["hsms"]]
         self.estate.lab_command("fault", "set", "--hsm-id", hsms[0], "--kind", "unreachable")
-        # One alone is too few for a token key.
+        # A token key can't be used while only one HSM is reachable.
         self.refuses(ck.FUNCTION_FAILED, session.run, "Sign", ECDSA, private, bytes(32))
         self.assertIn("at least 2 HSMs", self.log())
         self.estate.lab_command("fault", "set", "--hsm-id", hsms[1], "--kind", "unreachable")
         self.refuses(ck.DEVICE_ERROR, session.run, "Sign", ECDSA, private, bytes(32))
         for hsm in hsms:
             self.estate.lab_command("fault", "clear", "--hsm-id", hsm)
-        # The last one has taken the login with it.
+        # The login was lost when the last HSM became unreachable.
         self.refuses(ck.USER_NOT_LOGGED_IN, session.run, "Sign", ECDSA, private, bytes(32))
-        # That does not mean that the key is gone.
+        # The calls must report the lost login, so that the application doesn't conclude that the key was deleted.
         self.refuses(ck.USER_NOT_LOGGED_IN, session.find, {})
         self.refuses(ck.USER_NOT_LOGGED_IN, session.get, private, ck.LABEL)
         self.refuses(ck.USER_NOT_LOGGED_IN, session.call, "C_DestroyObject", private)
@@ -454,7 +455,7 @@ class SessionTest(unittest.TestCase):
         session.run("Sign", ECDSA, private, bytes(32))
 
     def idle(self, recipe, script):
-        """Returns a function that signs, in an application that made no call during the script."""
+        """Logs in, runs the shell script while the library is idle, and returns a function that signs."""
         self.module.ask("C_Finalize", None)
         self.start(recipe)
         session = self.user()
@@ -473,7 +474,7 @@ class SessionTest(unittest.TestCase):
             with self.subTest(script):
                 sign = self.idle("hsm2m", script)
                 self.refuses(ck.USER_NOT_LOGGED_IN, sign)
-        # That outage does not count against the next login.
+        # The earlier outage must not invalidate a new login.
         self.user()
         self.estate.shell("replace-hsms")
         self.assertEqual(64, len(sign()))
@@ -486,13 +487,14 @@ class SessionTest(unittest.TestCase):
         session.call("C_DestroyObject", private)
         self.estate.lab_command("snapshot", "load", "saved", "--replace")
         self.refuses(ck.SESSION_HANDLE_INVALID, session.find, {})
-        # The application may take a new session for logged in, until it has closed the old one.
+        # Until the application closes the old session, it might assume that new sessions are logged in. A search
+        # therefore reports the lost login instead of finding nothing.
         new = self.module.open()
         self.refuses(ck.USER_NOT_LOGGED_IN, new.find, {})
         self.refuses(ck.SESSION_HANDLE_INVALID, session.call, "C_CloseSession")
         self.assertEqual([], new.find({}))
         signature = self.user().run("Sign", ECDSA, private, bytes(32))
-        # This time no old session meets the change first.
+        # Load the snapshot again. This time, the first call after the load opens a new session.
         self.estate.lab_command("snapshot", "load", "saved", "--replace")
         self.assertEqual(ck.OK, self.user().verify(ECDSA, public, bytes(32), signature))
 
@@ -550,7 +552,7 @@ class SessionTest(unittest.TestCase):
         self.refuses(ck.FUNCTION_FAILED, session.generate, AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.TOKEN: True})
         session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16})
 
-    # Processes and threads
+    # Tests with multiple processes and threads
 
     def test_a_forked_child_begins_anew(self):
         self.start()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ssh-keygen, ssh-agent, and commits that git has signed by them.
+# Tests the PKCS #11 library with ssh-keygen, ssh-agent, and SSH-signed Git commits.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 

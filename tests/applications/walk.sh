@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A random walk over the functions of the PKCS #11 library, by one thread and by four. LOCALHSM_TEST_SEED chooses
-# another walk.
+# Calls PKCS #11 functions in random order, first from one thread and then from four. Set LOCALHSM_TEST_SEED to get a
+# different sequence of calls.
 # shellcheck source=tests/applications/application.sh
 . "$(dirname -- "$0")/application.sh"
 walk=$LOCALHSM_TEST_WALK

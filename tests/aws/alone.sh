@@ -1,6 +1,6 @@
 #!/bin/sh
-# alone.sh PROGRAM...: runs a program of Debian's Python where there is no network at all, if the kernel lets us
-# make such a place. The program itself refuses to open a connection, too.
+# alone.sh SCRIPT [ARGUMENT...]: runs a script with Debian's Python in a network namespace that has no network access.
+# If the kernel doesn't allow namespaces, the script runs normally and relies on its own checks to stay offline.
 set -eu
 
 if unshare --user --map-root-user --net true 2>/dev/null; then

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""No member of KMS or cloudhsmv2 is accepted and ignored: for each, some value changes what the call does.
+"""Tests that no request parameter of the KMS or cloudhsmv2 API is silently ignored.
 
-The members are those of localhsm's own tables and of the installed botocore, so a new one fails until it has a probe.
+For each parameter, a test value (a "probe") must change the result of the call. The parameter names come from
+localhsm's tables and from the installed botocore, so a new parameter fails this test until you add a probe for it.
 """
 
 import base64
@@ -22,7 +23,8 @@ CONTEXT = {"a": "b"}
 LOCKED_OUT = json.dumps({"Version": "2012-10-17", "Statement": [
     {"Effect": "Allow", "Principal": {"AWS": "111122223333"}, "Action": "kms:Encrypt", "Resource": "*"}]})
 
-# A probe is a value, and a text that the outcome has with that value and lacks without it.
+# Each entry maps a request parameter to a test value and a string. The response or error must contain the string only
+# when the test value is passed.
 KMS_PROBES = {
     **dict.fromkeys(["KeyId", "TargetKeyId", "SourceKeyId", "DestinationKeyId"], (NO_KEY, "NotFoundException")),
     **dict.fromkeys(["XksProxyUriEndpoint", "XksProxyUriPath", "XksProxyVpcEndpointServiceName",
@@ -80,9 +82,11 @@ class MembersCase(EndpointTest):
         return {*json.loads(skeleton), *(self.model.operation_model(operation).input_shape.members if known else ())}
 
     def probe(self, operation, base, then=None, **probes):
-        """Tries each probe on the input base, then makes the call itself. then(answer) shows what a call has done.
+        """Checks that each request parameter affects the operation, and returns the response to the 'base' request.
 
-        A third element of a probe has other members that it needs. It is compared with a call that has only those.
+        Each test value is added to 'base' in turn. If 'then' is given, then(response) must return data that shows the
+        effect of the call. A test value's tuple can have a third element with other parameters that it requires. The
+        result is then compared with that of a call that adds only those other parameters.
         """
         self.probed.add(operation)
         texts = {}
@@ -178,7 +182,7 @@ class KmsTest(MembersCase):
                    PrimaryRegion=("eu-north-1", "Exception"))
 
     def opened(self, member):
-        """Shows a blob of an answer as its plaintext, if it opens without a context."""
+        """Returns a function that decrypts the named field of a response, using no encryption context."""
         return lambda answer: self.do("Decrypt", CiphertextBlob=answer[member])
 
     def encryption(self):
@@ -237,7 +241,7 @@ class KmsTest(MembersCase):
         self.do("ImportKeyMaterial", **import_with(self.probe(
             "GetParametersForImport", asked, WrappingAlgorithm=("RSAES_PKCS1_V1_5", "not supported"),
             WrappingKeySpec=("SM2", "not simulate"))))
-        # Strict mode takes each token once.
+        # Test the ImportKeyMaterial parameters by importing the same material again, with a new token.
         base = import_with(self.do("GetParametersForImport", **asked))
         self.probe("ImportKeyMaterial", base, ImportToken=(b"x", "InvalidImportToken"),
                    EncryptedKeyMaterial=(b"x", "InvalidCiphertext"), ValidTo=(time.time(), "must not be set"),

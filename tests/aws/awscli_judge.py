@@ -1,5 +1,8 @@
-"""AWS CLI in this process, with a control plane of ours: what it would send is handed to a program over the
-engine, and the answer goes back to it. No socket is ever opened; one that would be fails the run."""
+"""Runs the real AWS CLI inside the test process, so that tests can compare its output with localhsm's.
+
+Each HTTP request is intercepted and passed to the api-call program, which calls the simulated API. Any attempt to open
+a network connection fails the test.
+"""
 
 import contextlib
 import io
@@ -12,10 +15,11 @@ import sys
 import awscli.clidriver
 from botocore.awsrequest import AWSResponse
 
-# Where the wire has the operation: "BaldrApiService.CreateHsm".
+# This HTTP header names the operation, for example "BaldrApiService.CreateHsm".
 TARGET = "X-Amz-Target"
 
-# Members that the API has had since Debian's AWS CLI was made: (structure, member, its type, the one before it).
+# AWS added these fields to the API after Debian's version of the AWS CLI was released. Each tuple contains the
+# structure, the field name, the field type, and the name of the preceding field.
 SINCE = [
     ("Hsm", "EniIpV6", "String", "EniIp"),
     ("Hsm", "HsmType", "String", "HsmId"),
@@ -32,7 +36,7 @@ SINCE = [
 
 
 def complete(model):
-    """Adds them to the model of cloudhsmv2, in the place that they have there."""
+    """Adds the newer API fields to the AWS CLI's cloudhsmv2 model, in the order that AWS uses."""
     for structure, member, type_name, before in SINCE:
         members = model["shapes"][structure]["members"]
         if member in members:
@@ -46,7 +50,7 @@ def complete(model):
 
 
 class SocketOpened(BaseException):
-    """No ordinary exception: AWS CLI would try again."""
+    """Reports a connection attempt. It derives from BaseException so that the AWS CLI doesn't catch it and retry."""
 
 
 def refuse(*unused, **also_unused):
@@ -60,7 +64,7 @@ def close_the_net():
 
 
 class Raw(io.BytesIO):
-    """A body as urllib3 has them."""
+    """An HTTP response body with the stream() method that urllib3 responses have."""
 
     def stream(self, **unused):
         return iter(lambda: self.read(65536), b"")
@@ -72,7 +76,10 @@ def answer_of(status, body):
 
 
 class Judge:
-    """One AWS CLI after the other over the estate at home; program is api-call."""
+    """Runs AWS CLI commands against the simulated account in the directory 'home'.
+
+    The 'program' argument is the path of the api-call executable.
+    """
 
     def __init__(self, program, home):
         self.program, self.home = program, home
@@ -106,13 +113,13 @@ class Judge:
         return driver
 
     def run(self, words, environment, directory):
-        """(status, standard output, standard error)"""
+        """Runs an AWS CLI command, and returns its exit status, standard output, and standard error."""
         out, err = io.StringIO(), io.StringIO()
         before, here = dict(os.environ), os.getcwd()
         awscli.clidriver.create_clidriver = self.driver
         try:
             os.environ.clear()
-            # Where AWS CLI finds its own data: importing it has set this.
+            # Keep AWS_DATA_PATH, which the AWS CLI sets on import so that it can find its data files.
             os.environ.update({"AWS_DATA_PATH": before["AWS_DATA_PATH"], **environment})
             os.chdir(directory)
             sys.argv = ["aws", *words]

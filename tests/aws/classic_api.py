@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The API of CloudHSM Classic, with boto3 as the client of the endpoint."""
+"""Tests the CloudHSM Classic API of 'localhsm serve', using boto3 as the client."""
 
 import itertools
 import re

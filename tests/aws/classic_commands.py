@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""AWS CLI judges the command lines of localhsm cloudhsm."""
+"""Tests that 'localhsm cloudhsm' commands produce the same output as the AWS CLI."""
 
 import shlex
 import unittest

@@ -1,9 +1,12 @@
 #!/usr/bin/python3
-"""Gives AWS CLI and localhsm the same command lines, over two copies of one estate, and compares what they write
-and their exit statuses. The lines stand in same.txt, and in different.txt those that come out differently, with the
-reason.
+"""Runs the same commands with the AWS CLI and with localhsm, and compares the output and exit status.
 
-usage: compare.py [LINE...]      with lines: shows what both say to them
+Each program uses its own copy of the same simulated account. The commands in same.txt must produce identical results.
+The commands in different.txt are known to differ, and that file gives the reasons.
+
+usage: compare.py [LINE...]
+
+If you pass command lines, the script prints both programs' output for them instead of running the tests.
 """
 
 import os
@@ -18,7 +21,7 @@ from awscli_judge import Judge
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 API_CALL = os.environ.get("LOCALHSM_TEST_API_CALL") or os.path.join(lab.BUILD, "tests", "aws", "api-call")
-# Nobody's: nothing is signed with them that anybody gets.
+# These are dummy credentials. The signed requests never leave this machine.
 CREDENTIALS = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_EC2_METADATA_DISABLED": "true"}
 
 CONFIG = """\
@@ -59,16 +62,16 @@ FILES = {
     "bytes": "bytes\n",
 }
 
-# What is made anew by a command, and by each side for itself.
+# These patterns match newly generated values, which differ between the AWS CLI's run and localhsm's run.
 IDENTIFIER = re.compile(r"\b(cluster|hsm|backup|eni|sg)-([0-9a-z]{8,17})\b")
 MOMENT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?\+00:00")
 REQUEST = re.compile(r"-----BEGIN CERTIFICATE REQUEST-----.*?-----END CERTIFICATE REQUEST-----", re.S)
-# How AWS CLI and localhsm begin a usage error, each with its own name.
+# Matches the usage text that precedes a usage error. The text differs because it contains the program name.
 FRAME = re.compile(r"\nusage: .*?\n\n(?:  \S.* help\n)+\n?", re.S)
 
 
 class Both:
-    """Two copies of one estate, and who works in each."""
+    """Runs commands with both the AWS CLI and localhsm, each on its own copy of a simulated account."""
 
     def __init__(self):
         self.lab = lab.Lab()
@@ -84,7 +87,7 @@ class Both:
         self.lab.close()
 
     def make(self):
-        """An active cluster and its clone, and one that waits for its certificate; tags; backups here and abroad."""
+        """Creates an active cluster, its clone, a tagged uninitialized cluster, and backups in two Regions."""
         estate, aws = self.estate, ("cloudhsmv2",)
         estate.lab_command("set", "password-cost", "fast")
         estate.up("one", "--hsms", "2")
@@ -118,7 +121,7 @@ class Both:
         shutil.copytree(self.estate.frozen, self.theirs, symlinks=True)
 
     def settled(self, text):
-        """The text without what differs from run to run."""
+        """Replaces newly generated IDs, timestamps, and certificate requests in the text with placeholders."""
         text = IDENTIFIER.sub(lambda found: found[0] if found[0] in self.known
                               else found[1] + "-" + "x" * len(found[2]), text)
         text = MOMENT.sub(lambda found: found[0] if found[0] in self.known else "<time>", text)
@@ -129,13 +132,13 @@ class Both:
                 "AWS_SHARED_CREDENTIALS_FILE": os.path.join(work, "credentials"), "HOME": work, **variables}
 
     def run(self, line):
-        """What AWS CLI and localhsm say: (status, standard output, standard error) of each."""
+        """Runs a command with the AWS CLI and with localhsm, and returns (status, stdout, stderr) for each."""
         for name, value in self.names.items():
             line = line.replace(f"<{name}>", value)
         words, variables = shlex.split(line), {}
         while "=" in words[0] and not words[0].startswith("-"):
             name, variables[name] = words.pop(0).split("=", 1)
-        # The service may stand in the line: there are options in front of it, too.
+        # Add the service name if it is missing. Lines include it only to test options that precede it.
         if "cloudhsmv2" not in words:
             words.insert(0, "cloudhsmv2")
         work = os.path.join(self.theirs, "work")
@@ -149,7 +152,7 @@ class Both:
 
 
 def lines(name):
-    """(line, what is said of it above) for each line of a file."""
+    """Yields each command line in the file, together with the nearest comment above that line."""
     said = ""
     with open(os.path.join(HERE, name), encoding="utf-8") as file:
         for line in file.read().splitlines():
@@ -187,7 +190,7 @@ class CompareTest(unittest.TestCase):
                 self.assertEqual(theirs, ours)
 
     def test_different(self):
-        """A line that has come out alike since belongs into same.txt."""
+        """Checks that the known differences still exist. If a command no longer differs, move it to same.txt."""
         for line, said, theirs, ours in self.compared("different.txt"):
             with self.subTest(line):
                 self.assertTrue(said, "no reason is given")

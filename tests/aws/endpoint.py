@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The endpoint as a server: what it refuses, whom it lets go, and what is left when it is killed."""
+"""Tests the HTTP server of 'localhsm serve', including invalid requests, timeouts, shutdown, and the API call log."""
 
 import concurrent.futures
 import contextlib
@@ -26,7 +26,7 @@ class ServerTest(EndpointTest):
     recipe = "hsm2m"
 
     def setUp(self):
-        # Whatever a test has done to it: the next client is served.
+        # After each test, check that the server still responds to a normal request.
         self.addCleanup(self.works)
 
     def works(self):
@@ -38,7 +38,7 @@ class ServerTest(EndpointTest):
         return end
 
     def send(self, *headers, body=BODY, line="POST / HTTP/1.1", length=None):
-        """The status and the body of the answer."""
+        """Sends a raw HTTP request, and returns the status code and body of the response."""
         end = self.connect()
         head = [line, "Host: localhost", f"Content-Length: {len(body) if length is None else length}",
                 "Connection: close", *headers]
@@ -57,7 +57,7 @@ class ServerTest(EndpointTest):
         found, body = self.send(*headers, **more)
         self.assertEqual((status, kind), (found, json.loads(body)["__type"]))
 
-    # Requests
+    # Tests for HTTP request handling
 
     def test_a_plain_request(self):
         status, body = self.send(RANDOM, SIGNED)
@@ -131,18 +131,21 @@ class ServerTest(EndpointTest):
 
     @contextlib.contextmanager
     def blocked(self, count):
-        """Connections whose CreateKey waits for the writers' lock, which this test holds until the block ends."""
+        """Yields connections whose CreateKey requests are blocked on the database write lock.
+
+        The test holds the lock until the 'with' block ends.
+        """
         with self.estate.writers_lock():
             ends = [self.connect() for _ in range(count)]
             for end in ends:
                 end.sendall(f"POST / HTTP/1.1\r\nHost: x\r\nX-Amz-Target: TrentService.CreateKey\r\n{SIGNED}\r\n"
                             "Connection: close\r\nContent-Length: 2\r\n\r\n{}".encode())
-            # They are accepted in order, so the server has read them when it answers this.
+            # The server accepts connections in order, so it has read the earlier requests once it responds here.
             self.assertEqual(200, self.send(line="GET /health HTTP/1.1", body=b"")[0])
             yield ends
 
     def test_slow_requests_stop_nobody(self):
-        # More than the server has workers. One client gives up.
+        # Block more requests than the server has worker threads, and then disconnect one of the clients.
         with self.blocked(30) as ends:
             ends.pop(0).close()
             self.works()
@@ -150,7 +153,7 @@ class ServerTest(EndpointTest):
         keys = {json.loads(self.read(end)[1])["KeyMetadata"]["KeyId"] for end in ends}
         self.assertEqual(len(ends), len(keys))
 
-    # Both services, and the command line beside them
+    # Tests that use the HTTP API together with localhsm commands
 
     def test_clusters(self):
         clusters = self.client("cloudhsmv2").describe_clusters()["Clusters"]
@@ -206,7 +209,7 @@ class ServerTest(EndpointTest):
         self.estate.lab_command("snapshot", "load", saved, "--replace")
         self.test_metrics()
 
-    # Starting and ending
+    # Tests for server startup and shutdown
 
     def test_killed(self):
         key, _ = self.make()
@@ -253,7 +256,7 @@ class RetentionTest(EndpointTest):
         for span, count in ("2159h", 1), ("2h", 0):
             self.pass_time(span)
             self.assertEqual(count, len(self.estate.lab_command("api-log").data["Records"]))
-        # Later calls delete the row, too.
+        # The expired record is only hidden so far. Later API calls must also delete it from the database.
         for _ in range(100):
             self.kms.list_keys()
         names = [json.loads(record)["eventName"] for record, in self.estate.sql("SELECT record FROM api_call")]
@@ -279,7 +282,8 @@ class LogsTest(EndpointTest):
         self.data("set", "logs", "changes")
         self.addCleanup(self.data, "set", "logs", "full")
         with self.estate.writers_lock():
-            # The first has no transaction of its own, and the second is refused before it has one.
+            # These read-only calls must not wait for the write lock. GenerateRandom uses no transaction, and the first
+            # Encrypt call is rejected before it starts one.
             self.call("GenerateRandom", NumberOfBytes=1)
             self.refused("ValidationException", "", self.call, operation="Encrypt")
             self.call("Encrypt", KeyId=key, Plaintext=b"text")
@@ -309,7 +313,7 @@ class LogsTest(EndpointTest):
         self.data("set", "logs", "full")
         until, = {self.data(*view)["logs-until"] for view in views}
         self.assertIn(f"setting was 'changes'. Full logging resumed at {until}", self.shown(*views[0]))
-        # What begins later is complete.
+        # Output that covers only the time after full logging resumed must not warn about missing records.
         self.pass_time("2d")
         self.data("set", "logs", "full")
         self.data("set", "journal", "off")
@@ -325,7 +329,10 @@ class CapTest(EndpointTest):
         return [number for number, in self.estate.sql("SELECT number FROM api_call ORDER BY number")]
 
     def copy_first(self, first, last):
-        """A row's MAC does not cover its number, so a few rows can stand for a full record."""
+        """Copies the oldest API call record to the row numbers 'first' through 'last'.
+
+        A row's MAC doesn't cover its number, so a few rows with high numbers can simulate a full log.
+        """
         self.estate.sql("INSERT INTO api_call (number, at, region, record, mac) WITH RECURSIVE wanted (n) AS"
                         " (SELECT ? UNION ALL SELECT n + 1 FROM wanted WHERE n < ?) SELECT n, at, region, record, mac"
                         " FROM wanted, api_call WHERE number = (SELECT min(number) FROM api_call)", first, last)
@@ -347,7 +354,8 @@ class CapTest(EndpointTest):
         done = self.estate.shell("localhsm api-log | head -n 1")
         self.assertEqual(("{\n", ""), (done.stdout, done.stderr))
         self.assertEqual(1, self.estate.shell("localhsm api-log >/dev/full", check=False).status)
-        # As an earlier release may have left it: far beyond the cap. Only calls trim it, a batch at a time.
+        # Simulate a log that is far over the size limit, as an earlier release might have left it. Reading the log
+        # deletes nothing, but each API call deletes one batch of old records.
         self.copy_first(150000, 150000)
         self.assertEqual(1404, len(self.estate.lab_command("api-log").data["Records"]))
         self.kms.list_keys()

@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""Where the endpoint listens, and whom it serves. All addresses are loopbacks or belong to this test's namespaces."""
+"""Tests the listening addresses and request authentication of 'localhsm serve'.
+
+The tests connect only to loopback addresses and to addresses in their own network namespaces.
+"""
 
 import contextlib
 import datetime
@@ -31,7 +34,8 @@ MISMATCH = "The request signature we calculated does not match the signature you
 LIST_KEYS = {"X-Amz-Target": "TrentService.ListKeys", "Content-Type": "application/x-amz-json-1.1"}
 IP = shutil.which("ip")
 
-# Runs in the second namespace. Prints what becomes of a call with each secret; "" sends no signature.
+# This script runs in the client's network namespace. It calls CreateKey with each secret access key and prints the
+# result. An empty secret sends an unsigned request.
 CLIENT = """
 import sys, boto3, botocore, botocore.config
 for secret in sys.argv[2:]:
@@ -52,7 +56,7 @@ def has_ipv6():
 
 
 def fetch(url, method="GET", body=None, headers=None):
-    """The status and the body."""
+    """Sends an HTTP request, and returns the status code and body of the response."""
     parts = urllib.parse.urlsplit(url)
     with contextlib.closing(http.client.HTTPConnection(parts.netloc, timeout=60)) as connection:
         connection.request(method, url.partition(parts.netloc)[2] or "/", body, headers or {})
@@ -61,7 +65,7 @@ def fetch(url, method="GET", body=None, headers=None):
 
 
 def clock_ahead(minutes):
-    """Changes the time that botocore signs with."""
+    """Returns a context manager that shifts botocore's signing time by the given number of minutes."""
     then = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=minutes)
     if hasattr(auth, "get_current_datetime"):
         return mock.patch.object(auth, "get_current_datetime", return_value=then)
@@ -72,7 +76,7 @@ class SignatureTest(EndpointTest):
     secret = SECRET
 
     def signed(self, method="POST", path="/", body="{}", headers=LIST_KEYS, service="kms", signer=auth.SigV4Auth):
-        """The arguments of fetch."""
+        """Signs a request, and returns it as keyword arguments for fetch()."""
         request = AWSRequest(method, self.url + path, data=body, headers=headers)
         signer(Credentials("any", SECRET, "token"), service, REGION).add_auth(request)
         return {"url": request.url, "method": method, "body": body, "headers": dict(request.headers)}
@@ -159,7 +163,7 @@ class StartTest(unittest.TestCase):
         return self.enter([*before, self.lab.program("localhsm"), "serve", "--port", "0", *options], env)
 
     def enter(self, words, env=None):
-        """A process that lives until the test ends."""
+        """Starts a process that is terminated when the test ends."""
         process = subprocess.Popen(words, env=self.estate.environment(env or {}), stdin=subprocess.PIPE,
                                    stdout=subprocess.PIPE, encoding="utf-8")
         self.addCleanup(process.communicate)
@@ -167,7 +171,7 @@ class StartTest(unittest.TestCase):
         return process
 
     def serve(self, *options, **more):
-        """The first address of a new server."""
+        """Starts a server, and returns the first URL that it prints."""
         return self.start(*options, **more).stdout.readline().strip()
 
     def fails(self, text, *options):
@@ -248,7 +252,7 @@ class StartTest(unittest.TestCase):
         return connection
 
     def test_idle_connections_make_room(self):
-        # With 64 descriptors it holds 32 connections.
+        # With a limit of 64 file descriptors, the server keeps at most 32 connections open.
         url = self.serve(before=["sh", "-c", 'ulimit -n 64; exec "$@"', "sh"])
         idle = [self.connect(url) for _ in range(32)]
         for connection in idle:
@@ -256,7 +260,8 @@ class StartTest(unittest.TestCase):
             connection.getresponse().read()
         newcomer = self.connect(url)
         newcomer.request("GET", "/health")
-        # Each byte would renew a limit that counts only silence.
+        # Send one byte per second on each idle connection. The server must still close one of them, which a simple
+        # inactivity timeout would never do.
         for _ in range(50):
             if select.select([newcomer.sock], [], [], 1)[0]:
                 break
@@ -279,7 +284,7 @@ class StartTest(unittest.TestCase):
 
     def test_large_bodies_share_a_limit(self):
         url, body = self.serve(), b" " * 1024 * 1024
-        # A body counts only when the server has read it from its socket.
+        # A body counts toward the limit only after the server has read it, so retry with longer pauses.
         self.assertIn({200, 503}, (self.send_together(url, body, pause) for pause in (0.2, 1, 5, 20)))
         for _ in range(12):
             self.assertEqual(200, fetch(url + "/health", body=body)[0])
@@ -304,7 +309,7 @@ class StartTest(unittest.TestCase):
         for _ in range(2):
             self.assertIn("http://", self.serve("--apply", plan, env={"LOCALHSM_ADMIN_PASSWORD": "Passw0rd!"}))
             self.assertEqual(1, len(self.estate.lab_command("kms", "list-keys").answer["Keys"]))
-        # The servers keep no lock on the configuration.
+        # This command succeeds only if the running servers have released their lock on the client configuration.
         self.estate.run("configure-cli", "--log-level", "debug", check=True)
         self.fails("bad.json", "--apply", self.estate.write("bad.json", '{"clusters": 1}'))
 

@@ -1,4 +1,7 @@
-"""What the tests of the endpoint share: a server over an estate of its own, and clients that know no other address."""
+"""Provides the base class for tests of 'localhsm serve'.
+
+Each test class gets its own simulated account, its own server, and boto3 clients that connect only to that server.
+"""
 
 import base64
 import contextlib
@@ -15,7 +18,7 @@ import warnings
 
 TESTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
 
-# Before boto3 is loaded: it looks for settings of the user who runs the tests.
+# Clear the AWS settings before importing boto3, so that it doesn't use the developer's configuration or credentials.
 for name in [name for name in os.environ if name.startswith("AWS_")]:
     del os.environ[name]
 os.environ.update(AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE=os.devnull, HOME=os.devnull,
@@ -34,7 +37,7 @@ SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 0x1
 
 
 def raise_loopback():
-    """A new network namespace has only a loopback device, and that is down."""
+    """Brings up the loopback interface, which is initially down in a new network namespace."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as end:
         request = struct.pack("16sh14x", b"lo", 0)
         flags, = struct.unpack("16xh14x", fcntl.ioctl(end, SIOCGIFFLAGS, request))
@@ -44,12 +47,12 @@ def raise_loopback():
 
 class EndpointTest(unittest.TestCase):
     recipe = None
-    secret = ""  # that the server verifies signatures with
-    variables = {}  # of the server's environment
+    secret = ""  # The secret access key that the server uses to verify request signatures
+    variables = {}  # Additional environment variables for the server
 
     @classmethod
     def setUpClass(cls):
-        # Clients close their connections when they feel like it.
+        # boto3 clients leave their connections open, which would cause resource warnings.
         warnings.simplefilter("ignore", ResourceWarning)
         raise_loopback()
         cls.lab = Lab()
@@ -86,7 +89,10 @@ class EndpointTest(unittest.TestCase):
                             config=Config(retries={"max_attempts": 0}))
 
     def call(self, operation, region=REGION, service="kms", **members):
-        """Calls a service with what is newer than Debian's boto3. Blobs of the answer stay base64."""
+        """Calls an operation without boto3, so that tests can use API features that Debian's boto3 doesn't have.
+
+        Binary fields in the response remain Base64-encoded.
+        """
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
             connection.request("POST", "/", json.dumps(members, default=lambda blob: base64.b64encode(blob).decode()), {
                 "X-Amz-Target": f"{TARGETS[service]}.{operation}",
@@ -99,7 +105,10 @@ class EndpointTest(unittest.TestCase):
         return answer
 
     def refused(self, name, text, function, /, **arguments):
-        """The exception, and the whole text or a part of it."""
+        """Asserts that the call fails with the error code 'name' and a message that contains 'text'.
+
+        If 'text' is None, the message must be empty.
+        """
         with self.assertRaises(ClientError) as caught:
             function(**arguments)
         error = caught.exception.response["Error"]
@@ -110,7 +119,7 @@ class EndpointTest(unittest.TestCase):
             self.assertIn(text, error["Message"])
 
     def make(self, **arguments):
-        """The id and the ARN of a new key."""
+        """Creates a KMS key, and returns its ID and ARN."""
         metadata = self.kms.create_key(**arguments)["KeyMetadata"]
         return metadata["KeyId"], metadata["Arn"]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Calls of the endpoint are entries of the journal, as the same calls of localhsm are."""
+"""Tests that HTTP API calls are recorded in the journal (command history) like the equivalent localhsm commands."""
 
 import contextlib
 import shlex
@@ -16,7 +16,7 @@ class JournalTest(EndpointTest):
     recipe = "hsm1"
 
     def setUp(self):
-        """The server has seen the journal off."""
+        """Makes one call before turning the journal on, so that the running server has to notice the change."""
         self.estate.lab_command("set", "journal", "off")
         self.kms.list_keys()
         self.estate.lab_command("set", "journal", "on")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""localhsm kms: AWS CLI judges its command lines, and OpenSSL an imported key."""
+"""Tests 'localhsm kms' by comparing its output with the AWS CLI's, and verifies an imported key with OpenSSL."""
 
 import json
 import os
@@ -166,4 +166,4 @@ class CommandsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(warnings="ignore")  # those of AWS CLI's modules would count as its output
+    unittest.main(warnings="ignore")  # Python warnings from the AWS CLI would be captured as part of its output.

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What keys of kms do, with OpenSSL as the judge: signatures, ciphertexts, codes, shared secrets, and imports."""
+"""Tests KMS signing, encryption, MACs, key agreement, and key import, and verifies the results with OpenSSL."""
 
 import base64
 import calendar
@@ -23,7 +23,10 @@ class CryptoTest(EndpointTest):
         self.folder = folder.name
 
     def openssl(self, *words, **files):
-        """Words "@name" are files: those that are given, or what is written to."""
+        """Runs openssl, and returns its output.
+
+        Each keyword argument is written to a temporary file, which the command line can refer to as "@name".
+        """
         for name, data in files.items():
             with open(os.path.join(self.folder, name), "wb") as file:
                 file.write(data)
@@ -38,7 +41,7 @@ class CryptoTest(EndpointTest):
     def digest(self, size, message):
         return self.openssl("dgst", f"-sha{size}", "-binary", "@m", m=message)
 
-    # Signatures
+    # Tests for signing and verification
 
     def check(self, key, algorithm, size, *options):
         message = b"a message"
@@ -75,7 +78,7 @@ class CryptoTest(EndpointTest):
         self.refused("InvalidKeyUsageException", f"{arn} key usage is ENCRYPT_DECRYPT which is not valid for Sign.",
                      self.kms.sign, KeyId=key, Message=b"m", SigningAlgorithm="ECDSA_SHA_256")
 
-    # Encryption
+    # Tests for encryption and data keys
 
     def test_encryption_context(self):
         key, arn = self.make()
@@ -111,7 +114,7 @@ class CryptoTest(EndpointTest):
 
     def test_ciphertexts_have_the_form_of_published_ones(self):
         key, _ = self.make()
-        # The last one follows from the rules of DER.
+        # The lengths come from published KMS ciphertexts, except the last, which is calculated from the DER rules.
         for size, length in (8, 160), (16, 168), (32, 184), (35, 187), (56, 212), (96, 252), (4096, 4258):
             blob = self.kms.encrypt(KeyId=key, Plaintext=bytes(size))["CiphertextBlob"]
             self.assertEqual(length, len(blob), size)
@@ -154,7 +157,7 @@ class CryptoTest(EndpointTest):
         self.assertEqual(pair["PrivateKeyPlaintext"],
                          self.kms.decrypt(CiphertextBlob=pair["PrivateKeyCiphertextBlob"])["Plaintext"])
 
-    # Codes, random bytes and shared secrets
+    # Tests for MACs, random bytes, shared secrets, and Ed25519
 
     def test_codes(self):
         key, _ = self.make(KeySpec="HMAC_256", KeyUsage="GENERATE_VERIFY_MAC")
@@ -199,7 +202,7 @@ class CryptoTest(EndpointTest):
             "pkeyutl", "-verify", "-rawin", "-pubin", "-keyform", "DER", "-inkey", "@p", "-in", "@m", "-sigfile", "@s",
             p=self.public(key), m=b"m", s=signature))
 
-    # Imports
+    # Tests for importing key material
 
     def private_key(self, kind, option):
         made = self.openssl("genpkey", "-algorithm", kind, "-pkeyopt", option)
@@ -209,7 +212,7 @@ class CryptoTest(EndpointTest):
         return self.kms.get_parameters_for_import(KeyId=key, WrappingAlgorithm=algorithm, WrappingKeySpec=spec)
 
     def wrap(self, parameters, material, algorithm="RSAES_OAEP_SHA_256"):
-        """As people do with OpenSSL."""
+        """Wraps key material for import with the openssl program, as a KMS user would."""
         size = algorithm.rpartition("_")[2]
         in_two = "KEY_WRAP" in algorithm
         aes = os.urandom(32)
@@ -290,8 +293,11 @@ class CryptoTest(EndpointTest):
         self.refused("ExpiredImportTokenException", "24 hours", bring, KeyId=key, **both, **FOREVER)
 
     def test_an_import_token_can_be_reused_in_strict_mode(self):
-        """AWS verifies this in aws-emulator-evaluation-suite: import_key_material_token_single_use_rejected and
-        concurrent_import_key_material_race."""
+        """An import token can be used more than once, even in strict mode.
+
+        The source for this behavior is AWS's aws-emulator-evaluation-suite, in the tests
+        import_key_material_token_single_use_rejected and concurrent_import_key_material_race.
+        """
         self.estate.lab_command("set", "strict", "on")
         self.addCleanup(self.estate.lab_command, "set", "strict", "off")
         key, _ = self.make(Origin="EXTERNAL")
@@ -366,7 +372,8 @@ class CryptoTest(EndpointTest):
         self.refused("NotFoundException", first, self.call, operation="DeleteImportedKeyMaterial",
                      KeyId=self.make(Origin="EXTERNAL")[0], KeyMaterialId=first)
 
-        # The key needs all its materials, and one that comes back does not become the current one.
+        # The key is usable only if all versions of its key material are imported. Reimporting an old version doesn't
+        # make that version current.
         self.call("DeleteImportedKeyMaterial", KeyId=key, KeyMaterialId=first)
         bring(new)
         self.assertEqual("PendingImport", self.state(key))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""KMS keys and key stores that localhsm apply makes, used through the endpoint and carried by snapshots."""
+"""Tests the KMS keys and custom key stores that 'localhsm apply' creates, including their use after a snapshot."""
 
 import base64
 import hmac
@@ -18,7 +18,10 @@ class DeclaredCase(EndpointTest):
         return self.estate.run("localhsm", "apply", "kms.json", **more)
 
     def apply(self, document, **more):
-        """What was created or changed, by name. A second run must change nothing."""
+        """Applies the document twice, and asserts that the second run changes nothing.
+
+        Returns a dictionary that maps the name of each created or changed item to its action.
+        """
         first, second = (self.run_apply(document, **more) for _ in range(2))
         self.assertEqual((first.status, second.status), (0, 0), f"{first}{second}")
         self.assertEqual((second.data["created"], second.data["changed"]), (0, 0))
@@ -37,7 +40,7 @@ class DeclaredCase(EndpointTest):
         return result.data
 
     def follow(self, refusal, *more):
-        """Runs the command that a refusal quotes."""
+        """Runs the localhsm command that an error message suggests, and returns the parsed output."""
         return self.estate.lab_command(*re.search("'localhsm ([^']*)'", refusal)[1].split(), *more).answer
 
     def encrypt(self, alias):
@@ -203,7 +206,7 @@ class KeyStoreTest(DeclaredCase):
     def setUp(self):
         with open(DECLARED_KMS, encoding="utf-8") as file:
             self.example = json.load(file)
-        # Without the imported key, which takes the most time.
+        # Remove the imported key from the example, because importing it is the slowest step.
         self.imported = self.example["kms"]["keys"].pop()
         self.store, = self.example["kms"]["key-stores"]
         self.apply(self.example)
@@ -257,7 +260,7 @@ class KeyStoreTest(DeclaredCase):
         self.apply(self.example)
         made = self.made
         blobs = {alias: self.encrypt(alias) for alias in ("alias/invoices", "alias/cards")}
-        self.pass_time("181d")  # a rotation
+        self.pass_time("181d")  # This is long enough to trigger an automatic key rotation.
         snapshot = self.estate.path("kms.snapshot")
         self.estate.lab_command("snapshot", "save", snapshot)
         self.stop()

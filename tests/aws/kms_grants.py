@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Grants: their life cycle, their tokens, and the terms that KMS refuses."""
+"""Tests KMS grants, including their life cycle, grant tokens, and invalid grant parameters."""
 
 import unittest
 

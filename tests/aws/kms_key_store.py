@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Key stores in clusters: KMS logs in as kmsuser, and its keys are the cluster's."""
+"""Tests KMS custom key stores, for which KMS logs in to a CloudHSM cluster as kmsuser and stores its keys there."""
 
 import base64
 import json
@@ -34,7 +34,7 @@ class KeyStoreCase(EndpointTest):
             self.estate.cli("user", "change-password", *words, as_user=ADMIN, check=True)
 
     def clean(self):
-        """One store at a time: a cluster can have no other."""
+        """Deletes the test's key store and keys, because a cluster can have only one custom key store."""
         for store in self.kms.describe_custom_key_stores()["CustomKeyStores"]:
             self.kms.disconnect_custom_key_store(CustomKeyStoreId=store["CustomKeyStoreId"])
             for key in self.kms.list_keys()["Keys"]:
@@ -49,7 +49,7 @@ class KeyStoreCase(EndpointTest):
             "KeyStorePassword": password, **more})["CustomKeyStoreId"]
 
     def connect(self, store):
-        """The state after that, and why it is so."""
+        """Connects the key store, and returns the resulting connection state and error code."""
         self.kms.connect_custom_key_store(CustomKeyStoreId=store)
         shown, = self.kms.describe_custom_key_stores(CustomKeyStoreId=store)["CustomKeyStores"]
         return shown["ConnectionState"], shown.get("ConnectionErrorCode")
@@ -58,7 +58,11 @@ class KeyStoreCase(EndpointTest):
         return self.make(Origin="AWS_CLOUDHSM", CustomKeyStoreId=store)
 
     def in_cluster(self, store, *words):
-        """A command as kmsuser. KMS has changed the password, and is logged in: it has to go first."""
+        """Runs a 'cloudhsm-cli key' command as kmsuser, and returns its data.
+
+        KMS has changed the kmsuser password and is logged in, so this first disconnects the key store and resets the
+        password.
+        """
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.set_password("Another0ne")
         user = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": "kmsuser:Another0ne"}
@@ -95,7 +99,7 @@ class KeyStoreTest(KeyStoreCase):
         for connect in (lambda: kms("connect-custom-key-store", *named), lambda: self.connect(store)):
             self.assertEqual(b"hi", self.kms.decrypt(CiphertextBlob=base64.b64decode(blob))["Plaintext"])
             self.assertEqual("aGk=", kms("decrypt", "--ciphertext-blob", blob, "--query", "Plaintext"))
-            # This ends the server's login, too: the password of a user who is logged in cannot be set.
+            # Disconnecting must also log the server out, because a logged-in user's password can't be changed.
             kms("disconnect-custom-key-store", *named)
             self.set_password("Another0ne")
             kms("update-custom-key-store", *named, "--key-store-password", "Another0ne")
@@ -173,7 +177,7 @@ class KeyStoreTest(KeyStoreCase):
         self.refused("KMSInternalException", "altered from outside", self.kms.decrypt, CiphertextBlob=sealed)
 
     def test_several_requests_wait_for_slow_hsms(self):
-        """Each gets a thread of the server, which sleeps. ThreadSanitizer sees what those have in common."""
+        """Runs concurrent requests against slow HSMs, so that ThreadSanitizer can detect races in the server."""
         def work(_):
             key = self.make_key(store)[0]
             blob = self.kms.encrypt(KeyId=key, Plaintext=key.encode())["CiphertextBlob"]
@@ -265,7 +269,7 @@ class KeyStoreTest(KeyStoreCase):
                      CustomKeyStoreId=second, NewCustomKeyStoreName="store")
         self.connect(store)
         self.refused("CustomKeyStoreNameInUseException", "", self.make_store)
-        # For the other tests there is one cluster.
+        # Remove the extra clusters from the client configuration, because the other tests expect only one.
         for cluster in (small, other):
             self.estate.run("configure-cli", "remove-cluster", "--cluster-id", cluster, check=True)
 
@@ -279,7 +283,8 @@ class KeyStoreTest(KeyStoreCase):
         self.assertEqual(("CONNECTED", None), self.connect(store))
 
     def test_without_the_user(self):
-        # Keys that were deleted while disconnected stay in the cluster, and a user who has keys cannot go.
+        # A user who owns keys can't be deleted, so first remove the keys that earlier tests left in the cluster. KMS
+        # leaves a key there if the key store is disconnected when the key is deleted.
         user = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"kmsuser:{PASSWORD}"}
         for key in self.estate.cli("key", "list", "--max-items", "100", as_user=user, check=True).data["matched_keys"]:
             self.estate.cli("key", "delete", "--filter", f"key-reference={key['key-reference']}", as_user=user,

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Keys of kms: their states, names, tags, policies, rotation and end, as boto3 sees them."""
+"""Tests KMS key states, aliases, tags, policies, rotation, and deletion, using boto3 as the client."""
 
 import json
 import unittest
@@ -73,10 +73,10 @@ class KeyTest(EndpointTest):
         self.assertLessEqual(made, set(found))
         self.refused("InvalidMarkerException", "Invalid marker", self.kms.list_keys, Marker="x")
 
-    # States
+    # Tests for key states
 
     def in_state(self, state):
-        """A signing key, and one that encrypts, in that state."""
+        """Creates a signing key and an encryption key in the given state, and returns the ID and ARN of each."""
         origin = {"Origin": "EXTERNAL"} if state == "PendingImport" else {}
         keys = [self.make(**origin, **EC), self.make(**origin)]
         for key, _ in keys:
@@ -134,7 +134,7 @@ class KeyTest(EndpointTest):
         self.refused("NotFoundException", f"Key '{arn}' does not exist", self.kms.describe_key, KeyId=key)
         self.refused("NotFoundException", "alias/goes is not found.", self.kms.describe_key, KeyId="alias/goes")
 
-    # What is around keys
+    # Tests for aliases, tags, policies, and rotation
 
     def test_a_disabled_key_of_any_kind_is_not_rotated(self):
         key, arn = self.make(**EC)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Predefined aliases and their keys, which AWS manages."""
+"""Tests AWS managed KMS keys and their predefined aliases, such as alias/aws/s3."""
 
 import json
 import unittest

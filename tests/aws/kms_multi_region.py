@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Multi-Region keys of kms: what a primary key and its replicas share, their states, imports and end."""
+"""Tests multi-Region KMS keys, including shared properties, key states, imported key material, and deletion."""
 
 import base64
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Key policies that AWS takes or refuses: all are taken by default, and strict mode agrees with AWS."""
+"""Tests key policy validation. By default, localhsm accepts invalid policies. Strict mode rejects them as AWS does."""
 
 import json
 import unittest
@@ -14,7 +14,7 @@ BAD_PRINCIPAL = "Policy contains a statement with one or more invalid principals
 
 
 def allow(**changes):
-    """The default statement; None removes an element."""
+    """Returns the default policy statement with the given changes. A value of None removes that element."""
     statement = {"Effect": "Allow", "Principal": {"AWS": IAM + "root"}, "Action": "kms:*", "Resource": "*", **changes}
     return {name: value for name, value in statement.items() if value is not None}
 
@@ -85,7 +85,10 @@ MALFORMED = [
 
 class PolicyTest(EndpointTest):
     def calls(self, strict):
-        """Each takes Policy and BypassPolicyLockoutSafetyCheck."""
+        """Turns strict mode on or off, and returns functions that call CreateKey and PutKeyPolicy.
+
+        Both functions accept the Policy and BypassPolicyLockoutSafetyCheck arguments.
+        """
         self.estate.lab_command("set", "strict", strict)
         key, _ = self.make()
         return self.kms.create_key, lambda **more: self.kms.put_key_policy(KeyId=key, PolicyName="default", **more)
@@ -147,7 +150,8 @@ class PolicyTest(EndpointTest):
 
 class CallerTest(EndpointTest):
     STS = f"arn:aws:sts::{ACCOUNT}:"
-    # What is set, what STS shows, the types in the trail and in conditions, and the principals that name the caller.
+    # Each tuple contains the configured caller ARN, the ARN that STS returns, the identity type in the API log, the
+    # value of aws:PrincipalType, and the policy principals that match the caller.
     CALLERS = [
         (IAM + "role/ci/deploy", STS + "assumed-role/deploy/localhsm", "AssumedRole", "AssumedRole",
          [IAM + "role/ci/deploy", STS + "assumed-role/deploy/localhsm"]),

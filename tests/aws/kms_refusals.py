@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Dry runs make every check of the real call, and errors are those that were recorded from AWS."""
+"""Tests that KMS errors match those recorded from AWS, and that dry runs perform the same checks as real calls."""
 
 import unittest
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Partitions, regions and accounts in the ARNs of KMS, cloudhsmv2, Classic and STS."""
+"""Tests the partition, Region, and account ID in the ARNs of KMS, cloudhsmv2, CloudHSM Classic, and STS."""
 
 import json
 import unittest
@@ -13,7 +13,7 @@ FIRST, SECOND, THIRD = "111122223333", "123456789012", "000000000000"
 
 class ArnCase(EndpointTest):
     def make_backup(self, region):
-        """The ARN of a new backup in that region."""
+        """Creates a cluster backup in the Region, and returns the backup's ARN."""
         made = self.estate.lab_command("up", "--admin-password", "Adm1n-pass!", "--region", region).data
         client = self.client("cloudhsmv2", region)
         hsm = client.describe_clusters()["Clusters"][0]["Hsms"][0]
@@ -104,7 +104,7 @@ class AccountTest(ArnCase):
                       self.client("sts").get_caller_identity(), self.estate.lab_command("api-log").data):
             self.assertIn(SECOND, json.dumps(shown, default=str))
             self.assertNotIn(FIRST, json.dumps(shown, default=str))
-        # No ARN was given out with the first account.
+        # The default account ID was changed before any resources existed, so ARNs that contain it are rejected.
         self.refused("AccessDeniedException", SECOND, self.kms.describe_key, KeyId=arn.replace(SECOND, FIRST))
 
         self.estate.lab_command("set", "account-id", "--id", THIRD)

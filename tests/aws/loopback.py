@@ -1,4 +1,7 @@
-"""loopback.py PROGRAM...: runs a program where the loopback device is up, also in a new network namespace."""
+"""Brings up the loopback interface, which is down in a new network namespace, and then runs a program.
+
+usage: loopback.py PROGRAM [ARGUMENT...]
+"""
 
 import os
 import sys

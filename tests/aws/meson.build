@@ -1,4 +1,5 @@
-# AWS CLI judges how localhsm cloudhsmv2 reads and writes. Its module belongs to the system's own Python.
+# These tests compare localhsm's AWS commands and HTTP API with the AWS CLI and boto3. They use the system's Python,
+# because that is where the AWS CLI's modules are installed.
 
 api_call = executable('api-call', 'api-call.c', link_with: engine)
 
@@ -9,7 +10,8 @@ test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
 
 thorough = ['api_members', 'classic_commands', 'endpoint_access', 'kms_commands', 'kms_crypto', 'kms_declared',
   'kms_multi_region', 'run_clients']
-# The endpoint, with boto3 and AWS CLI as its clients. The test endpoint mostly waits, so it runs beside busy ones.
+# Most of these tests call 'localhsm serve' with boto3 or the AWS CLI. The test named 'endpoint' spends most of its time
+# waiting, so a high priority lets it run alongside CPU-heavy tests.
 foreach name : ['api_members', 'classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal',
   'kms_commands', 'kms_crypto', 'kms_declared', 'kms_grants', 'kms_key_store', 'kms_keys', 'kms_managed',
   'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'protocols', 'recorded_secrets', 'run_clients', 'subnets']

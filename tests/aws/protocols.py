@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""The endpoint answers Smithy RPC v2 CBOR as it answers JSON. The codec is cbor2, which shares no code with libcbor."""
+"""Tests that 'localhsm serve' returns the same results over Smithy RPC v2 CBOR as over JSON.
+
+The tests encode and decode with cbor2, which shares no code with the server's libcbor.
+"""
 
 import base64
 import contextlib
@@ -24,7 +27,7 @@ CBOR = {"smithy-protocol": "rpc-v2-cbor", "Content-Type": "application/cbor", "A
 BLOBS = {"CiphertextBlob", "EncryptedKeyMaterial", "ImportToken", "Mac", "Message", "Plaintext", "PublicKey",
          "PrivateKeyCiphertextBlob", "PrivateKeyPlaintext", "SharedSecret", "SharedSecretCiphertextBlob", "Signature"}
 TIME = re.compile(r".*(Date|Timestamp|ValidTo|RollbackExpiration)")
-# What differs between two estates: ids, and what is made of random bytes.
+# Matches random IDs and IP addresses, which differ between two simulated accounts.
 RANDOM = re.compile(r"[0-9a-f-]{32,}|\b(backup|cks|cluster|eni|hsm|sg)-\w+|\b10\.[\d.]+")
 OPAQUE = BLOBS | {"GrantToken", "NextMarker", "NextToken", "PreCoPassword"}
 
@@ -38,14 +41,17 @@ def path_of(operation, service="kms"):
 
 
 def encode(members):
-    """Of members as JSON has them. No blob or time of an input is nested."""
+    """Converts request parameters from their JSON form to CBOR. Blobs and timestamps occur only at the top level."""
     return cbor2.dumps({name: base64.b64decode(value) if name in BLOBS and isinstance(value, str)
                         else cbor2.CBORTag(1, value) if TIME.fullmatch(name) else value
                         for name, value in members.items()})
 
 
 def as_json(value, name=""):
-    """Each blob and each time must have its own type in CBOR, and nothing else may."""
+    """Converts a decoded CBOR response to its JSON form.
+
+    Raises an exception unless blobs and timestamps, and no other fields, use the matching CBOR types.
+    """
     if isinstance(value, dict):
         return {key: as_json(member, key) for key, member in value.items()}
     if isinstance(value, list):
@@ -71,7 +77,7 @@ def masked(value, name=""):
 
 class CborCase(EndpointTest):
     def post(self, path, body, headers):
-        """The response, whose member body is what it has."""
+        """Sends a POST request, and returns the response with its content in the 'body' attribute."""
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
             connection.request("POST", path, body, headers)
             response = connection.getresponse()
@@ -102,7 +108,10 @@ class CborCase(EndpointTest):
 
 
 class BothProtocols:
-    """Makes the calls of api_members.py, which has every operation and member, on one estate for each protocol."""
+    """Runs the calls from api_members.py once with JSON and once with CBOR, and compares the results.
+
+    Those calls cover every operation and request parameter. Each protocol uses its own simulated account.
+    """
 
     def outcome_of(self, function, *arguments, **members):
         try:
@@ -120,7 +129,10 @@ class BothProtocols:
         return outcome
 
     def compare_in_place(self, operation, members, outcome):
-        """What changes nothing can be repeated, and then not even an id may differ."""
+        """Repeats a read-only or failed call with JSON, and checks that the result is identical, including IDs.
+
+        For a call with an empty result, checks that the response has a body only if the API model defines output.
+        """
         if "Error" in outcome or re.match("Describe|List|Get(?!ParametersForImport)", operation):
             self.assertEqual(self.outcome_of(EndpointTest.call, operation, **members), outcome)
         elif not outcome and operation in self.model.operation_names and operation != "DeleteImportedKeyMaterial":
@@ -261,7 +273,7 @@ class RequestTest(CborCase):
             self.assertEqual(1, len(set(answer.values())))
 
     def test_a_server_that_is_full(self):
-        """Nine bodies that never end fill its memory for bodies. One that comes after them is refused."""
+        """Fills the server's memory with nine unfinished request bodies, and checks that the next request fails."""
         head = b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1048576\r\n\r\n"
         for _ in range(20):
             with contextlib.ExitStack() as stack:

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The record of calls and the journal keep nothing that AWS marks as sensitive, or that was not understood."""
+"""Tests that the API call log and the command history never store sensitive or unrecognized request values."""
 
 import contextlib
 import http.client
@@ -12,7 +12,10 @@ SECRET = "XyzzyXyzzyXyzzy0"
 
 
 def sample(shape, is_wrong):
-    """The sensitive and some unknown members of a shape. is_wrong: and all others, with a wrong type or word."""
+    """Builds a request value that has SECRET in each sensitive field and in some unknown fields.
+
+    If 'is_wrong' is true, all other fields also contain SECRET, as a wrong type or an invalid enum value.
+    """
     if shape.type_name == "structure":
         members = {name: sample(member, is_wrong) for name, member in shape.members.items()}
         return {**members, "PassWord": SECRET, SECRET: 1}

@@ -1,4 +1,7 @@
-"""What AWS's clients find under localhsm run, and STS. Debian's aws and boto3 ignore AWS_ENDPOINT_URL."""
+"""Tests the settings that AWS clients get under 'localhsm run', and the simulated STS service.
+
+Debian's versions of the AWS CLI and boto3 ignore AWS_ENDPOINT_URL, so they also test the support for older clients.
+"""
 
 import http.client
 import json
@@ -43,7 +46,7 @@ addresses = {session.client(service).meta.endpoint_url for service in ("kms", "c
 print(json.dumps([found, list(addresses)]))
 """
 REGION_OF_CALL = "kms create-key --query KeyMetadata.Arn --output text | cut -d: -f4"
-# In place of aws: prints its words.
+# This script replaces the aws program, and prints its arguments.
 ECHO = '#!/bin/sh\nprintf "[%s]" "$@"\n'
 
 
@@ -135,7 +138,7 @@ class ClientsTest(EndpointTest):
                            PATH=self.path_with_aws(self.estate.path("echo")))
         self.assertEqual([f"[--endpoint-url][{ours}][--debug][--region][x][kms][a]",
                           f"[--endpoint-url][{self.url}][--profile][kms][ssm][kms]"], found)
-        # What serve --print-env has set is not the user's.
+        # An endpoint that 'localhsm serve --print-env' exported must not be treated as the user's own endpoint.
         self.assertNotEqual([self.url], run("echo $AWS_ENDPOINT_URL", AWS_ENDPOINT_URL_CLOUDHSM_V2=self.url))
 
 

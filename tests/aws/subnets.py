@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""The endpoint asks an emulator of EC2 about the subnets of a new cluster. terraform.py does that with moto itself."""
+"""Tests that 'localhsm serve' looks up a new cluster's subnets in an EC2 emulator.
+
+These tests use a mock of EC2. terraform.py tests the same feature with moto.
+"""
 
 import http.server
 import itertools
@@ -32,7 +35,7 @@ class Ec2(http.server.BaseHTTPRequestHandler):
 
 
 def subnet(zone=None, vpc=VPC):
-    """A new id, which EC2 knows if it has a zone."""
+    """Returns a new subnet ID. The EC2 mock knows the subnet only if an Availability Zone is given."""
     made = f"subnet-{next(NUMBERS):08x}"
     if zone:
         Ec2.answers[made] = (f"<DescribeSubnetsResponse><subnetSet><item><subnetId>{made}</subnetId><vpcId>{vpc}"

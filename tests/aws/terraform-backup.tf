@@ -1,4 +1,4 @@
-# A cluster from a backup. The provider waits until it is ACTIVE, before it has an HSM.
+# Creates a cluster from a backup. The AWS provider waits for the cluster to be ACTIVE before it has any HSMs.
 
 variable "backup" {
   type = string

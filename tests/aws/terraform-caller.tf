@@ -1,4 +1,4 @@
-# A key whose policy names only a role, or else the caller that STS shows.
+# Creates a KMS key whose policy allows only the given role or, by default, the caller that STS reports.
 
 variable "role" {
   type    = string

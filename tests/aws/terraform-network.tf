@@ -1,4 +1,4 @@
-# A VPC and subnets in moto, and a cluster with an HSM in them.
+# Creates a VPC and subnets in moto, and then a cluster with one HSM in those subnets.
 
 resource "aws_vpc" "main" {
   cidr_block = "10.20.0.0/16"

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""OpenTofu or Terraform applies each terraform*.tf to the endpoint, finds nothing to change, and destroys it.
+"""Tests 'localhsm serve' with OpenTofu or Terraform.
 
-The provider's fixed waits take minutes, and Debian has neither program. The test runs if tofu or terraform is on the
-PATH, and LOCALHSM_TEST_TERRAFORM_PLUGINS names a directory with the AWS provider, as `terraform providers mirror`
-writes it. Two configurations also need moto_server.
+Each terraform*.tf file is applied, checked for an empty plan, and destroyed. The test is optional, because the AWS
+provider's fixed delays take minutes and Debian packages neither program. It runs only if tofu or terraform is on the
+PATH and LOCALHSM_TEST_TERRAFORM_PLUGINS names a directory that contains the AWS provider, as written by `terraform
+providers mirror`. Two of the configurations also need moto_server.
 """
 
 import base64
@@ -22,7 +23,7 @@ from endpoint_case import TESTS, EndpointTest, raise_loopback
 
 TERRAFORM = shutil.which("tofu") or shutil.which("terraform")
 MOTO = shutil.which("moto_server")
-MOTO_PORT = 5000  # the network namespace is the test's own
+MOTO_PORT = 5000  # A fixed port is safe because the test has its own network namespace.
 PLUGINS = os.environ.get("LOCALHSM_TEST_TERRAFORM_PLUGINS")
 SKIPPED = 77
 

@@ -1,4 +1,4 @@
-# What terraform.py applies, changes and destroys. The provider's block comes from localhsm serve --print-env.
+# terraform.py applies, changes, and destroys these resources. 'localhsm serve --print-env' prints the provider block.
 
 variable "stage" {
   type = string

@@ -1,6 +1,7 @@
-"""A host that is stopped, is cut off or has a wrong clock does not hold up or mislead the others.
+"""Tests that a client host that is suspended, is disconnected, or has a wrong clock doesn't affect other hosts.
 
-A writer gives up after 30 seconds. Its success shows that the absent programs have not each had a turn of 10 seconds.
+An unresponsive program can hold the database write lock for 10 seconds, and a waiting writer gives up after 30 seconds.
+A successful write therefore shows that the unresponsive programs didn't each get the lock in turn.
 """
 
 import json
@@ -21,13 +22,13 @@ from lab import ADMIN, ALICE, LOGIN_ALICE, LOGIN_BOB, PASSWORD, LiveSession
 IS_ISOLATED = network.isolate()
 DELETE_BOB = ("user", "delete", "--username", "bob", "--role", "crypto-user")
 QUEUED = 4
-# Keeps a writer of keys in its transaction while another session has the advisory lock (1, 1).
+# This trigger blocks any transaction that writes a key while another session holds the advisory lock (1, 1).
 GATE = """
 CREATE FUNCTION {0}.gate() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
     AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(1, 1); RETURN NEW; END';
 CREATE TRIGGER gate BEFORE INSERT ON {0}.key_version FOR EACH ROW EXECUTE FUNCTION {0}.gate()"""
 
-# Records the limits of each session that commits a change of clusters or keys.
+# These triggers record the timeout and TCP settings of the database session that last changed an HSM or a key.
 LIMITS = """
 CREATE TABLE {0}.limits (name text, setting bigint);
 CREATE FUNCTION {0}.note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -58,7 +59,10 @@ class AbsentTest(SharedTest):
         print(f"{what} held the others up for {time.monotonic() - start:.1f} s", flush=True)
 
     def stop_in_a_change(self, what, sent):
-        """The server gets only sent(data) of the request that would commit."""
+        """Suspends a program as it commits a key, and checks that another host can still write.
+
+        The server receives only the bytes that sent(request) returns for the commit request.
+        """
         def hold(link, request):
             if is_holding.is_set() or not is_commit(request):
                 link.forward(request)
@@ -137,7 +141,10 @@ class AbsentTest(SharedTest):
             return {name: int(setting) for name, setting in (row.split("|") for row in rows.splitlines())}
 
         def assert_brief(limits):
-            """A waiting writer may need another turn in the queue to see that the time is over."""
+            """Checks that the timeouts total at most 15 seconds.
+
+            The lock timeout counts because a waiting writer might wait once more before it notices its own deadline.
+            """
             self.assertIn(limits["idle_in_transaction_session_timeout"], range(1, 15001 - limits["lock_timeout"]))
             self.assertGreater(limits["lock_timeout"], 0)
 

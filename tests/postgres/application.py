@@ -1,12 +1,15 @@
-"""application.py MODULE: an application of PKCS #11 that answers each line of its input with a line.
+"""A PKCS #11 test application that reads one command per line and prints one line in response.
 
-    make LABEL     makes a token key: "made"
-    count LABEL    the number of keys with that label
-    borrow LABEL   the same in a session of its own, which relies on the login of the first
-    name LABEL     the label of the key that had this one when it was first asked for
+usage: application.py MODULE
 
-A refusal gives "refused", the function and its code. Except after borrow, the next line then gets a new session and a
-new login, but the library is not initialized again.
+Commands:
+    make LABEL     Creates a token key, and prints "made".
+    count LABEL    Prints the number of keys that have the label.
+    borrow LABEL   Counts the keys in a new session, which relies on the first session's login.
+    name LABEL     Prints the current label of the key that the first 'name LABEL' command found.
+
+If a call fails, the program prints "refused", the function name, and the return code. Unless the failed command was
+'borrow', the next command opens a new session and logs in again. The library is initialized only once.
 """
 
 import os

@@ -1,5 +1,8 @@
-"""A connection that breaks in a change: the change is whole or absent, and the answer says which, or that it cannot
-know."""
+"""Tests what happens when the database connection breaks during a change.
+
+The change must be applied either completely or not at all. The program must report which of the two happened, or report
+that the outcome is unknown.
+"""
 
 import functools
 import itertools
@@ -17,7 +20,11 @@ from lab import ALICE, LOGIN_ALICE, PASSWORD, LiveSession
 
 
 class Cut:
-    """Decides for a Cutter: breaks the connection once, at the request with this number among those that count."""
+    """Makes a Cutter proxy break the connection once, at a chosen request.
+
+    Only requests that satisfy counts(request) are numbered, starting from 0. For request 'number', the proxy calls
+    how(link, request) instead of forwarding it. If 'for_good' is true, the proxy then rejects new connections.
+    """
 
     def __init__(self, cutter, number, how, counts=lambda request: True, for_good=False):
         self.cutter, self.number, self.how, self.counts, self.for_good = cutter, number, how, counts, for_good
@@ -38,7 +45,7 @@ class Cut:
         self.is_over.set()
 
     def end(self):
-        """Whether there was such a request. The proxy is plain afterwards."""
+        """Restores normal forwarding, and returns true if the connection was broken."""
         assert not self.is_made or self.is_over.wait(120)
         self.cutter.decide, self.cutter.is_down = Link.forward, False
         return self.is_made
@@ -170,7 +177,11 @@ class KeyTest(SharedTest):
 
 
 class Trial:
-    """One command on an estate of its own, through a proxy. is_whole checks that nothing is half done."""
+    """Base class for running one command on a new shared database while a proxy breaks the connection.
+
+    In each subclass, run() runs the command. is_whole() asserts that the change isn't partly applied, and returns true
+    if it was applied. 'middle' and 'last' are SQL fragments that identify where to break the connection.
+    """
 
     middle = last = None
     refusal = LOST
@@ -179,7 +190,7 @@ class Trial:
         self.test, self.cutter, self.team = test, cutter, Team(test.lab)
 
     def start(self):
-        """An estate without clusters."""
+        """Creates a shared account with no clusters. 'witness' connects directly, and 'host' uses the proxy."""
         self.witness = self.team.share(self.test.server.url)
         self.witness.lab_command("set", "password-cost", "fast")
         self.host = self.team.join(self.cutter.url)
@@ -244,7 +255,7 @@ class Up(Trial):
 
 
 class Twinning(Trial):
-    """The admin has a key for quorum, whose private half is a file of the host."""
+    """Runs 'localhsm twin' for a cluster whose admin has a quorum key, so a private key file is also written."""
 
     middle = last = "INTO hsm"
 
@@ -259,18 +270,21 @@ class Twinning(Trial):
         return self.host.run("localhsm", *self.words)
 
     def is_whole(self):
-        """Then join, or the same command, gives the host its twin."""
+        """Checks that the host can recover, either by running 'localhsm join' or by repeating the command."""
         is_there = self.has_cluster("--region", lists.hsm(0)["AvailabilityZone"][:-1])
         self.host.lab_command(*(["join"] if is_there else self.words))
         self.test.assertEqual(keys_of(self.host), [("orders", "full")])
-        # A first try that was in doubt leaves its key as admin.pem.1.
+        # If the first attempt had an unknown outcome, its key file is kept as admin.pem.1.
         kept = set(os.listdir(os.path.join(self.host.home, "user-keys", lists.CLUSTER)))
         self.test.assertEqual(kept if is_there else kept - {"admin.pem.1"}, {"admin.pem"})
         return is_there
 
 
 class Applying(Trial):
-    """Each item of the file is a change. The cut meets the key, and the answer counts the cluster and the user."""
+    """Runs 'localhsm apply', which commits each item separately.
+
+    The connection breaks at the key, so the error must report that the cluster and the user were created.
+    """
 
     last = NEW_KEY
     refusal = "was lost, so any logins and session keys were discarded. Earlier changes were kept"
@@ -286,7 +300,7 @@ class Applying(Trial):
         return self.result
 
     def is_whole(self):
-        """Then the same command makes the rest."""
+        """Checks that running 'localhsm apply' again creates only the missing key, if any."""
         keys = keys_of(self.host)
         self.test.assertIn(keys, ([], [("key", "full")]))
         self.test.assertIn("Earlier changes were kept: 2 created", said(self.result))
@@ -295,7 +309,7 @@ class Applying(Trial):
 
 
 class Loading(Trial):
-    """Replaces an estate that has a key and another estate key."""
+    """Loads a snapshot over a shared account that has a KMS key and uses a different database encryption key."""
 
     middle, last = 'DELETE FROM "hsm"', 'INTO "hsm"'
 
@@ -325,7 +339,7 @@ class Sharing(Trial):
         return self.result
 
     def is_whole(self):
-        """After a failure the estate is local, and the same command shares it."""
+        """Checks that a failed 'localhsm share' leaves the data in the local database, and can be repeated."""
         is_there = self.test.server.sql(f"SELECT to_regnamespace('{self.team.schema}') IS NOT NULL") == "t"
         self.test.assertEqual(os.path.exists(self.host.database()), self.result.status != 0)
         self.test.assertEqual(self.users(self.host), ["alice", "bob"])
@@ -349,7 +363,7 @@ class WholeTest(SharedTest):
             self.assertEqual(trial.is_whole(), is_whole, where)
 
     def test_large_changes_and_no_way_back(self):
-        """All at once, because a program that finds no way back tries for 10 seconds."""
+        """Runs all cases in parallel, because a program that can't reconnect keeps retrying for 10 seconds."""
         attempts = []
         for kind in (MakingKey, Up, Twinning, Loading, Sharing):
             attempts += [(kind, Link.lose_request, commit_of(kind.last), True, Outcome.UNKNOWN, False)]

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""share, join, leave, upgrade and destroy, and what status, run and snapshot load do on a shared estate."""
+"""Tests the localhsm commands that manage an estate (a simulated AWS account) that is shared through PostgreSQL.
+
+This covers share, join, leave, upgrade, and destroy, and the behavior of status, run, and snapshot load.
+"""
 
 import base64
 import glob
@@ -31,19 +34,19 @@ def mode_of(path):
 
 
 def files_of(host):
-    """The names in the home, without those that SQLite makes and removes."""
+    """Returns the file names in the host's LOCALHSM_HOME, ignoring lock files and SQLite's temporary files."""
     names = os.listdir(host.home) if os.path.isdir(host.home) else []
     return sorted(set(names) - {"estate.db-wal", "estate.db-shm", "estate.lock"})
 
 
 class Host(lab.Estate):
     def environment(self, *more):
-        """An address without a host must not lead to a server of the machine."""
+        """Sets PGHOST so that a database URL without a host can't reach a real server on this machine."""
         return super().environment({"PGHOST": self.work}, *more)
 
 
 class SharingTest(lab.LabTest):
-    """The role has no special rights, and needs a password."""
+    """Runs the commands as a PostgreSQL role that requires a password and isn't a superuser."""
 
     @classmethod
     def setUpClass(cls):
@@ -98,7 +101,7 @@ class SharingTest(lab.LabTest):
         self.assertFalse(self.is_in_database())
         self.assertUsers(self.first)
 
-    # share
+    # Tests for 'localhsm share'
 
     def test_share_moves_the_estate_and_keeps_a_snapshot(self):
         answer = self.make_shared()
@@ -148,7 +151,7 @@ class SharingTest(lab.LabTest):
         self.make_cluster()
         self.assertFails(self.first, *self.share[:-1], "missing/team.json", saying="No such file")
         self.assertStillLocal()
-        # The invitation fits, and the snapshot does not.
+        # The file size limit is large enough for the invitation file, but too small for the snapshot.
         result = self.first.shell("trap '' XFSZ; ulimit -f 64; " + shlex.join(["localhsm", *self.share]), check=False)
         self.assertRefused(result, re.compile(r"before-share-.*File too large"))
         self.assertFalse(os.path.exists(self.invitation))
@@ -161,7 +164,7 @@ class SharingTest(lab.LabTest):
         self.assertFalse(self.is_in_database() or os.path.exists(self.invitation))
 
     def test_share_is_killed(self):
-        """As soon as each of its steps shows."""
+        """Kills 'localhsm share' after each step that changes a file, and checks that a rerun succeeds."""
         steps = {"before-share-*": True, "estate.shared": True, "estate.db": False}
         for pattern, exists in steps.items():
             with self.subTest(step=pattern):
@@ -178,7 +181,7 @@ class SharingTest(lab.LabTest):
                 self.first.lab_command(*self.share)
                 self.assertUsers(self.joined(), "alice")
 
-    # join
+    # Tests for 'localhsm join'
 
     def test_join_before_there_are_clusters(self):
         answer = self.first.lab_command("share", *self.share[3:], env={"LOCALHSM_DATABASE": self.url}).data
@@ -239,7 +242,7 @@ class SharingTest(lab.LabTest):
         self.assertFails(second, "join", self.invitation, saying="LOCALHSM_HOME")
         self.assertEqual(files_of(second), ["estate.db", "estate.key"])
 
-    # The other commands
+    # Tests for other commands on a shared database
 
     def test_leave(self):
         self.make_shared()
@@ -330,7 +333,7 @@ class SharingTest(lab.LabTest):
     def test_run(self):
         snapshot = self.make_shared()["snapshot"]
         self.assertIn(self.name, self.first.lab_command("run", "--", "localhsm", "status").stdout)
-        # The Unix socket comes first, so this port is never tried.
+        # The Unix socket comes first in the URL, so libpq never connects to this TCP port.
         spare = socket.socket()
         self.addCleanup(spare.close)
         spare.bind(("127.0.0.1", 0))
@@ -367,7 +370,7 @@ class SharingTest(lab.LabTest):
                 words = shlex.split(example["command"])
                 self.first.lab_command(*(self.url if "://" in word else word for word in words))
 
-    # Secrets
+    # Tests that passwords and keys aren't exposed
 
     def test_the_password_is_shown_and_stored_nowhere(self):
         self.make_cluster()

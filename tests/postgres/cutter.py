@@ -1,4 +1,4 @@
-"""A proxy for PostgreSQL that shows each request of a client to a function, which may break the connection there."""
+"""A PostgreSQL proxy that passes each client request to a callback, which can forward it or break the connection."""
 
 import contextlib
 import os
@@ -11,7 +11,7 @@ import time
 
 import postgres
 
-# The messages after which a client may wait: Sync, Query, Flush, CopyDone, Terminate.
+# These message types end a request, because the client might then wait: Sync, Query, Flush, CopyDone, and Terminate.
 LAST_OF_REQUEST = b"SQHcX"
 NEW_KEY = "INTO key_version"
 
@@ -22,7 +22,7 @@ def shut(end, how=socket.SHUT_RDWR):
 
 
 class Request:
-    """What a client sends in one round trip."""
+    """The bytes and SQL statements that a client sends in one round trip."""
 
     def __init__(self):
         self.data = b""
@@ -34,7 +34,7 @@ class Request:
 
 
 def commit_of(text):
-    """Selects the first COMMIT with or after a statement that has this text."""
+    """Returns a predicate that matches COMMIT requests once a statement that contains 'text' has been seen."""
     seen = []
 
     def counts(request):
@@ -48,7 +48,10 @@ def statement_with(text):
 
 
 class Link:
-    """One client's connection. Each request gets one call of forward or of a function that cuts."""
+    """One client's connection through the proxy.
+
+    Each request must be passed to exactly one of forward(), lose_request(), lose_answer(), or deliver_late().
+    """
 
     def __init__(self, client, server):
         self.client, self.server = client, server
@@ -97,22 +100,25 @@ class Link:
         shut(self.client)
 
     def lose_answer(self, request):
-        """The server does all that was asked before the client learns of the break."""
+        """Lets the server finish the request, but closes the connection without forwarding the response."""
         self.is_muted = True
         self.forward(request)
         shut(self.server, socket.SHUT_WR)
         self.answering.join()
 
     def deliver_late(self, request):
-        """The request arrives when the client has had time to connect again, and to look for its result."""
+        """Disconnects the client, and delivers the request after the client has had time to check for its result."""
         shut(self.client)
         time.sleep(1)
         self.lose_answer(request)
 
 
 class Cutter:
-    """A context manager. Clients connect to url. decide(link, request) replaces Link.forward. While is_down, it
-    hangs up on new clients."""
+    """A context manager that runs the proxy. Clients connect to its 'url' attribute.
+
+    Set 'decide' to a function that handles each request in place of Link.forward(). While 'is_down' is true, the proxy
+    closes new connections immediately.
+    """
 
     def __init__(self, server):
         self.target = os.path.join(server.dir, f".s.PGSQL.{server.port}")

@@ -1,7 +1,8 @@
-"""Four hosts run 64 programs on one estate for a minute, while the server is killed, a host is cut off, and a
-synchronous replica takes over. A ledger has every answer, and the estate must agree with it at all times.
+"""Stress test in which four hosts run 64 programs against one shared database for a minute.
 
-A phase lasts until every program has done some work in it, so a slow machine only takes longer.
+During the test, the database server is killed, one host is disconnected, and a synchronous replica is promoted. A
+ledger records the outcome of every change, and the database must always agree with the ledger. Each phase lasts until
+every program has completed some work, so a slow machine makes the test take longer instead of fail.
 """
 
 import collections
@@ -23,10 +24,10 @@ import postgres
 from hosts import Application, Endpoint, Outcome, Team, keys_of, make_key, outcome_of, said, together
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, Lab, LiveSession
 
-# What a program may be told while the database is away. Any other refusal fails the test.
+# Matches the errors that are allowed while the database is unavailable. Any other error fails the test.
 OUTAGE = re.compile("Cannot connect to the database|connection to the database .* was lost|may have been made|"
                     "is busy|[Ll]og ?in|logged in")
-# Seconds between two steps of a program, on average. It leaves processor time for other tests.
+# Average number of seconds between a program's steps. The pause leaves CPU time for other tests.
 PAUSE = 3
 PHASE_PATIENCE = 240
 
@@ -55,7 +56,7 @@ def outage(text):
 
 
 class Worker:
-    """Each step looks for the newest change of another host, and makes one."""
+    """Base class for the test programs. Each step checks another host's latest change, and then makes a change."""
 
     kind = "key"
     numbers = itertools.count()
@@ -109,7 +110,7 @@ class Shell(Worker):
         return LiveSession(self.host)
 
     def answer(self, line):
-        """The data, or None and the text of a refusal."""
+        """Runs a command in the session, and returns its data (None if it failed) and its complete output."""
         out, err = self.running.watch(line)
         assert self.running.process.poll() is None, f"the session ended: {out}{err}"
         answer = json.loads(out) if out else {"error_code": 1}
@@ -126,7 +127,7 @@ class Shell(Worker):
         if self.needs_login:
             self.answer("logout")
             self.must(LOGIN_ALICE)
-        # The same query each time, which a cache could answer.
+        # Repeat the same query in every step, so that a stale cache would be detected.
         at_least = len(self.ledger.names(self.kind, Outcome.DONE))
         total = self.must("key list --max-items 1")["total_key_count"]
         assert total >= at_least, f"a session sees {total} of {at_least} keys"
@@ -151,12 +152,12 @@ class Library(Worker):
         return int(answer)
 
     def make(self, label):
-        """A return code does not say whether anything has changed."""
+        """Creates a key. After a failure the outcome is unknown, because a PKCS #11 return code doesn't tell."""
         return label, Outcome.DONE if self.running.ask(f"make {label}") == "made" else Outcome.UNKNOWN
 
 
 class Kms(Worker):
-    """A change is an alias. Each has a key of its own, because a key takes only 50."""
+    """Creates KMS aliases. Each alias gets its own key, because a key can have at most 50 aliases."""
 
     kind = "alias"
 
@@ -181,7 +182,10 @@ class Kms(Worker):
 
 
 def start_cmu(host):
-    """cloudhsm_mgmt_util, with the admin logged in. Its tokens belong to the user, so any host can spend them."""
+    """Starts cloudhsm_mgmt_util, and logs in as the admin.
+
+    This tool's quorum tokens belong to the user rather than the session, so any host can use them.
+    """
     process = subprocess.Popen(
         [host.lab.program("cloudhsm_mgmt_util"), os.path.join(host.client, "etc", "cloudhsm_mgmt_util.cfg")],
         env=host.environment(), cwd=host.work, encoding="utf-8", stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -199,12 +203,16 @@ def finish_cmu(process, *lines):
 
 
 def is_created(server, text):
-    """The tool names only the servers that refuse. It takes answers that it has not asked for as unknown commands."""
+    """Returns true if the output of createUser shows that the user was created on the given server.
+
+    cloudhsm_mgmt_util names only the servers that fail. "unknown command" errors are ignored, because the test sends
+    responses to prompts that might not appear.
+    """
     return "on 2 nodes" in text and not re.search(rf"user on server {server}\S* failed|\nError: (?!unknown c)", text)
 
 
 class Racers:
-    """In each round the admin gets one token approved, and four hosts try to create a user with it."""
+    """Tests that a quorum token works only once. In each round, four hosts race to create a user with one token."""
 
     APPROVAL = "Multi Token File Path = token;\nToken File Path = ;\nNumber of Approvals = 2;\n" + "".join(
         f"Approver Type = 2;\nApprover Name = {name};\nApproval File = {name}.sig;\n" for name in ("admin", "officer1"))
@@ -245,7 +253,7 @@ class Racers:
                 self.race(number)
 
     def users(self):
-        """The server and the name of each user that a race has made."""
+        """Returns a (server, username) pair for each user that the races created."""
         sections = re.split(r"Users on server (\d)", finish_cmu(start_cmu(self.host), "listUsers"))[1:]
         return {(server, name) for server, text in zip(sections[::2], sections[1::2])
                 for name in re.findall(r"round\d+host\d", text)}
@@ -307,7 +315,7 @@ class FourHostsTest(unittest.TestCase):
         print(f"{name}: {time.monotonic() - start:.0f} s, {len(self.ledger.changes)} changes so far", flush=True)
 
     def hold_writers(self):
-        """Slows commits down until a writer is in one, so that the failure that follows meets it there."""
+        """Slows down commits and waits until a writer is blocked, so that the next failure interrupts a commit."""
         self.primary.sql("ALTER SYSTEM SET commit_delay = 100000; ALTER SYSTEM SET commit_siblings = 0;"
                          "SELECT pg_reload_conf()")
         postgres.wait_until(

@@ -1,4 +1,4 @@
-"""What the tests of failures share: hosts of a shared estate, programs that keep running, and what answers mean."""
+"""Helpers for the tests of shared PostgreSQL databases: client hosts, long-running programs, and error checks."""
 
 import contextlib
 import enum
@@ -27,7 +27,7 @@ class Outcome(enum.Enum):
 
 
 def outcome_of(succeeded, text):
-    """A failure that does not state a doubt promises that nothing has changed."""
+    """Classifies a command's result. An error means that nothing changed, unless it says the outcome is unknown."""
     return Outcome.DONE if succeeded else Outcome.UNKNOWN if DOUBT in text else Outcome.NOT_DONE
 
 
@@ -40,19 +40,19 @@ def make_key(label):
 
 
 def keys_of(host, *options):
-    """The label and the coverage of each key of alice."""
+    """Returns the label and cluster coverage of each key that the user alice can see."""
     listed = host.ask("key", "list", "--verbose", "--max-items", "10000", *options, as_user=ALICE)["matched_keys"]
     return sorted((key["attributes"]["label"], key["key-info"]["cluster-coverage"]) for key in listed)
 
 
 def together(*functions):
-    """Calls each in a thread of its own, and returns their results."""
+    """Calls each function in its own thread, and returns the results."""
     with ThreadPoolExecutor(len(functions)) as threads:
         return [future.result() for future in [threads.submit(function) for function in functions]]
 
 
 class Team:
-    """A name for an estate, and the hosts that will use it."""
+    """Creates client hosts that share one simulated account in PostgreSQL."""
 
     def __init__(self, lab):
         self.lab = lab
@@ -61,7 +61,7 @@ class Team:
         self.invitation = os.path.join(lab.dir, f"{self.name}.json")
 
     def host(self, snapshot=None):
-        """It has not joined."""
+        """Creates a host that hasn't joined the shared account, and optionally loads a snapshot on it."""
         host = Estate(self.lab, f"host{next(NUMBERS)}")
         if snapshot:
             host.lab_command("snapshot", "load", snapshot)
@@ -71,7 +71,7 @@ class Team:
         return ["share", "--database", url, "--invitation", self.invitation, "--name", self.name]
 
     def share(self, url, snapshot=None):
-        """The first host."""
+        """Creates the first host, and runs 'localhsm share' on it."""
         host = self.host(snapshot)
         host.lab_command(*self.share_words(url))
         return host
@@ -83,7 +83,7 @@ class Team:
 
 
 class SharedTest(unittest.TestCase):
-    """One server for the class, and a snapshot of a cluster with the users alice and bob."""
+    """Provides one PostgreSQL server per test class, and a snapshot of a cluster with the users alice and bob."""
 
     maxDiff = None
     server_options = {}
@@ -102,12 +102,12 @@ class SharedTest(unittest.TestCase):
         self.team = Team(self.lab)
 
     def keep(self, manager):
-        """Until the test ends."""
+        """Enters the context manager, and exits it when the test ends."""
         return self.stack.enter_context(manager)
 
 
 class Running:
-    """A program that runs until the block ends, and must not end by itself."""
+    """Runs a program until the 'with' block ends. The test fails if the program exits earlier."""
 
     def __init__(self, host, *words, env=None):
         self.process = subprocess.Popen(words, env=host.environment(env or {}), cwd=host.work, encoding="utf-8",
@@ -133,7 +133,7 @@ class Running:
 
 
 class Application(Running):
-    """See application.py."""
+    """Runs application.py, a PKCS #11 application that reads commands from standard input."""
 
     def __init__(self, host, env=None):
         super().__init__(host, sys.executable, os.path.join(HERE, "application.py"), os.environ["LOCALHSM_TEST_PKCS11"],
@@ -142,7 +142,7 @@ class Application(Running):
 
 
 class Endpoint(Running):
-    """localhsm serve."""
+    """Runs 'localhsm serve' on a free port."""
 
     def __init__(self, host):
         super().__init__(host, host.lab.program("localhsm"), "serve", "--port", "0")
@@ -155,7 +155,7 @@ class Endpoint(Running):
             return response.status, json.load(response)
 
     def kms(self, operation, **members):
-        """The status and the answer."""
+        """Calls a KMS operation, and returns the HTTP status code and the parsed response."""
         return self.request("POST", "/", json.dumps(members), {
             "X-Amz-Target": f"TrentService.{operation}",
             "Authorization": "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/kms/aws4_request, "

@@ -1,5 +1,7 @@
-"""Programs that keep running: after a restart of the server, in applications that fork or close descriptors, and with
-TLS."""
+"""Tests long-running programs that use a shared PostgreSQL database.
+
+The tests cover database restarts, applications that fork or close file descriptors, and TLS connections.
+"""
 
 import contextlib
 import ctypes
@@ -41,7 +43,7 @@ def make_signer(host):
 
 
 class TlsServer(Running):
-    """openssl s_server with the key of make_signer."""
+    """Runs 'openssl s_server' with the HSM key that make_signer() created."""
 
     def __init__(self, host, kind, env=None):
         config = host.write(f"{kind}.cnf", "openssl_conf=init\n[req]\ndistinguished_name=dn\n[dn]\n[init]\n" +
@@ -74,7 +76,10 @@ class RestartTest(SharedTest):
         self.host = self.team.share(self.server.url, self.snapshot)
 
     def restarts(self):
-        """Yields while the server is down, and again when it is back: once in good order, and once after a crash."""
+        """Restarts the database server twice: first after a clean shutdown, and then after a crash.
+
+        Yields False while the server is down, and True when it is running again.
+        """
         for stop in (self.server.stop, self.server.kill):
             stop()
             try:
@@ -152,7 +157,7 @@ class RestartTest(SharedTest):
 
 class BreaksTest(SharedTest):
     def test_two_breaks_hide_no_key(self):
-        """The second break meets each request with which the library connects again."""
+        """Breaks the connection, and then breaks it again at each request that the library sends to reconnect."""
         def decide(link, request):
             (link.lose_request if cuts and cuts.pop(0) else link.forward)(request)
 
@@ -171,7 +176,7 @@ class BreaksTest(SharedTest):
 
 
 class StaleTest(SharedTest):
-    """An application that only reads must notice that its key is gone."""
+    """Tests that an application that only reads still notices when its key is deleted."""
 
     def reader(self, host, env=None):
         program = self.keep(Application(host, env))
@@ -233,7 +238,10 @@ class ForkTest(SharedTest):
 
     @contextlib.contextmanager
     def own_sockets(self):
-        """Gives the library's descriptor numbers to other sockets. It must not read, write or close them."""
+        """Closes the library's file descriptors and reuses their numbers for other sockets.
+
+        When the block ends, checks that the library didn't read, write, or close those sockets.
+        """
         os.closerange(3, 64)
         pairs = [socket.socketpair() for _ in range(8)]
         for left, right in pairs:
@@ -340,7 +348,7 @@ class LeaseTest(SharedTest):
 
     @application
     def test_a_busy_application_sees_each_acknowledged_change(self):
-        """It asks so often that its lease is running when the other's change ends."""
+        """The reader polls so often that its cache lease is still valid when the writer commits each change."""
         def watch():
             own = log_in()
             key, = own.find({ck.LABEL: "000"})
@@ -364,7 +372,7 @@ class LeaseTest(SharedTest):
 
 
 class TlsTest(SharedTest):
-    """The server admits the role only with TLS and SCRAM, and the password is only in .pgpass."""
+    """Tests TLS connections to PostgreSQL, including a role that needs SCRAM and has its password only in .pgpass."""
 
     server_options = {"address": network.SERVERS[0]}
 
@@ -386,7 +394,7 @@ class TlsTest(SharedTest):
         self.server.start()
 
     def test_answers_that_end_with_a_full_record(self):
-        """A proxy may send records of 16 KiB, of which libpq reads only a part at a time."""
+        """Tests responses that end with a full 16 KiB TLS record, which libpq reads only partly in each call."""
         def relay(plain):
             with contextlib.suppress(OSError), plain, socket.socket(socket.AF_UNIX) as server:
                 plain.recv(8)
@@ -436,7 +444,7 @@ class TlsTest(SharedTest):
         for _ in range(2):
             for server in servers:
                 server.shake_hands()
-            # The libraries will connect again in the middle of the application's own handshake.
+            # Restart the database, so that the libraries must reconnect during the application's own TLS handshake.
             self.server.stop()
             self.server.start()
 

@@ -1,5 +1,6 @@
-# Tests of shared estates. Each starts PostgreSQL servers of its own. Only `scripts/test postgres` runs them.
-# Give each the suite 'postgres', and a name that begins with 'postgres-'.
+# These tests cover simulated accounts that are shared through PostgreSQL. Each test starts its own database servers,
+# and only `scripts/test postgres` runs them. Put each new test in the suite 'postgres', and begin its name with
+# 'postgres-'.
 
 test('postgres-server', python, args: files('server.py'), env: base_env, depends: programs, suite: 'postgres', timeout: 120)
 test('postgres-commands', python, args: files('commands.py'), env: test_env + table_env,
@@ -9,7 +10,7 @@ test('postgres-page', python, args: [files('page.py'), 'docs/sharing' + '.md', '
 test('postgres-round-trips', python, args: files('round_trips.py'), depends: [programs, pkcs11_module],
   env: base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'postgres', timeout: 120)
 
-# Broken connections, hosts and servers.
+# The following tests inject failures into database connections, client hosts, and database servers.
 failures_env = openssl_env + {'PYTHONPATH': base_env['PYTHONPATH'] + ':' + tests / 'applications'}
 if has_java
   failures_env += {'LOCALHSM_TEST_JDK': jdk, 'LOCALHSM_TEST_JAR': jce[0].full_path()}

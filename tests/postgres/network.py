@@ -1,5 +1,7 @@
-"""Hosts as network namespaces, inside a namespace that belongs to the test. Nothing in there reaches the machine's
-network."""
+"""Simulates client hosts with network namespaces.
+
+The hosts connect only to the test's own namespace, so they can't reach the machine's real network.
+"""
 
 import ctypes
 import os
@@ -10,12 +12,15 @@ from concurrent.futures import ThreadPoolExecutor
 CLONE_NEWNET = 0x40000000
 ISOLATED = "LOCALHSM_TEST_ISOLATED"
 NO_NAMESPACES = "network namespaces cannot be made here"
-# Addresses that every host reaches, for servers.
+# Database servers listen on these addresses, which every simulated host can reach.
 SERVERS = ("10.9.0.1", "10.9.0.2")
 
 
 def isolate():
-    """Starts this program again in a network namespace of its own. False if the kernel refuses."""
+    """Restarts this program in a new network namespace.
+
+    Returns true in the restarted program, or false if the kernel doesn't allow namespaces.
+    """
     if ISOLATED in os.environ:
         ip("link set lo up", *(f"address add {address}/32 dev lo" for address in SERVERS))
         return True
@@ -33,7 +38,7 @@ def isolate_or_skip():
 
 
 def ip(*commands):
-    """In the namespace of the calling thread."""
+    """Runs 'ip' commands in the network namespace of the calling thread."""
     subprocess.run(["ip", "-batch", "-"], input="\n".join(commands) + "\n", check=True, encoding="ascii")
 
 
@@ -44,7 +49,7 @@ def unshare_network():
 
 
 class Host:
-    """A network namespace with a cable to that of the test. It needs isolate."""
+    """A network namespace that is connected to the test's namespace by a veth pair. Call isolate() first."""
 
     def __init__(self, number):
         self.device, self.address, self.gateway = f"host{number}", f"10.9.{number}.2", f"10.9.{number}.1"
@@ -56,7 +61,7 @@ class Host:
                   f"route add default via {self.gateway}")
 
     def enter(self):
-        """Moves the calling thread here, and so the sockets and processes that it makes from now on."""
+        """Moves the calling thread into this namespace. The thread's new sockets and processes inherit it."""
         if ctypes.CDLL(None, use_errno=True).setns(self.namespace, CLONE_NEWNET) != 0:
             raise OSError(ctypes.get_errno(), "setns")
 
@@ -65,7 +70,7 @@ class Host:
             return thread.submit(function, *arguments).result()
 
     def cut_off(self):
-        """Frames in both directions go to a hardware address that nobody has, so neither side gets an error."""
+        """Drops all traffic silently by sending it to an unused MAC address, so that neither side gets an error."""
         nobody = "lladdr 02:00:00:00:00:01 nud permanent"
         ip(f"neighbour replace {self.address} dev {self.device} {nobody}")
         self.call(ip, f"neighbour replace {self.gateway} dev eth0 {nobody}")

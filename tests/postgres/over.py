@@ -1,9 +1,9 @@
-"""Runs tests that were written for local estates over PostgreSQL.
+"""Runs the tests that normally use SQLite against PostgreSQL instead.
 
-usage: over.py server COMMAND...     runs the command beside a server that its tests have in common
-       over.py test COMMAND...       runs one test with a database of its own; `meson test --setup postgres` does this
-       over.py names BUILD           prints the names of the tests that existing.txt selects
-       over.py left-out BUILD        prints a result as in Meson's testlog.json for each test that cannot run
+usage: over.py server COMMAND...     Runs the command with one database server that all of its tests share.
+       over.py test COMMAND...       Runs one test in its own database, as `meson test --setup postgres` does.
+       over.py names BUILD           Prints the names of the tests that existing.txt selects.
+       over.py left-out BUILD        Prints a line in Meson's testlog.json format for each test that can't run.
 """
 
 import contextlib
@@ -22,7 +22,7 @@ import postgres  # noqa: E402
 
 SERVER = "LOCALHSM_TEST_SERVER"
 SKIPPED = 77
-# No test kills this server. Some start a hundred processes.
+# Durability is off because no test kills this server. Some tests start 100 processes, so allow many connections.
 SETTINGS = {"fsync": "off", "full_page_writes": "off", "autovacuum": "off", "max_connections": 300,
             "shared_buffers": "128MB"}
 
@@ -55,7 +55,10 @@ def run_test(*command):
 
 
 def table(build):
-    """(name of a test, first word of its row, reason). A build can lack tests, such as those of Java."""
+    """Yields (test name, first word of the row, reason) for each test that existing.txt lists.
+
+    Patterns that match nothing are ignored, because a build might omit some tests, such as the Java tests.
+    """
     tests = json.loads(pathlib.Path(build, "meson-info", "intro-tests.json").read_text())
     names = sorted(test["name"] for test in tests)
     for line in (HERE / "existing.txt").read_text().splitlines():

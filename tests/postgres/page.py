@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/sharing.md, as the role that its SQL creates, with the password in ~/.pgpass.
+"""Tests the commands in docs/sharing.md.
+
+The commands run as the PostgreSQL role that the page's SQL creates, with the password in ~/.pgpass.
 
 usage: page.py PAGE BLOCKS_NOT_RUN
 """

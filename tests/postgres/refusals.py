@@ -1,4 +1,4 @@
-"""What keeps a host from its shared estate gets a quick error that names the next step."""
+"""Tests that a host that can't use its shared database fails quickly, with an error that says what to do."""
 
 import contextlib
 import functools
@@ -16,7 +16,7 @@ from hosts import Application, Endpoint, SharedTest, keys_of, make_key, said, to
 from lab import ALICE, LOGIN_ALICE, LiveSession
 
 IS_ISOLATED = network.isolate()
-# Debian has servers where only the PATH of root leads.
+# Debian installs PgBouncer in this directory, which is normally only on root's PATH.
 SERVER_PROGRAMS = "/usr/sbin"
 CROWDED_JOINS = 20
 SECRET = "s3cr3t-of-the-role"
@@ -32,7 +32,7 @@ class RefusalTest(SharedTest):
         self.assertNotIn(SECRET, said(result))
 
     def refuses_address(self, pattern, url):
-        """In share and in join, and neither leaves anything."""
+        """Checks that 'localhsm share' and 'localhsm join' both reject the URL and leave no files behind."""
         local, new = self.team.host(self.snapshot), self.team.host()
         words = ["share", "--database", url, "--invitation", "team.json"]
         for result in together(lambda: local.run("localhsm", *words),
@@ -118,7 +118,7 @@ class AddressTest(RefusalTest):
                         self.assertEqual("/libpq." in maps.read(), is_loaded)
 
     def test_no_libpq(self):
-        """A file that is no library, and a library that lacks the functions, as an old libpq does."""
+        """Replaces libpq with an empty file, and then with a library that is missing the required functions."""
         needs = "needs PostgreSQL's client library, version 14 or newer: .* Install it"
         env, local = {"LD_LIBRARY_PATH": self.host.work}, self.team.host(self.snapshot)
         self.host.write("libpq.so.5", "")
@@ -130,7 +130,7 @@ class AddressTest(RefusalTest):
 
     @contextlib.contextmanager
     def pooler(self, mode, more=""):
-        """The address of a PgBouncer."""
+        """Starts PgBouncer in the given pool mode, and yields its connection URL."""
         with tempfile.TemporaryDirectory(prefix="pool") as folder:
             with open(os.path.join(folder, "pgbouncer.ini"), "w", encoding="utf-8") as file:
                 file.write(f"[databases]\n{postgres.DATABASE} = host={self.server.dir} user={postgres.USER}\n"
@@ -151,7 +151,7 @@ class AddressTest(RefusalTest):
             self.assertEqual(self.server.sql("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"), "0")
 
     def test_a_pooler_in_transaction_mode_with_other_clients(self):
-        """They change which backend comes next."""
+        """Transaction pooling must also be detected when concurrent clients affect which backend is assigned."""
         with self.pooler("transaction") as url:
             hosts = [self.team.host() for _ in range(3)]
             for _ in range(CROWDED_JOINS):
@@ -186,7 +186,7 @@ class AddressTest(RefusalTest):
 
 
 class EstateTest(RefusalTest):
-    """The estate changes under programs that run."""
+    """Tests running programs while their shared database is upgraded, destroyed, or replaced."""
 
     def setUp(self):
         super().setUp()
@@ -207,7 +207,7 @@ class EstateTest(RefusalTest):
         self.assertRegex(str(answer), running or pattern)
 
     def all_work(self, keys):
-        """The application may need one refusal to learn that its login is gone."""
+        """Checks that all programs work again. The PKCS #11 application might fail once before it logs in again."""
         self.application.ask("count before")
         self.assertEqual(self.application.ask("count before"), str(keys))
         self.assertEqual(len(self.endpoint.kms("ListKeys")[1]["Keys"]), keys)
@@ -225,7 +225,7 @@ class EstateTest(RefusalTest):
         self.all_work(1)
 
     def test_an_older_schema(self):
-        """Only upgrade changes it."""
+        """An old database schema must stay unchanged until someone runs 'localhsm upgrade'."""
         self.server.sql(f"UPDATE {self.team.schema}.head SET version = 9")
         self.all_refuse("has schema version 9, but this version of localhsm uses schema version .* 'localhsm upgrade'")
         self.assertEqual(self.add_to_version(0), 9)

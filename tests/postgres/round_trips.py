@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How many round trips to the database the common operations take. On a network, they decide the speed."""
+"""Limits the number of database round trips for common operations, because they dominate latency on a network."""
 
 import unittest
 
@@ -41,7 +41,7 @@ class RoundTripsTest(lab.LabTest):
 
     def test_session_keys_that_are_not_logged(self):
         def requests(trips):
-            """The look at the database's settings comes with head whenever it is due."""
+            """Returns the distinct requests, ignoring the periodic query for the database's settings."""
             return {tuple(text for text in trip if "pg_db_role_setting" not in text) for trip in trips}
 
         counter, application = self.counter, self.counter.application
@@ -53,11 +53,13 @@ class RoundTripsTest(lab.LabTest):
                 application.destroy(make())
 
             once()
-            # A run that fills a cache again may still be the shortest, if the others read head more often.
+            # Choose the run with the fewest distinct requests. A run that refills a cache can have the fewest round
+            # trips, if the other runs poll the 'head' table more often.
             trips = counter.proxy.of(once, counter.log_in_elsewhere, lambda trips: (len(requests(trips)), len(trips)))
             with self.subTest(way):
                 self.assertEqual(requests(trips), requests([signing]))
-                # One for each call. A call that computes for a millisecond reads head again.
+                # Expect one round trip per call. Key pairs and sanitizer builds are exempt, because a call that
+                # computes for a millisecond reads the 'head' table again.
                 if way != "pair" and not sanitizers.RUNTIME:
                     self.assertAtMost(trips, 2)
 
@@ -71,7 +73,7 @@ class RoundTripsTest(lab.LabTest):
         self.assertAtMost(trips, 6)
 
     def test_a_large_estate_has_statistics_at_once(self):
-        """Without them, each round trip of `key list` reads all keys."""
+        """'localhsm share' must create planner statistics, or each query of 'key list' would scan all keys."""
         estate = self.lab.estate("nonfips")
         estate.session(lab.LOGIN_ALICE, *[" ".join(pg_trace.GENERATE)] * 500, check=True)
         estate.lab_command("share", "--database", self.server.url, "--invitation", "team.json", "--name", "large")

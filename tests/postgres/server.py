@@ -1,4 +1,4 @@
-"""The server of tests/lib/postgres.py is what the other tests take it for."""
+"""Checks that the test server from tests/lib/postgres.py has the collation and failover that other tests expect."""
 
 import unittest
 

@@ -1,6 +1,7 @@
-"""PostgreSQL prepares every SQL statement of the store, also those that no other test reaches.
+"""Checks that PostgreSQL can prepare every SQL statement in src/store, including those that no other test runs.
 
-The statements are the string literals of src/store, except its drivers, as the preprocessor gives them.
+The statements are extracted from the string literals in the preprocessed source files. The database drivers are
+skipped.
 """
 
 import ast
@@ -18,7 +19,7 @@ import sharing
 BUILD = os.environ["LOCALHSM_TEST_BUILD"]
 SOURCE = re.compile(r"src/store/(rows/)?[\w-]+\.c$")
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
-# Literals that follow each other, and then the format of the values, if there is one.
+# Matches adjacent C string literals, optionally followed by a string that lists the SQL parameter types.
 TEXT = re.compile(rf"""'(?:[^'\\]|\\.)'|((?:{LITERAL}\s*)+)(?:,\s*"([itb]+)")?""")
 STATEMENT = re.compile(r"(SELECT|INSERT|UPDATE|DELETE|WITH) ")
 TYPES = {"i": "bigint", "t": "text", "b": "bytea"}
@@ -37,7 +38,7 @@ def statements():
     for source in preprocessed():
         for literals, form in TEXT.findall(source):
             text = "".join(map(ast.literal_eval, re.findall(LITERAL, literals)))
-            # copy.c makes its statements from the names of the tables.
+            # Skip format strings, which copy.c completes with table names at run time.
             if STATEMENT.match(text) and "%s" not in text:
                 yield text, form
 

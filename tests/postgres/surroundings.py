@@ -1,4 +1,4 @@
-"""An estate works with the application's variables, and with the settings, roles and encodings of the server."""
+"""Tests shared databases with unusual libpq environment variables, server settings, roles, and encodings."""
 
 import os
 import pathlib
@@ -16,7 +16,7 @@ from hosts import SharedTest, Team, keys_of, make_key, said
 from lab import ALICE
 
 SECRET = "it's a \\ s3cr3t"
-# It loads the library as a server does, and uses it in a child without the variables.
+# This script imitates a web server. It loads the library, forks, and removes the libpq variables in the worker.
 WORKER = """
 import ctypes, os, sys
 library = ctypes.CDLL(sys.argv[1])
@@ -30,7 +30,7 @@ print(library.C_Initialize(None), library.C_GetSlotList(1, None, ctypes.byref(co
 
 
 class SurroundingsTest(SharedTest):
-    """The role lab owns the database lab, and ann and bob are its members. Only guarded needs a password."""
+    """The role 'lab' owns the database 'lab', and 'ann' and 'bob' are members. Only 'guarded' needs a password."""
 
     @classmethod
     def setUpClass(cls):
@@ -65,7 +65,7 @@ class SurroundingsTest(SharedTest):
         self.assertEqual(result.status, 1, str(result))
         self.assertIn(text, said(result))
 
-    # Variables
+    # Tests for libpq environment variables
 
     def test_variables_of_the_application_are_ignored(self):
         host = self.team.share(f"host={self.server.dir} user=lab", self.snapshot)
@@ -88,7 +88,7 @@ class SurroundingsTest(SharedTest):
                                   env={"PGUSER": "ann", "PGDATABASE": "lab"}).status, 0)
         host.ask("user", "list")
         host.ask("user", "list", env={"PGUSER": "app", "PGDATABASE": "app"})
-        # As an earlier release wrote it.
+        # Remove the saved connection settings, to simulate a file that an earlier release wrote.
         file = pathlib.Path(host.home, "estate.shared")
         file.write_text(file.read_text().partition("\0")[0])
         env = {"PGUSER": "bob", "PGDATABASE": "lab"}
@@ -121,7 +121,7 @@ class SurroundingsTest(SharedTest):
         self.sql("ALTER ROLE bob SET default_transaction_read_only = on")
         self.addCleanup(self.sql, "ALTER ROLE bob RESET ALL")
         self.refuses("session is read-only", host.cli("user", "list"))
-        # Now libpq accepts the server, and the refusal is ours.
+        # With this variable, libpq accepts the read-only server, so localhsm itself must reject it.
         self.refuses(": the server is read-only", host.cli("user", "list", env={"PGTARGETSESSIONATTRS": "any"}))
         self.refuses("connect_timeout", host.cli("user", "list", env={"PGCONNECT_TIMEOUT": "soon"}))
         host.write(".pg_service.conf",
@@ -130,7 +130,7 @@ class SurroundingsTest(SharedTest):
                           env={"HOME": host.work, "PGSERVICE": "undefined"})
         self.assertEqual(joined.status, 0, str(joined))
 
-    # The server
+    # Tests for the configuration of the PostgreSQL server
 
     def test_settings(self):
         settings = {
@@ -166,7 +166,7 @@ class SurroundingsTest(SharedTest):
         self.exercise(self.team.join(self.address(postgres.USER)))
 
     def test_encodings(self):
-        """A UTF8 database keeps the form of earlier releases."""
+        """Checks how labels are stored in each database encoding. UTF8 keeps the format of earlier releases."""
         for encoding, stored in (("UTF8", "6bc383c2a479"), ("LATIN1", "6bc3a479"), ("SQL_ASCII", "6bc3a479"),
                                  ("WIN1251", "6bc3a479"), ("EUC_JP", None)):
             with self.subTest(encoding):
@@ -194,7 +194,7 @@ class SurroundingsTest(SharedTest):
         self.assertNotIn("rejected a request", said(result))
 
     def stand_in(self, answer):
-        """The address of a server that answers each client with these messages."""
+        """Starts a mock PostgreSQL server that replies with the given messages, and returns its connection string."""
         folder = self.keep(tempfile.TemporaryDirectory())
         listener = self.keep(socket.create_server(os.path.join(folder, ".s.PGSQL.5432"), family=socket.AF_UNIX))
         packets = b"".join(kind + struct.pack("!I", len(body) + 4) + body for kind, body in answer)
