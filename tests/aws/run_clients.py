@@ -166,7 +166,7 @@ class OtherServicesTest(EndpointTest):
                 ("POST", "/", "Version=2011-06-15&Action=GetCallerIdentity", signed, 200, "<Account>"),
                 ("POST", "/", "Action=GetCallerIdentity", {}, 403, "MissingAuthenticationToken"),
                 ("POST", "/", "Action=<x>", signed, 400, "MissingAction"),
-                ("POST", "/", "Action=GetCallerIdentity", {**signed, "Origin": "null"}, 403, "Web pages")):
+                ("POST", "/", "Action=GetCallerIdentity", {**signed, "Origin": "null"}, 403, "web pages")):
             connection = http.client.HTTPConnection("127.0.0.1", self.port)
             connection.request(method, path, body, headers)
             answer = connection.getresponse()
