@@ -264,15 +264,15 @@ const struct command command_api_log = {
 	"A call is logged after it completes, and the call still succeeds if its record can't be "
 	"written. For example, records are lost if you don't have write access to the database. "
 	"The record of a read-only call is also lost if other processes keep the database locked "
-	"for more than one second. If the power fails, recent records of calls that didn't change "
-	"any data may be lost. Records are kept for 90 days, as measured by the simulated "
-	"clock.\n\n"
+	"for more than one second. If the power fails, the latest records may be lost, but only "
+	"for calls that changed no data. Records are kept for 90 days, as measured by the "
+	"simulated clock.\n\n"
 	"The log stores up to 100000 calls. When it is full, the oldest records are deleted in "
-	"batches of 100. The 'dropped-before' output field then shows the time before which the "
-	"log is incomplete.\n\n"
-	"To stop logging read-only calls, run 'localhsm set logs changes'. The output then "
-	"includes a 'logs' field as a reminder that the log is incomplete. If you later restore "
-	"full logging, the 'logs-until' field shows when you did so.",
+	"batches of 100. The 'dropped-before' output field then contains a timestamp. Records "
+	"older than that timestamp might be missing.\n\n"
+	"To stop logging read-only calls, run 'localhsm set logs changes'. The output then shows "
+	"this setting in its 'logs' field, to remind you that some calls are missing. If you later "
+	"restore full logging, the 'logs-until' field shows when reduced logging ended.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -63,9 +63,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = approve_file(app->host.estate, &job, err);
 	if (rc == 0) {
 		if (job.is_key_unregistered)
-			context_warn(context, "This signing key is not registered, so you can't "
-					      "log in with the signed token. You can use the token "
-					      "only to set up MFA with this key");
+			context_warn(context, "The token was signed with a key that is not "
+					      "registered, so you can't use the token to log in. "
+					      "You can use the token only to set up MFA with this "
+					      "key");
 		reply_object(reply, NULL);
 		reply_string(reply, "service", job.service);
 		if (job.token_cluster_id[0] != '\0')
@@ -89,14 +90,16 @@ const struct command command_approve = {
     .summary = "Sign a quorum, registration, or MFA token",
     .description =
 	"Adds signatures to a token file that cloudhsm-cli generated. The command fails if it "
-	"can't add any signature. A quorum token is valid only while the user who generated it "
-	"stays logged in, so keep that session open and run this command in a second terminal.\n\n"
+	"can't add at least one signature. A quorum token is valid only while the user who "
+	"generated it stays logged in, so keep that session open and run this command in a second "
+	"terminal.\n\n"
 	"For a quorum token, the command keeps any existing signatures and adds as many as are "
-	"still required. It signs as users who are allowed to approve the operation, have "
-	"registered a signing key, and aren't locked out. By default, it uses the private keys "
-	"that 'localhsm up', 'localhsm apply', and 'localhsm twin' save in the LOCALHSM_HOME "
-	"directory as user-keys/CLUSTER_ID/USERNAME.pem. If you specify --key without --as, the "
-	"command signs as the user who registered that key.\n\n"
+	"still required. The command signs on behalf of users who are allowed to approve the "
+	"operation. Each of those users must have a registered signing key and must not be locked "
+	"out. By default, it uses the private keys that 'localhsm up', 'localhsm apply', and "
+	"'localhsm twin' save in the LOCALHSM_HOME directory as user-keys/CLUSTER_ID/USERNAME.pem. "
+	"If you specify --key without --as, the command signs as the user who registered that "
+	"key.\n\n"
 	"A registration token or MFA token is signed by a single user. An MFA token doesn't "
 	"identify its user. If exactly one user has MFA enabled, the command signs as that user. "
 	"Otherwise, you must specify --as or --key. If the token is already signed, you can use "

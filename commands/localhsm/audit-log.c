@@ -56,7 +56,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Print the logs of all HSMs in your only cluster", "audit-log"},
+    {"Print the logs of all HSMs, if you have only one cluster", "audit-log"},
     {"Print the log of one HSM", "audit-log --cluster-id <CLUSTER_ID> --hsm-id <HSM_ID>"},
     {"Print the 20 most recent events from the last hour", "audit-log --since 1h --limit 20"},
 };
@@ -256,25 +256,27 @@ const struct command command_audit_log = {
 	"command, look for the CN_LOGIN event with the same session handle. A command that sets up "
 	"MFA also sets the password, so it logs two events.\n\n"
 	"When a command uses quorum approval, the HSM logs a CN_APPROVE_TOKEN event for each "
-	"approver, in the session of the user who ran the command. A rejected approval logs the "
-	"same event with the response RET_MXN_AUTH_FAILED. If a signature was invalid, the event "
-	"names the signer. For other failures, the event names the user who ran the command. After "
-	"16 identical failures in a row, an HSM stops logging that failure until a different event "
-	"occurs. Additional lines that begin with LOCALHSM_ show the quorum service, the new "
-	"quorum value, and the key that a token applies to.\n\n"
+	"approver. These events belong to the session that ran the command. A rejected approval "
+	"logs the same event with the response RET_MXN_AUTH_FAILED. If a signature was invalid, "
+	"the event identifies the user who signed. For other failures, the event identifies the "
+	"user who ran the command. After 16 identical failures in a row, an HSM stops logging that "
+	"failure until a different event occurs. localhsm adds its own lines, which begin with "
+	"LOCALHSM_, to quorum events. These lines show the quorum service, the new quorum value, "
+	"or the affected key.\n\n"
 	"An HSM logs CN_BACKUP_BEGIN and CN_BACKUP_END when it is backed up. If an HSM is restored "
 	"from a backup, its log begins with CN_RESTORE_BEGIN and CN_RESTORE_END. When you create a "
-	"key, one HSM logs the command, and the other HSMs log CN_INSERT_MASKED_OBJECT_USER. When "
-	"you run a single command, cloudhsm-cli exits without logging out. The CN_CLOSE_SESSION "
-	"event for that command is written the next time a user logs in.\n\n"
+	"key, one HSM logs the command, and the other HSMs log CN_INSERT_MASKED_OBJECT_USER. In "
+	"single-command mode, cloudhsm-cli exits without logging out. The CN_CLOSE_SESSION event "
+	"for that command is written the next time a user logs in.\n\n"
 	"Each change is saved in the same database transaction as its log event, so every change "
 	"is logged. If the power fails, recent events may be lost for operations that don't change "
 	"stored data, such as logins and key wrapping. If localhsm doesn't know the number that "
-	"AWS uses for an opcode, the log shows only the opcode's name. If AWS's name for the "
-	"opcode is also unknown, the log shows a substitute name that begins with LOCALHSM_.\n\n"
+	"AWS uses for an opcode, the log shows only the opcode's name. If localhsm doesn't know "
+	"AWS's name for an opcode, the log shows a substitute name that begins with LOCALHSM_.\n\n"
 	"To stop logging operations on session keys, run 'localhsm set logs changes'. The output "
-	"then includes a 'logs' field as a reminder that the log is incomplete. If you later "
-	"restore full logging, the 'logs-until' field shows when you did so.",
+	"then shows this setting in its 'logs' field, to remind you that some events are missing. "
+	"If you later restore full logging, the 'logs-until' field shows when reduced logging "
+	"ended.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

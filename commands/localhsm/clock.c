@@ -53,11 +53,13 @@ static const struct example set_examples[] = {
 };
 
 static const struct example advance_examples[] = {
-    {"Skip 10 minutes so that quorum tokens expire", "clock advance --by 10m"},
+    {
+	"Advance the simulated clock by 10 minutes so that quorum tokens "
+	"expire", "clock advance --by 10m"},
 };
 
 static const struct example reset_examples[] = {
-    {"Return to the system time", "clock reset"},
+    {"Reset the simulated clock to the system time", "clock reset"},
 };
 
 /* Every one of them answers how the clock stands. */
@@ -164,12 +166,13 @@ const struct command command_clock_set = {
     .description = "Sets the simulated clock, which then continues to run from the new time. Timed "
 		   "events, such as the expiration of a backup, are processed when you run the "
 		   "next command.\n\n"
-		   "Setting the clock back doesn't undo past events or postpone future ones. For "
-		   "example, a backup that had two days left still expires in two days. The dates "
-		   "shown in API responses aren't adjusted. As a result, a resource can be deleted "
-		   "before the clock reaches its deletion date. Setting the system clock back has "
-		   "the same effects as setting the simulated clock back. However, an expired "
-		   "certificate becomes valid again if you set the clock to a date before it "
+		   "Setting the clock back doesn't undo past events. It also doesn't change how "
+		   "much time remains until a scheduled event. For example, a backup that had two "
+		   "days left still expires in two days. The dates shown in API responses aren't "
+		   "adjusted. As a result, a resource can be deleted earlier than the deletion "
+		   "date that the API shows. Setting the system clock back has the same effects as "
+		   "setting the simulated clock back. However, an expired certificate becomes "
+		   "valid again if you set the clock to a date before it "
 		   "expired.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),

@@ -24,8 +24,8 @@ static const struct option_spec options[] = {
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
 	.help =
-	    "The name of the shared simulated account, to confirm that you want to delete it for "
-	    "all hosts"},
+	    "To confirm the deletion of a shared simulated account, specify its name. All hosts "
+	    "lose access to the account"},
 };
 
 static const struct example examples[] = {

@@ -29,7 +29,8 @@ static const struct option_spec options[] = {
 	.help = "The ID or name of the cluster to delete, in any Region"},
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
-	.help = "Don't ask for confirmation. Required if standard input is not a terminal"},
+	.help = "Don't ask for confirmation. You must specify this option if standard input is not "
+		"a terminal"},
 };
 
 static const struct example examples[] = {
@@ -65,7 +66,7 @@ static int confirm(struct command_context *context, const char *cluster_id, bool
 		    "This command deletes the cluster %s with its HSMs, users, and keys. Its "
 		    "backups are kept%s",
 		    cluster_id,
-		    is_shared ? ". The deletion affects all hosts that share this "
+		    is_shared ? ". Deleting the cluster affects all hosts that share this "
 				"simulated account"
 			      : "");
 	if (isatty(STDIN_FILENO))

@@ -30,9 +30,11 @@ static const struct option_choice kinds[] = {
     [FAULT_SLOW] = {"slow", "The HSM responds slowly", NULL},
     [FAULT_TAMPER] = {"tamper", "The HSM permanently erases its users and keys", NULL},
     [FAULT_THROTTLED] = {"throttled", "The HSM is busy and rejects requests", NULL},
-    [FAULT_LOST_ANSWER] = {"lost-answer", "The HSM stores changes, but the client gets an error",
+    [FAULT_LOST_ANSWER] = {"lost-answer",
+	"The HSM saves a user, key, or policy change, but the client gets an error",
 	NULL},
-    [FAULT_REFUSES] = {"refuses", "The HSM rejects changes that the other HSMs accept", NULL},
+    [FAULT_REFUSES] = {"refuses",
+	"The HSM rejects user, key, and policy changes that the other HSMs accept", NULL},
 };
 
 static const struct option_spec set_options[] = {
@@ -319,31 +321,32 @@ const struct command command_fault_set = {
 	"handle failures. The fault lasts until you clear it, or until it has affected the number "
 	"of requests that you specify with --requests. The fault also affects sessions that are "
 	"already open, starting with their next command.\n\n"
-	"unreachable: The HSM doesn't respond, and it loses its logins and session keys. It also "
-	"misses any changes that the other HSMs receive in the meantime. If a user or key changes "
-	"during that time, it remains out of sync until you create it again or replicate it.\n\n"
-	"lost-write: The HSM acknowledges changes to users, keys, and policies, but doesn't store "
-	"them.\n\n"
-	"slow: The cluster's responses are delayed by the time that you specify with --delay. If "
-	"several HSMs are slow, the longest delay applies.\n\n"
-	"throttled: The cluster rejects requests without changing anything. A request is any "
-	"command or library call that reaches the HSMs, except for connecting, logging in, and "
-	"logging out. Each retry counts as another request. By default, a client retries three "
-	"times and fails on the fourth rejection. A client that is configured with "
+	"With the 'unreachable' fault, the HSM doesn't respond. Its users are logged out, and its "
+	"session keys are lost. The HSM also misses any changes that the other HSMs receive in the "
+	"meantime. To bring an affected user or key back in sync, you must re-create or replicate "
+	"it.\n\n"
+	"With the 'lost-write' fault, the HSM acknowledges changes to users, keys, and policies, "
+	"but doesn't store them.\n\n"
+	"With the 'slow' fault, the cluster's responses are delayed by the time that you specify "
+	"with --delay. If several HSMs are slow, the longest delay applies.\n\n"
+	"With the 'throttled' fault, the cluster rejects requests without changing anything. A "
+	"request is any command or library call that reaches the HSMs, except for connecting, "
+	"logging in, and logging out. Each retry counts as another request. By default, a client "
+	"retries three times and fails on the fourth rejection. A client that is configured with "
 	"--default-retry-mode off fails on the first rejection.\n\n"
-	"lost-answer: The cluster stores a change to users, token keys, or policies, but the "
-	"client gets an error and doesn't retry. The --requests limit counts only requests that "
-	"change users, token keys, or policies.\n\n"
-	"refuses: The HSM rejects changes to users, token keys, and policies. The command fails, "
-	"but the other HSMs keep the change. The AWS documentation describes this behavior for "
-	"changes to users and policies. With Client SDK 3, you can set the minimum number of HSMs "
-	"that must store a new key, for example with -min_srv. If fewer HSMs store the key, the "
-	"command fails and the key is removed. The --requests limit counts only requests that "
-	"change users, token keys, or policies.\n\n"
-	"tamper: The HSM detects that its enclosure was opened, erases its users and keys, and "
-	"stops responding. Its state changes to DEGRADED, and you can't clear the fault. After 15 "
-	"minutes on the simulated clock, the HSM is replaced with a new HSM that has the same "
-	"users and keys as the other HSMs.\n\n"
+	"With the 'lost-answer' fault, the cluster stores a change to users, token keys, or "
+	"policies, but the client gets an error and doesn't retry. The --requests limit counts "
+	"only requests that change users, token keys, or policies.\n\n"
+	"With the 'refuses' fault, the HSM rejects changes to users, token keys, and policies. The "
+	"client's command fails, but the healthy HSMs in the cluster still store the change. The "
+	"AWS documentation describes this behavior for changes to users and policies. With Client "
+	"SDK 3, you can set the minimum number of HSMs that must store a new key, for example with "
+	"-min_srv. If fewer HSMs store the key, the command fails and the key is removed. The "
+	"--requests limit counts only requests that change users, token keys, or policies.\n\n"
+	"With the 'tamper' fault, the HSM detects that its enclosure was opened, erases its users "
+	"and keys, and stops responding. Its state changes to DEGRADED, and you can't clear the "
+	"fault. After 15 minutes on the simulated clock, the HSM is replaced with a new HSM that "
+	"has the same users and keys as the other HSMs.\n\n"
 	"The --requests limit applies to the total number of requests that all clients send to the "
 	"affected HSMs in a cluster.\n\n"
 	"The control plane detects only the 'tamper' fault. For all other faults, "

@@ -8,15 +8,16 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"The localhsm command creates simulated clusters, stands in for the AWS API, and provides "
 	"tools that test scripts, audit clusters, and plan migrations. To manage the users and "
 	"keys in a cluster, use cloudhsm-cli(1).\n\n"
-	"Your simulated AWS account, with its clusters, backups, and KMS keys, is called an "
-	"estate. The estate is stored in a directory that each program opens directly, so there is "
-	"no daemon to start. A client host is a machine that runs CloudHSM clients. In localhsm, "
-	"it is represented by a directory that contains the client configuration and logs."},
+	"Your clusters, backups, and KMS keys belong to a simulated AWS account. File names and "
+	"the documentation use the term 'estate' for this account. The account is stored in a "
+	"directory that each program opens directly, so there is no daemon to start. A client host "
+	"is a machine that runs CloudHSM clients. In localhsm, it is represented by a directory "
+	"that contains the client configuration and logs."},
     {"ENVIRONMENT",
-	"LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated AWS account. "
-	"The default is $XDG_STATE_HOME/localhsm or ~/.local/state/localhsm.\n"
+	"LOCALHSM_HOME\tThe directory that stores your simulated AWS account. The default is "
+	"$XDG_STATE_HOME/localhsm or ~/.local/state/localhsm.\n"
 	"LOCALHSM_CLIENT\tThe directory in which 'localhsm up' and 'localhsm join' write the "
-	"client configuration. By default, they use the same directory as configure-cli(1).\n"
+	"client configuration. The default is the directory that configure-cli(1) uses.\n"
 	"LOCALHSM_ADMIN_PASSWORD\tThe password that 'localhsm up' sets for the first admin if you "
 	"don't specify --admin-password.\n"
 	"LOCALHSM_DATABASE\tThe PostgreSQL connection string that 'localhsm share' and 'localhsm "
@@ -55,22 +56,22 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"OUTPUT",
 	"In localhsm's own commands, --output table is a synonym for --output text. Unless the "
 	"output format is JSON, errors are printed as text on standard error.\n\n"
-	"In the JSON output of the check, doctor, verify, drill, parity, compare, and plan "
-	"commands, the data.passed field contains the result, and data.summary describes it in one "
-	"sentence. If one of these commands can't finish its checks, it prints an error and omits "
-	"both fields. The data.passed field is true if the exit status is 0. For the compare and "
-	"plan commands, however, the result affects the exit status only if you specify "
-	"--check.\n\n"
+	"The check, doctor, verify, drill, parity, compare, and plan commands report whether their "
+	"checks passed. In JSON output, the data.passed field contains the result, and "
+	"data.summary describes it in one sentence. If one of these commands can't finish its "
+	"checks, it prints an error and omits both fields. The data.passed field is true if the "
+	"exit status is 0. For the compare and plan commands, however, the result affects the exit "
+	"status only if you specify --check.\n\n"
 	"With --output junit, the check, doctor, verify, and drill commands print their results as "
 	"test cases. 'localhsm check' reports one test case for each rule. 'localhsm doctor' "
 	"reports one test case for each check. 'localhsm verify' reports one test case for each "
 	"key, user, and finding. 'localhsm drill' reports one test case for each fault-injection "
-	"trial. A test case fails if it causes the command to exit with status 1. It is marked as "
-	"skipped if the item was ignored, wasn't migrated, or couldn't be fully checked. If a "
-	"finding doesn't affect the exit status, its test case passes and includes the finding as "
-	"output. If the report would otherwise be empty, it contains a test case named 'verdict' "
-	"with the summary. The 'verdict' test case is also added if no other test case explains "
-	"why the command failed."},
+	"trial. A test case fails if it causes the command to exit with status 1. A test case is "
+	"marked as skipped if the item that it covers was ignored, wasn't migrated, or couldn't be "
+	"fully checked. If a finding doesn't affect the exit status, its test case passes and "
+	"includes the finding as output. If the report would otherwise be empty, it contains a "
+	"test case named 'verdict' with the summary. If the command fails but none of its test "
+	"cases do, the report also includes the 'verdict' test case."},
     {"AWS CLI",
 	"The 'cloudhsmv2' and 'kms' commands accept the same options and print the same output as "
 	"the AWS CLI. For a list of the KMS operations, see localhsm-kms(1). Global options can "
@@ -107,8 +108,8 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	      "before-share-DATE.snapshot\tThe snapshot that 'localhsm share' saved before it "
 	      "moved the simulated account to PostgreSQL.\n"
 	      "estate.new\tA temporary copy of the simulated account that 'localhsm snapshot load' "
-	      "has validated but not yet installed. If the machine crashes before this copy is "
-	      "installed, the next command finishes installing it.\n"
+	      "has validated but not yet loaded. If the machine crashes while the snapshot is "
+	      "being loaded, the next command finishes loading it.\n"
 	      "etc/cloudhsm-cli.cfg\tThe cloudhsm-cli configuration, to which 'localhsm up' adds "
 	      "each new cluster.\n"
 	      "etc/customerCA.crt\tThe CA certificate of the first cluster that 'localhsm up' "
@@ -117,6 +118,6 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	      "etc/customerCA-previous.crt\tThe previous customerCA.crt file, which belonged to a "
 	      "cluster that has been deleted."},
     {"CAVEATS", "Where the behavior of AWS is unknown, localhsm makes the following assumptions. "
-		"The documentation refers to these unconfirmed assumptions as guesses. To see "
-		"which assumptions your commands relied on, run 'localhsm report'."},
+		"The documentation calls these unconfirmed assumptions 'guesses'. To see which "
+		"assumptions your commands relied on, run 'localhsm report'."},
 };

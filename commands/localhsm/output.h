@@ -46,7 +46,8 @@ extern const char *const output_text_aliases[];
 		.name = "output", CHOICES(formats), .default_text = (otherwise),                   \
 		.help = "The output format"                                                        \
 	}
-#define OUTPUT_OPTION(formats) OUTPUT_OPTION_OF(formats, "text on a terminal, otherwise json")
+#define OUTPUT_OPTION(formats)                                                                     \
+	OUTPUT_OPTION_OF(formats, "text if the output goes to a terminal, otherwise json")
 #define OUTPUT_OPTION_JSON(formats) OUTPUT_OPTION_OF(formats, "json")
 
 /*

@@ -170,8 +170,8 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 	if (lstat(runbook->launcher, &status) != 0 && file_exists(runbook->plan))
 		return error_raisef(err, ERR_PLAN,
 		    "The migration script was not written, because localhsm would have to "
-		    "overwrite the file %s. Another program might have created that file, because "
-		    "the directory doesn't contain " RUNBOOK_SCRIPT
+		    "overwrite the file %s. That file might belong to another program. If localhsm "
+		    "had created the file, the directory would also contain " RUNBOOK_SCRIPT
 		    ". Move the file, or specify another directory with --runbook",
 		    runbook->plan);
 	rc = each_wanted_file(runbook, check_replaceable, err);

@@ -101,10 +101,9 @@ static const struct option_spec options[] = {
 	.help = "The Region of the destination. This option requires --to"},
     [OPT_KEY_USAGE] = {.name = "key-usage",
 	CHOICES(usages),
-	.help = "The KMS key usage for private keys that can be used in more than one way, such as "
-		"for both signing and decryption. This option also applies to private keys that "
-		"have no usage attribute (such as 'sign' or 'decrypt') set to true. This option "
-		"requires --to kms"},
+	.help = "The KMS key usage to assign if a private key allows several operations, such as "
+		"signing and decryption. This option also applies if a private key's attributes "
+		"don't allow any of those operations. This option requires --to kms"},
     [OPT_HMAC_HASH] = {.name = "hmac-hash",
 	CHOICES(hashes),
 	.default_text = "sha256",
@@ -383,11 +382,11 @@ const struct command command_plan = {
 	"the migration of a simulated cluster.\n\n"
 	"With '--to cluster', the command chooses the migration method that preserves the most "
 	"keys and settings. If only the HSM type changes and you don't specify --region, AWS "
-	"upgrades the source cluster in place. If the cluster isn't upgraded in place, the "
-	"destination is a clone of the source. A clone is a new cluster that is restored from a "
-	"backup. If the backup can't be restored, or if you specify --unrelated, the destination "
-	"is an empty cluster, and each key is copied separately. Non-extractable keys can be "
-	"migrated only in place or to a clone.\n\n"
+	"upgrades the source cluster in place. If the cluster isn't upgraded in place, a backup of "
+	"the source is restored to a new cluster. That new cluster is called a clone. If the "
+	"backup can't be restored, or if you specify --unrelated, the destination is an empty "
+	"cluster, and each key is copied separately. Non-extractable keys can be migrated only in "
+	"place or to a clone.\n\n"
 	"The plan assigns a migration method to each key. The methods 'in-place', 'restore' (from "
 	"a backup), and 'replicate' preserve the key's reference. The methods 'wrap' and "
 	"'trusted-wrap' encrypt the key with a temporary wrapping key for the transfer. For "

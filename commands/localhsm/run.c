@@ -100,7 +100,8 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Create a temporary cluster with one crypto user, and list that user's keys",
 	"run --network --strict --crypto-user alice:Passw0rd! -- cloudhsm-cli key list"},
-    {"Show the command's environment variables", "run --network -- env"},
+    {"Show the environment variables that 'localhsm run' passes to a command",
+	"run --network -- env"},
     {"Create temporary resources from a JSON file, and run a command against them",
 	"run --network --apply estate.json -- localhsm status"},
 };
@@ -420,11 +421,11 @@ const struct command command_run = {
 	"'localhsm run' adds localhsm's programs to the beginning of PATH. It sets "
 	"LOCALHSM_PKCS11_MODULE to the path of the PKCS #11 library, and sets LOCALHSM_RUN to 1. "
 	"The AWS CLI and the AWS SDKs call a local endpoint, whose address is in AWS_ENDPOINT_URL. "
-	"The command receives dummy AWS credentials instead of your real ones. Your AWS profile "
-	"names still work, and the profiles keep their Region and output format settings. To use "
-	"your own endpoint for services that localhsm doesn't simulate, set AWS_ENDPOINT_URL and "
-	"specify --network. For a list of all the environment variables, see "
-	"localhsm-environment(7).\n\n"
+	"The command receives dummy AWS credentials instead of your real ones. The command can "
+	"still select your AWS profiles by name, and the profiles keep their Region and output "
+	"format settings. To use your own endpoint for services that localhsm doesn't simulate, "
+	"set AWS_ENDPOINT_URL and specify --network. For a list of all the environment variables, "
+	"see localhsm-environment(7).\n\n"
 	"If the command fails, 'localhsm run' summarizes the errors that the PKCS #11, JCE, and "
 	"OpenSSL libraries returned. For each distinct error, the summary shows the number of "
 	"occurrences, the cause, and the fix. The summary also warns about likely mistakes, such "
@@ -440,10 +441,10 @@ const struct command command_run = {
 	"malicious code: the command can still read your files.\n\n"
 	"localhsm makes assumptions about undocumented AWS behavior. To test whether your code "
 	"depends on one of these assumptions, pass the assumption's name to --guess. localhsm then "
-	"simulates a different behavior that AWS might have. The command receives the assumption's "
-	"name in the LOCALHSM_GUESS environment variable. The --guess option affects the CloudHSM "
-	"tools, the libraries, and the AWS API endpoint. It doesn't affect localhsm's own "
-	"commands, such as 'localhsm status'.\n\n"
+	"behaves as if that assumption were wrong. The command receives the assumption's name in "
+	"the LOCALHSM_GUESS environment variable. The --guess option affects the CloudHSM tools, "
+	"the libraries, and the AWS API endpoint. It doesn't affect localhsm's own commands, such "
+	"as 'localhsm status'.\n\n"
 	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
 	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
 	"executed, and 127 if the command is not found.",

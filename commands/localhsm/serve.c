@@ -388,11 +388,11 @@ const struct command command_serve = {
     .description =
 	"Runs an HTTP server that handles requests from AWS clients for the cloudhsmv2, kms, and "
 	"cloudhsm (Classic) services. The clusters and KMS keys are stored in the simulated "
-	"account, and cryptographic operations are real. Other commands can change the account "
-	"while the server is running. The server also supports the STS GetCallerIdentity "
-	"operation. If AWS_ENDPOINT_URL_EC2 or AWS_ENDPOINT_URL points to an EC2 emulator such as "
-	"moto, the server queries that emulator for the Availability Zones and VPC of a new "
-	"cluster's subnets.\n\n"
+	"account. The server uses real cryptography. Other commands can change the account while "
+	"the server is running. The server also supports the STS GetCallerIdentity operation. To "
+	"use an EC2 emulator such as moto, set AWS_ENDPOINT_URL_EC2 or AWS_ENDPOINT_URL to its "
+	"URL. When you create a cluster, the server asks the emulator for each subnet's "
+	"Availability Zone and VPC.\n\n"
 	"The server creates the simulated account if it doesn't exist, and prints its URL when it "
 	"is ready. When you press Ctrl-C or send SIGTERM, the server finishes the current requests "
 	"and exits.\n\n"
@@ -412,8 +412,8 @@ const struct command command_serve = {
 	"The server rejects cross-origin requests from web pages. If a request has no "
 	"Authorization header, the server also checks its Host header. The host must be localhost, "
 	"an IP address, or a name that you specified with --allow-host. This host check doesn't "
-	"apply to /health. If you haven't set a secret access key, every request for /metrics must "
-	"pass the host check.",
+	"apply to /health. Without a secret access key, the server can't verify signatures, so it "
+	"checks the Host header of every request for /metrics.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

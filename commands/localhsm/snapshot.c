@@ -163,7 +163,8 @@ const struct command command_snapshot_save = {
 	"doesn't leave a partial file.\n\n"
 	"A snapshot doesn't include client configuration files, CA certificate files, or client "
 	"logs. When you load it on a host that has no configuration, a default configuration is "
-	"created. To preserve this host's client settings, also copy its etc directory.",
+	"created. To preserve this host's client settings, also copy the etc subdirectory of the "
+	"client directory (LOCALHSM_CLIENT).",
     .options = save_options,
     .n_options = ARRAY_LENGTH(save_options),
     .examples = save_examples,

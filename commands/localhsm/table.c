@@ -42,17 +42,17 @@ static const char nothing_runs[] = EXPLAINED("fault set --kind unreachable",
     "doesn't run a daemon. To delete a cluster, use 'down'");
 
 static const char removes_cluster[] =
-    EXPLAINED("down", "the 'down' command deletes one cluster and its keys");
+    EXPLAINED("down", "the 'down' command deletes a cluster and its keys");
 
 static const char logs[] = EXPLAINED(
-    "audit-log, api-log", "'audit-log' shows HSM events, and 'api-log' shows AWS API calls");
+    "audit-log, api-log", "use 'audit-log' to see HSM events, or 'api-log' to see AWS API calls");
 
 static const char backups[] = EXPLAINED("snapshot save, cloudhsmv2 describe-backups",
-    "'snapshot save' saves the whole simulated account, and 'describe-backups' lists cluster "
-    "backups");
+    "use 'snapshot save' to back up the whole simulated account, or 'describe-backups' to list "
+    "cluster backups");
 
 static const char one_cluster[] =
-    EXPLAINED("--cluster-id <CLUSTER_ID>", "that option accepts a cluster ID or name");
+    EXPLAINED("--cluster-id <CLUSTER_ID>", "the --cluster-id option accepts a cluster ID or name");
 
 static const struct mistake mistakes[] = {
     {"log", logs},
@@ -74,7 +74,8 @@ static const struct mistake mistakes[] = {
     {"inspect", "status"},
     {"clusters", "status"},
     {"health", EXPLAINED("doctor, check",
-		   "'doctor' examines this host, and 'check' examines the clusters")},
+		   "use 'doctor' to find problems on this host, or 'check' to find problems in the "
+		   "clusters")},
     {"test", "run, drill"},
     {"setup", "up"},
     {"audit-log *", one_cluster},

@@ -47,7 +47,7 @@ enum option {
 static const struct option_choice types[] = {
     {.value = "hsm1.medium", .help = "The older HSM type (FIPS 140-2 Level 3)"},
     {.value = "hsm2m.medium", .help = "The current HSM type (FIPS 140-3 Level 3)"},
-    {.value = "luna", .help = "CloudHSM Classic appliances instead of a cluster"},
+    {.value = "luna", .help = "Create CloudHSM Classic appliances instead of a cluster"},
 };
 static const struct option_choice modes[] = {
     {.value = "FIPS", .help = "Allow only FIPS-validated algorithms"},
@@ -74,7 +74,7 @@ static const struct option_spec options[] = {
 	.min = 1,
 	.max = CLUSTER_HSMS_MAX,
 	.default_text = DIGITS_OF(LAB_HSMS_DEFAULT),
-	.help = "The number of HSMs, which are distributed across Availability Zones"},
+	.help = "The number of HSMs to create. The HSMs are distributed across Availability Zones"},
     [OPT_SOURCE_BACKUP_ID] = {.name = "source-backup-id",
 	.complete = complete_backups,
 	.type = OPTION_STRING,
@@ -124,7 +124,9 @@ static const struct option_spec options[] = {
     [OPT_DOMAIN] = {.name = "domain",
 	.type = OPTION_SECRET,
 	.default_text = UP_LUNA_DOMAIN,
-	.help = "The cloning domain for the Luna partitions"},
+	.help =
+	    "The cloning domain, a secret that Luna partitions must share to copy keys to each "
+	    "other"},
 };
 
 static const struct example examples[] = {
@@ -244,9 +246,9 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 	advise_beginning(context, app->host.config, &cluster, request->source_backup_id == NULL);
 	if (request->quorum > QUORUM_OFF && request->quorum == request->admins)
 		context_warn_after(context,
-		    "The quorum requires approval from every admin. If any admin loses access, "
-		    "nobody can administer the cluster. AWS recommends at least one more admin "
-		    "than the quorum value");
+		    "The quorum requires approval from every admin. If one admin loses access, the "
+		    "quorum can't be met, and nobody can administer the cluster. AWS recommends at "
+		    "least one more admin than the quorum value");
 	if (request->admins > 0)
 		context_hint_after(context, "To sign a token with the admins' keys, keep its "
 					    "session open and run 'localhsm approve <FILE>'");
@@ -339,8 +341,8 @@ const struct command command_up = {
 	"the directory that contains the admins' signing keys. Each key is saved as "
 	"CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These key "
 	"files aren't encrypted, and they aren't included in snapshots or shared with other hosts. "
-	"'localhsm down' and 'localhsm destroy' keep the files, because you need them for a "
-	"cluster that you restore from a backup or snapshot.\n\n"
+	"'localhsm down' and 'localhsm destroy' keep the key files, because you need them if you "
+	"later restore the cluster from a backup or snapshot.\n\n"
 	"If the configuration contains more than one cluster, you must pass --cluster-id to "
 	"cloudhsm-cli commands. In that case, this command prints a warning that lists the cluster "
 	"IDs.\n\n"

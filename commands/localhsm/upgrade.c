@@ -22,8 +22,8 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static const char *message_of(const struct share_view *view, int from, int to)
 {
 	if (!view->is_shared)
-		return "The simulated account is up to date. An account that isn't shared is "
-		       "upgraded automatically when it is opened";
+		return "The simulated account is up to date. You don't need this command for a "
+		       "local account, because localhsm upgrades local accounts automatically";
 	if (from == to)
 		return "The simulated account is up to date. Nothing was changed";
 	return "The simulated account was upgraded. Every host that shares it now needs this "
@@ -66,10 +66,10 @@ const struct command command_upgrade = {
 		   "versions of localhsm can't open the account, so you must update the other "
 		   "hosts.\n\n"
 		   "The upgrade is atomic, and other hosts wait until it finishes. You can't undo "
-		   "it, so first save a snapshot with the old version. The command also corrects "
-		   "two settings of tables that older versions created. It transfers each table to "
-		   "the owner of the PostgreSQL schema. It also sets the REPLICA IDENTITY "
-		   "property, which PostgreSQL needs for logical replication.\n\n"
+		   "it, so first save a snapshot with the old version. If an older version created "
+		   "the database tables, the command also corrects two table settings. It changes "
+		   "each table's owner to the owner of the PostgreSQL schema. It also sets the "
+		   "REPLICA IDENTITY property, which PostgreSQL needs for logical replication.\n\n"
 		   "You don't need this command for a local simulated account, which is upgraded "
 		   "automatically when a newer version opens it.",
     .examples = examples,

@@ -36,12 +36,13 @@ static const struct option_spec options[] = {
     [OPT_RESULTS] = {.name = "results",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.default_text = "result-real.csv or result-rehearsal.csv in the plan's directory",
+	.default_text =
+	    "the file result-real.csv or result-rehearsal.csv in the same directory as the plan",
 	.help = "The results CSV file that migrate.sh created"},
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "the cluster that migrate.sh created",
+	.default_text = "the destination cluster that the migration script created",
 	.help = "The ID or name of the destination, if the plan creates a new cluster"},
     [OPT_ALLOW_NEW_KEYS] = {.name = "allow-new-keys",
 	.type = OPTION_FLAG,
@@ -103,19 +104,20 @@ const struct command command_verify = {
 	"describe the clusters. migrate.sh saves an inventory when it finishes, or you can create "
 	"one with the 'collect' script. This command only reads files, so it doesn't log in or "
 	"change anything. If the destination is AWS KMS, run the 'collect' script with --kms.\n\n"
-	"To pass verification, a migrated key must exist on every HSM in the destination cluster. "
+	"The command checks that each migrated key exists on every HSM in the destination cluster. "
 	"The migrated key must also have the same attributes and key material as the source key. "
 	"Key material is compared by using public keys, key check values, or the results file from "
 	"migrate.sh. Users, MFA, registered signing keys, quorum values, and trust anchors for "
 	"mutual TLS are also compared. If the destination has stricter security settings than the "
 	"source but is still usable, localhsm reports the difference but doesn't treat it as a "
 	"failure.\n\n"
-	"The exit status is 0 if all required keys and users were migrated. Verification doesn't "
-	"require the keys and users that you excluded from the plan. It also doesn't require keys "
-	"that can't be migrated. The exit status is 1 if a key or user is missing, different, or "
-	"unusable, or if the inventory is incomplete or outdated. Even if verification passes, "
-	"some keys might exist only on the source. Before you delete the source cluster, check the "
-	"key counts at the top of the output. For all rules, see localhsm-verification(7).",
+	"The exit status is 0 if all required keys and users were migrated. Keys and users that "
+	"you excluded from the plan can be missing from the destination. Keys that can't be "
+	"migrated don't cause verification to fail either. The exit status is 1 if a key or user "
+	"is missing, different, or unusable, or if the inventory is incomplete or outdated. Even "
+	"if verification passes, some keys might exist only on the source. Before you delete the "
+	"source cluster, check the key counts at the top of the output. For all rules, see "
+	"localhsm-verification(7).",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

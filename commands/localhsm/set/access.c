@@ -17,12 +17,14 @@ static const struct option_spec options[] = {
 	.help = "The name or numeric ID of the group whose members can use the simulated account"},
     [OPT_OWNER] = {.name = "owner-only",
 	.type = OPTION_FLAG,
-	.help = "Allow only the owner to use the simulated account (the default)"},
+	.help = "Allow only the user who owns the simulated account's files to use the account "
+		"(the default)"},
 };
 
 static const struct example examples[] = {
-    {"Grant access to a web server that runs in the www-data group", "set access --group www-data"},
-    {"Make the simulated account private again", "set access --owner-only"},
+    {"Let a web server use the simulated account through the www-data group",
+	"set access --group www-data"},
+    {"Remove the group's access to the simulated account", "set access --owner-only"},
 };
 
 static const struct reply_node members[] = {{.name = "access", .type = REPLY_STRING}};

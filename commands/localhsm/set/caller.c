@@ -15,14 +15,14 @@ enum option { OPT_ARN };
 static const struct option_spec options[] = {
     [OPT_ARN] = {.name = "arn",
 	.type = OPTION_STRING,
-	.help = "The ARN of an IAM user, a role, a role session, or the account root user. The "
-		"initial identity is " IDENTITY_DEFAULT},
+	.help = "The ARN of the caller, which can be an IAM user, an IAM role, an assumed-role "
+		"session, or the root user. The default caller is " IDENTITY_DEFAULT},
 };
 
 static const struct example examples[] = {
-    {"Make API calls as a deployment role",
+    {"Attribute API calls to a deployment role",
 	"set caller --arn arn:aws:iam::111122223333:role/deploy"},
-    {"Make API calls as moto's default user",
+    {"Attribute API calls to the default user of the moto AWS emulator",
 	"set caller --arn arn:aws:sts::111122223333:user/moto"},
 };
 
@@ -56,9 +56,9 @@ const struct command command_set_caller = {
     .path = "set caller",
     .summary = "Set the IAM user or role that API calls are attributed to",
     .description =
-	"Sets the identity that appears in GetCallerIdentity responses and in the API log, "
-	"regardless of the credentials that a client uses. In strict mode, KMS rejects a key "
-	"policy that would lock out this identity. Policies aren't otherwise enforced.\n\n"
+	"Sets the identity that appears in GetCallerIdentity responses and in the API log. A "
+	"client's credentials don't affect this identity. In strict mode, KMS rejects a key policy "
+	"that would lock out this identity. Policies aren't otherwise enforced.\n\n"
 	"If you specify a role instead of a role session, the session is named 'localhsm'. If you "
 	"change the account ID with 'localhsm set account-id', the identity's ARN changes to "
 	"match. The AWS partition in the ARN depends on the Region of each call.\n\n"

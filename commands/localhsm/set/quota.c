@@ -28,12 +28,12 @@ enum option { OPT_NUMBER };
 	}
 
 static const struct option_spec clusters_options[] =
-    NUMBER_OPTION(1000, "The maximum number of clusters in each Region. The initial quota is 4");
+    NUMBER_OPTION(1000, "The maximum number of clusters in each Region. The default quota is 4");
 static const struct option_spec hsms_options[] =
-    NUMBER_OPTION(1000, "The maximum number of HSMs in each Region. The initial quota is 6");
+    NUMBER_OPTION(1000, "The maximum number of HSMs in each Region. The default quota is 6");
 static const struct option_spec per_cluster_options[] = NUMBER_OPTION(CLUSTER_HSMS_MAX,
-    "The maximum number of HSMs in each cluster. The quota starts at its highest possible value, "
-    "which is " DIGITS_OF(CLUSTER_HSMS_MAX));
+    "The quota for the number of HSMs in each cluster. The default and maximum value "
+    "is " DIGITS_OF(CLUSTER_HSMS_MAX));
 
 static const struct example clusters_examples[] = {
     {"Allow ten clusters", "set quota-clusters --number 10"},

@@ -57,10 +57,11 @@ const struct command command_set_lag_none = {
 
 const struct command command_set_lag_realistic = {
     .path = "set lag realistic",
-    .summary = "Make control plane operations take as long as they do on AWS",
+    .summary = "Simulate AWS delays, such as the time to create an HSM",
     .description =
-	"Makes states such as CREATE_IN_PROGRESS last as long as they do on AWS. The delays are "
-	"measured on the simulated clock, so you can skip them with 'localhsm clock advance'.\n\n"
+	"Keeps resources in states such as CREATE_IN_PROGRESS for as long as AWS does. The delays "
+	"are measured on the simulated clock, so you can skip them with 'localhsm clock "
+	"advance'.\n\n"
 	"- Creating a cluster takes 30 seconds, initializing it takes 180 seconds, activating it "
 	"takes 80 seconds, and deleting it takes 60 seconds.\n"
 	"- Creating an HSM takes 313 seconds. The cluster's users and keys are copied to the new "
@@ -69,9 +70,9 @@ const struct command command_set_lag_realistic = {
 	"- Changing a cluster's HSM type takes 30 minutes for each HSM.\n"
 	"- Replicating a KMS key or changing its primary Region takes 10 seconds.\n\n"
 	"This setting also affects clients. If an operation uses a key that isn't available on "
-	"enough HSMs, the client retries for 87 seconds before the operation fails. For stored "
-	"certificates, each HSM allows 10 reads and 1 write per second. The 'localhsm up' and "
-	"'localhsm apply' commands are never delayed.\n\n"
+	"enough HSMs, the client retries for 87 seconds before the operation fails. Each HSM "
+	"limits PKCS #11 certificate storage to 10 reads and 1 write per second. The 'localhsm up' "
+	"and 'localhsm apply' commands are never delayed.\n\n"
 	"The simulated account is created if it doesn't exist.",
     SET_COMMAND("lag", "realistic", realistic_examples, lag_answer),
 };
@@ -96,9 +97,9 @@ const struct command command_set_logs_changes = {
 	"The setting also applies to applications and servers that are already running. Read-only "
 	"calls are omitted even if they fail, but failed attempts to make a change are still "
 	"logged. The command history (the journal) isn't affected.\n\n"
-	"To create session keys faster, this setting also lets each logged-in client reserve space "
-	"for up to 64 keys in advance. Other clients can't use the reserved space, so an HSM may "
-	"report that it is full before it reaches its key limit.\n\n"
+	"With reduced logging, each logged-in client also reserves HSM capacity for up to 64 "
+	"session keys, so that it can create them faster. Other clients can't use the reserved "
+	"capacity, so an HSM may report that it is full before it reaches its key limit.\n\n"
 	"The simulated account is created if it doesn't exist.",
     SET_COMMAND("logs", "changes", changes_examples, logs_answer),
 };
@@ -151,12 +152,13 @@ static const struct example early_examples[] = {
 };
 
 static const struct example late_examples[] = {
-    {"Run expect scripts that were written for later Client SDK 3 tools", "set sdk3-dialect late"},
+    {"Support expect(1) scripts that were written for the newer releases of Client SDK 3",
+	"set sdk3-dialect late"},
 };
 
 const struct command command_set_sdk3_dialect_early = {
     .path = "set sdk3-dialect early",
-    .summary = "Imitate early Client SDK 3 tools (the default)",
+    .summary = "Use the output of older Client SDK 3 releases (the default)",
     .description = "Makes key_mgmt_util and cloudhsm_mgmt_util print the output shown in most "
 		   "examples in the AWS CloudHSM User Guide, such as 'Cluster Error Status'. "
 		   "Sessions that are already open aren't affected.\n\n"
@@ -166,11 +168,12 @@ const struct command command_set_sdk3_dialect_early = {
 
 const struct command command_set_sdk3_dialect_late = {
     .path = "set sdk3-dialect late",
-    .summary = "Imitate later Client SDK 3 tools",
-    .description = "Makes key_mgmt_util and cloudhsm_mgmt_util behave like their later versions. "
-		   "For example, they print 'Cluster Status:', and the -hpswd option prompts for a "
-		   "new password twice. Most publicly available scripts that use expect(1) depend "
-		   "on this behavior. Sessions that are already open aren't affected.\n\n"
+    .summary = "Use the prompts and output of newer Client SDK 3 releases",
+    .description = "Makes key_mgmt_util and cloudhsm_mgmt_util behave as they do in the newer "
+		   "releases of Client SDK 3. For example, they print 'Cluster Status:', and the "
+		   "-hpswd option prompts for a new password twice. Most publicly available "
+		   "scripts that use expect(1) depend on this behavior. Sessions that are already "
+		   "open aren't affected.\n\n"
 		   "The simulated account is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "late", late_examples, sdk3_dialect_answer),
 };
@@ -179,7 +182,8 @@ static const struct reply_node strict_fields[] = {{.name = "strict", .type = REP
 static const struct reply_node strict_answer = OBJECT_NODE("", strict_fields);
 
 static const struct example on_examples[] = {
-    {"Make tests fail if they would fail on AWS", "set strict on"},
+    {"Turn on strict mode, so that localhsm rejects requests that AWS might reject",
+	"set strict on"},
 };
 
 static const struct example off_examples[] = {

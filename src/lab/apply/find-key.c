@@ -31,8 +31,9 @@ static int check_type_and_size(
 		    key_curve_name(view->curve));
 	if (key->type != KEY_EC && size != key->size)
 		return place_refuse_member(&key->place, declared_size_member(key), err,
-		    "the existing key has size %" PRIu64 ", and a key's size cannot be changed",
-		    size);
+		    "the size of the existing key is %" PRIu64
+		    " %s, and a key's size cannot be changed",
+		    size, key->type == KEY_RSA ? "bits" : "bytes");
 	return 0;
 }
 
@@ -164,7 +165,8 @@ static int record_existing_key(struct connection *connection, enum hsm_type hsm,
 
 	if (half->is_there)
 		return place_refuse_member(&key->place, half->label_member, err,
-		    "the cluster already has more than one key with this label, class, and owner");
+		    "the cluster already has more than one key with this label, class, and owner, "
+		    "so localhsm can't tell which key you mean");
 	half->is_there = true;
 	half->reference = view->reference;
 	rc = check_material(connection, key, view, err);
@@ -204,8 +206,8 @@ static int check_pairs_are_complete(const struct declared_cluster *cluster, stru
 		if (key->n_halves == 2 && key->halves[0].is_there != key->halves[1].is_there)
 			return place_refuse_member(&key->place,
 			    key->halves[key->halves[0].is_there ? 1 : 0].label_member, err,
-			    "the cluster contains only one key of this key pair. The key with this "
-			    "label is missing");
+			    "the cluster contains only half of this key pair. The key that this "
+			    "field names is missing");
 	}
 	return 0;
 }

@@ -315,8 +315,9 @@ static int check_new_cluster(
 			    cluster->quorum[i], admins);
 	}
 	if (cluster->n_keys > 0 && cluster->hsms < 2)
-		return place_refuse_member(
-		    &cluster->place, "hsms", err, "a cluster with keys needs at least two HSMs");
+		return place_refuse_member(&cluster->place, "hsms", err,
+		    "a cluster with keys needs at least two HSMs to pass the client's key "
+		    "availability check");
 	return 0;
 }
 

@@ -9,8 +9,8 @@ struct connection;
 
 /* Advice that is appended to an error when a change requires quorum approval. */
 #define APPROVAL_ADVICE                                                                            \
-	". To make this change, have the approvers sign a quorum token, and pass the token "       \
-	"file to cloudhsm-cli with --approval"
+	". Make the change with cloudhsm-cli instead. Have the approvers sign a quorum token, "    \
+	"and specify the token file with --approval"
 
 /*
  * Looks up the declared clusters by their Name tag, and records their existing users, keys, and

@@ -60,8 +60,10 @@ static int check_state(const struct key_job *job, struct error *err)
 	if (metadata_is(job, "KeyState", "PendingDeletion") ||
 	    metadata_is(job, "KeyState", "PendingReplicaDeletion"))
 		return place_refuse(&key->place, err, "the key %s is pending deletion. %s", id,
-		    key->declared_id ? "Cancel the deletion, or choose a different 'key-id'"
-				     : "Cancel the deletion, or delete the key's aliases");
+		    key->declared_id ? "To keep the KMS key, cancel its deletion. To create a new "
+				       "key instead, choose a different 'key-id'"
+				     : "To keep the KMS key, cancel its deletion. To create a new "
+				       "key instead, delete the old key's aliases");
 	/* In these states, KMS doesn't report whether the key is enabled or has key material. */
 	if (metadata_is(job, "KeyState", "Creating") || metadata_is(job, "KeyState", "Updating"))
 		return place_refuse(&key->place, err,

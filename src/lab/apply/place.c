@@ -169,7 +169,7 @@ static int reject_value(const struct place_reading *reading, const struct json_f
 		return reject_enum_value(reading, field);
 	if (field->type == JSON_ARRAY)
 		return place_refuse_member(reading->place, field->name, reading->err,
-		    "the number of items can't exceed %" PRIu64, field->max);
+		    "the number of items in this array can't exceed %" PRIu64, field->max);
 	return place_refuse_member(reading->place, field->name, reading->err,
 	    "the value must be a whole number from %" PRIu64 " to %" PRIu64, field->min,
 	    field->max);

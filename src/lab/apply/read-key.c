@@ -163,7 +163,7 @@ static int reject_number(const struct declared_key *key, const char *member, uin
 	if (!key->material_member)
 		return place_refuse_member(&key->place, member, err, "%s", reason);
 	return place_refuse_member(&key->place, key->material_member, err,
-	    "the key material's %s is %" PRIu64 ", but %s",
+	    "the key material can't be imported. Its %s is %" PRIu64 ", but %s",
 	    key->type == KEY_RSA ? member : "length in bytes", number, reason);
 }
 
@@ -212,7 +212,8 @@ static int adopt_spec(const struct json *object, const struct key_spec *spec,
 		    spec->size, key->type == KEY_RSA ? "bits" : "bytes");
 	if (json_member(object, "public-exponent") && key->exponent != spec->public_exponent)
 		return place_refuse_member(&key->place, "public-exponent", err,
-		    "this value doesn't match the key material, whose public exponent is %" PRIu64,
+		    "this value doesn't match the key material, which has the public exponent "
+		    "%" PRIu64,
 		    spec->public_exponent);
 	key->size = spec->size;
 	key->exponent = spec->public_exponent;
@@ -476,9 +477,10 @@ static int check_unique(
 				if (has_same_identity(key, i, other, j))
 					return place_refuse_member(&key->place,
 					    key->halves[i].label_member, err,
-					    "user %s has another %s with this label",
-					    cluster->users[key->owner].username,
-					    key_class_name(key->halves[i].class));
+					    "the file already declares a %s with the same label "
+					    "for user %s",
+					    key_class_name(key->halves[i].class),
+					    cluster->users[key->owner].username);
 			}
 		}
 	}

@@ -62,8 +62,8 @@ static int check_cluster(
 	for (const struct declared_store *other = plan->kms->stores; other < store; other++) {
 		if (original_cluster(plan, other->cluster) == original_cluster(plan, cluster))
 			return place_refuse_member(&store->place, "cluster", err,
-			    "a cluster and its clones can have only one key store, and cluster %s "
-			    "already has the key store %s",
+			    "a cluster and its clones can have only one key store in total, and "
+			    "cluster %s already has the key store %s",
 			    other->cluster->name, other->name);
 	}
 	if (user != PLAN_NONE)
@@ -206,8 +206,9 @@ static int check_id(const struct declared_kms *kms, struct declared_kms_key *key
 		    "hexadecimal digits");
 	if (key->multi_region != FLAG_UNDECLARED && key->multi_region != multi_region)
 		return place_refuse_member(&key->place, "key-id", err,
-		    "the key ID doesn't match the 'multi-region' field. The ID of a multi-Region "
-		    "key must begin with 'mrk-', and the ID of any other key must not");
+		    "the key ID conflicts with the value of the 'multi-region' field. The 'mrk-' "
+		    "prefix is required for multi-Region keys and isn't allowed for single-Region "
+		    "keys");
 	for (const struct declared_kms_key *other = kms->keys; other < key; other++) {
 		if (other->declared_id && strcmp(other->declared_id, id) == 0 &&
 		    (multi_region == FLAG_FALSE || strcmp(other->region, key->region) == 0))

@@ -72,8 +72,9 @@ static int read_subnet(const struct lab_plan *plan, struct declared_network *net
 		    "us-east-1a");
 	if (subnet->zone[strlen(region)] > network_last_zone(region))
 		return place_refuse_member(place, "availability-zone", err,
-		    "this Availability Zone doesn't exist. Choose a zone from %sa to %s%c", region,
-		    region, network_last_zone(region));
+		    "this Availability Zone doesn't exist. The first zone in the Region is %sa, "
+		    "and the last is %s%c",
+		    region, region, network_last_zone(region));
 	if (network->n_subnets > 0 && strcmp(region, network->region) != 0)
 		return place_refuse_member(place, "availability-zone", err,
 		    "the Availability Zone must be in Region %s, like the VPC's other subnets",

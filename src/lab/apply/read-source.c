@@ -49,17 +49,17 @@ static int check_size(const struct key_match *match, struct error *err)
 
 	if (key->type == KEY_EC && key->curve != source_key->curve)
 		return place_refuse_member(&key->place, "curve", err,
-		    "this field must be set to %s, because the key is copied from cluster %s",
+		    "this field must be set to %s, because the key will be copied from cluster %s",
 		    key_curve_name(source_key->curve), match->source->name);
 	if (key->type != KEY_EC && key->size != source_key->size)
 		return place_refuse_member(&key->place, member, err,
 		    "this field must be set to %" PRIu64
-		    ", because the key is copied from cluster %s",
+		    ", because the key will be copied from cluster %s",
 		    source_key->size, match->source->name);
 	if (key->type == KEY_RSA && key->exponent != source_key->exponent)
 		return place_refuse_member(&key->place, "public-exponent", err,
 		    "this field must be set to %" PRIu64
-		    ", because the key is copied from cluster %s",
+		    ", because the key will be copied from cluster %s",
 		    source_key->exponent, match->source->name);
 	return 0;
 }
@@ -72,7 +72,8 @@ static int check_material(const struct key_match *match, struct error *err)
 	    secret_equal(&key->material.secret, &match->source_key->material.secret))
 		return 0;
 	return place_refuse_member(&key->place, key->material_member, err,
-	    "this key is copied from cluster %s. Specify the same key material for both clusters",
+	    "the key material differs from that of the original key in cluster %s. Specify the "
+	    "same key material for both clusters",
 	    match->source->name);
 }
 
@@ -82,13 +83,13 @@ static int check_type_and_labels(const struct key_match *match, struct error *er
 
 	if (key->type != source_key->type)
 		return place_refuse_member(&key->place, "key-type", err,
-		    "this field must be set to %s, because the key is copied from cluster %s",
+		    "this field must be set to %s, because the key will be copied from cluster %s",
 		    key_type_name(source_key->type), match->source->name);
 	for (size_t i = 0; i < key->n_halves; i++) {
 		if (!is_copy(match, i))
 			return place_refuse_member(&key->place, key->halves[i].label_member, err,
-			    "this field must be set to %s, because the key is copied from cluster "
-			    "%s",
+			    "this field must be set to %s, because the key will be copied from "
+			    "cluster %s",
 			    source_key->halves[i].label, match->source->name);
 	}
 	return check_size(match, err);
@@ -107,8 +108,8 @@ static int check_quorum(const struct key_match *match, struct error *err)
 					   key->use_quorum == source_key->use_quorum))
 		return 0;
 	return place_refuse_member(&key->place, "key-quorum-values", err,
-	    "this key is copied from cluster %s. Specify the same quorum values for both clusters, "
-	    "because a key's quorum values can't be changed",
+	    "this key will be copied from cluster %s. Specify the same quorum values for both "
+	    "clusters, because a key's quorum values can't be changed",
 	    match->source->name);
 }
 
@@ -136,15 +137,15 @@ static int check_shared_users(const struct key_match *match, struct error *err)
 
 		if (index == PLAN_NONE || cluster->users[index].role != ROLE_CRYPTO_USER)
 			return place_refuse(&key->place, err,
-			    "this key is copied from cluster %s, where it is shared with user %s. "
-			    "Add that user to this cluster as a crypto user",
+			    "this key will be copied from cluster %s, where it is shared with user "
+			    "%s. Add that user to this cluster as a crypto user",
 			    match->source->name, name);
 	}
 	for (size_t i = 0; source_key->manage_quorum > 0 && i < key->n_sharees; i++) {
 		if (!is_shared_with(source_key, key->sharees[i].username))
 			return place_refuse_member(&key->place, "shared-with", err,
-			    "this key is copied from cluster %s, where it is not shared with user "
-			    "%s. Sharing the copy would require approval from %u users",
+			    "this key will be copied from cluster %s, where it is not shared with "
+			    "user %s. Sharing the copy would require approval from %u users",
 			    match->source->name, key->sharees[i].username,
 			    source_key->manage_quorum);
 	}
@@ -160,8 +161,9 @@ static int check_share_limit(const struct key_match *match, struct error *err)
 	if (count <= KEY_SHAREES_MAX)
 		return 0;
 	return place_refuse_member(&match->key->place, "shared-with", err,
-	    "this key is copied from cluster %s, and the copy remains shared with the same users. "
-	    "The key would be shared with %zu users in total, but the limit is %d",
+	    "this key will be copied from cluster %s, and the copy will be shared with everyone "
+	    "who has access to the original. The key would be shared with %zu users in total, but "
+	    "the limit is %d",
 	    match->source->name, count, KEY_SHAREES_MAX);
 }
 
@@ -212,9 +214,9 @@ static int check_attributes(const struct key_match *match, size_t half, struct e
 			!key_attribute_can_become(match->cluster->type, match->key->type, value)))
 			return place_refuse_member(&place, key_attribute_name(value->attribute),
 			    err,
-			    "this key is copied from cluster %s, and the copy inherits the "
-			    "original key's attributes. This attribute can't be changed to %s on "
-			    "the copy",
+			    "this key will be copied from cluster %s, and the copy inherits the "
+			    "original key's attributes. This attribute can't be changed to %s "
+			    "after the key is copied",
 			    match->source->name, value->text);
 	}
 	return 0;

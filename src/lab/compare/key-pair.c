@@ -80,8 +80,8 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 		refuse_copy(original->reference, refusal);
 	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
-		    "Deleting this key would destroy the last copy of its key material, which "
-		    "exists only on the destination");
+		    "Deleting this key would destroy the last copy of its key material, because "
+		    "the key exists only on the destination");
 	}
 	return rc;
 }
@@ -267,12 +267,12 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		    side == SIDE_SOURCE ? "source" : "destination");
 	else if (pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
-		    "Some HSMs are missing the key. The cluster will copy the key to those HSMs "
-		    "automatically when they have the key's owner and every user that the key is "
-		    "shared with");
+		    "The key is missing from some HSMs. The cluster will copy the key "
+		    "automatically after the key's owner and all shared users exist on those HSMs");
 	else if (!pair->merged[1 - side] || !is_full(pair, 1 - side))
 		error_raisef(&refusal, ERR_LAB,
-		    "The key can't be replicated, because neither cluster has it on every HSM");
+		    "The key can't be replicated, because it is missing from at least one HSM in "
+		    "each cluster");
 	else
 		rc = compare_check_replication(pair->compare, side, other, false, &refusal, err);
 	if (refusal.code == ERR_KEY_EXISTS)

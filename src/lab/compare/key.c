@@ -135,7 +135,9 @@ static const char *explain_moved(const struct object_pair *pair, enum key_attrib
 	const struct key_view *source = &pair->a->view;
 
 	if (attribute == ATTR_LABEL && source->label[0] == '\0')
-		return "The source's key has an empty label, which cloudhsm-cli can't set";
+		return
+		    "The source key has no label, and cloudhsm-cli can't remove the label from the "
+		    "destination key";
 	if ((attribute == ATTR_DESTROYABLE || attribute == ATTR_MODIFIABLE) && !pair->is_dry &&
 	    pair->must_go && !key_view_flag(source, attribute))
 		return "Setting this attribute to false prevents further changes to the key. First fix the other differences that are listed for this key";
@@ -157,7 +159,8 @@ static void tell_attribute(
 		difference.fix = find_fix(pair, attribute);
 	if (pair->compare->by_material && attribute == ATTR_KEY_TYPE)
 		difference.reason =
-		    "The key on the destination was unwrapped with the wrong key type. Unwrap it again, and set --key-type-class to the type of the source's key";
+		    "The key on the destination was unwrapped with the wrong key type. Unwrap it "
+		    "again, and set --key-type-class to the type of the source key";
 	tell(pair, &difference);
 }
 

@@ -70,8 +70,8 @@ struct compare_summary compare_summary(const struct comparison *comparison)
 
 	if (unknown > 0)
 		(void)snprintf(summary.text, sizeof(summary.text),
-		    "The clusters have %zu known %s. Data is missing from the inventory, so %zu %s "
-		    "couldn't be compared.",
+		    "The comparison of the two clusters found %zu %s. Data is missing from the "
+		    "inventory, so %zu %s couldn't be compared.",
 		    COUNTED(known, "difference"), COUNTED(unknown, "item"));
 	else if (known > 0)
 		(void)snprintf(summary.text, sizeof(summary.text), "The clusters have %zu %s.",

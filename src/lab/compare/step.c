@@ -148,7 +148,8 @@ static void step_in_source(const struct user_pair *pair, struct user_step *step)
 	if (a->other_role != ROLE_NONE || a->registration_differs) {
 		step->reason =
 		    "The source's HSMs have different roles or signing keys for this user. Decide "
-		    "which is correct, and repair the source first";
+		    "which role and signing key are correct, and then make the user consistent on "
+		    "the source's HSMs";
 		return;
 	}
 	step->has_more = true;
@@ -313,8 +314,8 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 
 	for (size_t i = 0; i < compare->n_keepers; i++) {
 		if (strcmp(compare->keepers[i], pair->name) == 0) {
-			step->reason = "Deleting this user would also delete the user's keys, "
-				       "which must remain on the destination";
+			step->reason = "Deleting this user would also delete the user's keys, and "
+				       "some of those keys are still needed on the destination";
 			return;
 		}
 	}

@@ -182,8 +182,8 @@ bool compare_may_exist_on_both(const struct merged_pair *pair, struct error *rea
 	    (key->provenance == PROVENANCE_OWN && key->is_generated))
 		return false;
 	error_raisef(reason, ERR_LAB,
-	    "The inventory of the %s cluster is incomplete, so that cluster might have this key "
-	    "too",
+	    "The key might exist on both clusters, because the inventory of the %s cluster is "
+	    "incomplete",
 	    lacks == SIDE_SOURCE ? "source" : "destination");
 	return true;
 }

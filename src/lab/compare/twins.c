@@ -118,12 +118,12 @@ const char *compare_doubt_user(const struct compare *compare, enum side side, co
 		return NULL;
 	if (!user)
 		return record->gaps > 0 && !twin_record_shows(record, SHOWN_USERS)
-			   ? "One cluster's inventory is incomplete, so that cluster might have "
-			     "this user too"
+			   ? "The user appears in only one cluster's inventory, but the other "
+			     "inventory is incomplete, so the user might exist on both clusters"
 			   : NULL;
 	if (user->is_disputed)
-		return "The real cluster's HSMs have different settings for this user. The "
-		       "inventory doesn't show what each HSM stores";
+		return "This user's settings differ from one HSM to another in the real cluster. "
+		       "The inventory doesn't show what each HSM stores";
 	return user->is_presumed ? "The inventory doesn't show the user's role, lock status, MFA "
 				   "status, or signing key status"
 				 : NULL;
@@ -183,7 +183,7 @@ void compare_tell_gaps(struct compare *compare)
 	    "The inventory is missing data, so the real cluster might have more users and keys. "
 	    "The output of 'localhsm twin' shows what is missing");
 	report_unknown_property(compare, clones, "clones",
-	    "localhsm assumes that the clusters are clones because they have a key in common. To "
+	    "The clusters have a key in common, so localhsm assumes that they are clones. To "
 	    "confirm this, add the complete 'describe-clusters' output, including the cluster "
 	    "certificates, to the inventory");
 	report_unknown_setting(compare, SHOWN_QUORUM, DIFFERENCE_QUORUM_VALUE,

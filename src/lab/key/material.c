@@ -130,8 +130,8 @@ static enum key_match match_by_saved_values(
 			return MATCH_DIFFERENT;
 		if (one.is_public || x->reference == y->reference || strcmp(x->name, y->name) == 0)
 			return MATCH_SAME;
-		return unknown(reason, "The key check values match, but the keys could still "
-				       "differ, because a key check value has only 24 bits");
+		return unknown(reason, "The key check values match, but a 24-bit value is too "
+				       "short to prove that the keys are identical");
 	}
 	if (were_generated_separately(a, b))
 		return MATCH_DIFFERENT;

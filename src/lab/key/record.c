@@ -23,8 +23,8 @@
 #define EC_FACTS (FACT(ATTR_EC_POINT) | FACT(ATTR_CURVE))
 
 _Static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS,
-    "KEY_TEXTS must equal the number of key attributes that are stored as strings. Update "
-    "KEY_TEXTS in lab/key.h");
+    "The number of key attributes that are stored as strings has changed. Update the KEY_TEXTS "
+    "constant in lab/key.h");
 
 /* Returns a property's index in key_record.texts. The property must be in TEXT_FACTS. */
 #define TEXT_INDEX(fact) __builtin_popcountll(TEXT_FACTS &(FACT(fact) - 1))

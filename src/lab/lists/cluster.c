@@ -157,7 +157,8 @@ static void parse_subnet(
 		*POOL_ADD(&lists->pool, cluster->subnets, cluster->n_subnets) = subnet;
 	else
 		lists_gap(lists, cluster, "a subnet",
-		    "the subnet was ignored because its Availability Zone or ID can't be parsed");
+		    "the subnet was ignored because its subnet ID or Availability Zone can't be "
+		    "parsed");
 }
 
 static void parse_tag(

@@ -154,7 +154,7 @@ static bool check_total(
 		lists_gap(census->lists, census->cluster, page->path,
 		    "the saved output contains only %zu of the %" PRIu64
 		    " keys that 'key list' found. Run 'key list' again with --max-items %" PRIu64
-		    ", or save every page",
+		    ", or use --starting-token to get the remaining pages",
 		    known, page->total, page->total);
 	}
 	return page->total == known && !page->is_filtered;
@@ -371,18 +371,19 @@ static void check_user(
 	if (census->is_admin_list_complete) {
 		census->cluster->evidence->relies_on_admin = true;
 		lists_note(census->lists, census->cluster, name,
-		    "the inventory has no key list for this user. However, the admin's key list "
-		    "appears to include every key, and each of those keys is also in a crypto "
-		    "user's list. localhsm therefore assumes that the inventory already includes "
-		    "this user's keys");
+		    "the inventory has no 'key list' output for this user. However, the admin's "
+		    "key list appears to include every key, and each of those keys is also in a "
+		    "crypto user's list. localhsm therefore assumes that the inventory already "
+		    "includes this user's keys");
 		return;
 	}
 	user->is_unlisted =
 	    tally->candidate_pages == 0 || tally->candidate_pages < tally->candidate_users;
 	if (!user->is_unlisted) {
 		lists_note(census->lists, census->cluster, name,
-		    "%zu of the saved key lists don't show which user ran 'key list'. localhsm "
-		    "assumes that one of those lists contains this user's keys",
+		    "localhsm can't tell which user each of %zu saved key lists belongs to. It "
+		    "assumes that one of the unidentified lists belongs to this user, so it "
+		    "doesn't report the user's keys as missing",
 		    tally->candidate_pages);
 		return;
 	}

@@ -50,8 +50,8 @@ static const struct {
 	"the file is not valid Unicode, so localhsm assumes that it is encoded in Windows-1252"},
     [FINDING_ZONE] = {false,
 	"the AWS CLI's text format shows a subnet's Availability Zone only if the subnet has an "
-	"HSM. For the subnets without an HSM, localhsm chose Availability Zones in alphabetical "
-	"order (for example, us-east-1a and then us-east-1b)"},
+	"HSM. localhsm assigned Availability Zones to the other subnets in alphabetical order, "
+	"such as us-east-1a and then us-east-1b"},
 };
 
 static const struct {

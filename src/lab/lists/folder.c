@@ -123,9 +123,8 @@ static void assume_folder(struct lists_reader *reader, const char *path)
 	folder->path = path;
 	memcpy(folder->cluster_id, cluster->cluster_id, sizeof(folder->cluster_id));
 	lists_note(reader->lists, cluster, "cluster",
-	    "the directory %.*s is not named after a cluster ID. localhsm assumes that the "
-	    "directory belongs to this cluster, because every other cluster already has its own "
-	    "files",
+	    "the directory %.*s is not named after a cluster ID. Only one cluster has no inventory "
+	    "files of its own, so localhsm assumes that the directory belongs to that cluster",
 	    (int)file_directory_length(path), path);
 }
 

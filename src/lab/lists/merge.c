@@ -117,8 +117,9 @@ static bool check_key(
 		lists_note(lists, cluster, name,
 		    "localhsm assumes that this key's label is literally 'inconsistent'. However, "
 		    "cloudhsm-cli also prints 'inconsistent' when a key's label differs between "
-		    "HSMs. To check, run 'key list --filter attr.label=inconsistent'. If that "
-		    "command doesn't list the key, the key's label differs between HSMs");
+		    "HSMs. To check, run 'key list --filter attr.label=inconsistent'. If the "
+		    "command lists the key, 'inconsistent' is the key's real label. Otherwise, the "
+		    "label differs between HSMs");
 	return true;
 }
 

@@ -20,8 +20,9 @@ static void assume_user(struct lists *lists, struct listed_cluster *cluster, con
 
 static void assume_users(struct lists *lists, struct listed_cluster *cluster)
 {
-	static const char has_keys[] = "this user has access to keys but is missing from the user "
-				       "list, so localhsm assumes that the user is a crypto user";
+	static const char has_keys[] = "this user has access to keys but is missing from the 'user "
+				       "list' output. Only crypto users can have keys, so localhsm "
+				       "assumes that role";
 	bool has_admin = false;
 
 	if (!cluster->evidence->has_users)
@@ -40,8 +41,9 @@ static void assume_users(struct lists *lists, struct listed_cluster *cluster)
 	}
 	if (!has_admin)
 		assume_user(lists, cluster, "admin", ROLE_ADMIN,
-		    "the inventory doesn't show any admins. Every active cluster has an admin, so "
-		    "localhsm assumes that a user named 'admin' exists");
+		    "the cluster's inventory doesn't show any user with the admin role. Every "
+		    "active cluster has an admin, so localhsm assumes that a user named 'admin' "
+		    "exists");
 }
 
 static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)

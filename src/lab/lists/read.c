@@ -27,8 +27,8 @@ static void check_paging(
 		    command);
 	else if (paging->continued)
 		lists_note(lists, NULL, paging->continued,
-		    "the output of '%s' has several pages. localhsm assumes that all of the pages "
-		    "were saved",
+		    "the output of '%s' is paginated, and localhsm can't tell whether a page is "
+		    "missing. localhsm assumes that all of the pages were saved",
 		    command);
 }
 

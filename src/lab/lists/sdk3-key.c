@@ -349,9 +349,9 @@ void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)
 	each_group(lists, cluster, by_file, resolve_file);
 	if (cluster->evidence->numbered_file)
 		lists_note(lists, cluster, cluster->evidence->numbered_file,
-		    "the file doesn't include the command that produced it. localhsm assumes that "
-		    "the number in the file name is the key handle or user ID that was passed to "
-		    "the command");
+		    "the file contains a command's output, but not the command line. localhsm "
+		    "assumes that the number in the file name is the key handle or user ID that "
+		    "was passed to the command");
 	for (size_t i = 0; i < count; i++) {
 		const struct sdk3_response *response = &cluster->evidence->responses[i];
 

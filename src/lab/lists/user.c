@@ -140,8 +140,8 @@ static void note_user(struct lists *lists, const struct listed_cluster *cluster,
 		    "replica, the user exists on every HSM and is not locked");
 	if (has_inconsistent_registration(object))
 		lists_note(lists, cluster, what,
-		    "the user's signing key for MFA or quorum approval differs across the real "
-		    "cluster's HSMs. In the local replica, that signing key is not registered");
+		    "the HSMs in the real cluster disagree about this user's MFA or quorum signing "
+		    "key. In the local replica, that signing key is not registered");
 }
 
 void lists_parse_user(

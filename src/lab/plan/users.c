@@ -167,16 +167,16 @@ static int decide(
 		*decision = decide_existing(planner, user, there);
 	else if (!plan_has_admin(&planner->destination))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "Only an admin can create the user, but all admin accounts on the destination "
-		    "are locked.");
+		    "This user can't be created, because all admins on the destination are locked "
+		    "out.");
 	else if (!can_approve_users(&planner->destination))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "Creating a user on the destination requires quorum approval, but too few of "
 		    "the destination's admins have registered a signing key.");
 	else if (kind == DESTINATION_CLONE && !plan_has_admin(&planner->source))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "Only an admin can replicate the user, but all admin accounts on the source "
-		    "are locked. Create the user on the clone yourself.");
+		    "Only an admin can replicate the user, but all admins on the source are locked "
+		    "out. Create the user on the clone yourself.");
 	else
 		return decide_missing(planner, user, decision, err);
 	return 0;
@@ -234,7 +234,7 @@ void plan_drop_unneeded_users(struct planner *planner)
 
 		if (!planner->is_needed[i] && (route == ROUTE_CREATE || route == ROUTE_REPLICATE))
 			plan->users[i].decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "This user won't be migrated, because the user doesn't own or share "
-			    "any of the migrated keys.");
+			    "This user won't be migrated, because the user has no access to any of "
+			    "the migrated keys.");
 	}
 }

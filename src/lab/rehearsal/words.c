@@ -83,8 +83,9 @@ static void write_result(const struct movement *movement, struct bytes *out)
 
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
-		bytes_append_text(out, "The result is unknown, because the command history doesn't "
-				       "show which keys existed before the rehearsal.");
+		bytes_append_text(out, "localhsm can't tell whether all keys were migrated, "
+				       "because the command history doesn't show which keys "
+				       "existed before the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		if (imported > 0)
@@ -149,8 +150,9 @@ void movement_headline(const struct movement *movement, struct bytes *out)
 		    elsewhere);
 	if (unknown > 0)
 		bytes_append_format(out,
-		    unknown == 1 ? " %zu key might exist only on the source."
-				 : " %zu keys might exist only on the source.",
+		    unknown == 1
+			? " %zu key couldn't be checked, so it might exist only on the source."
+			: " %zu keys couldn't be checked, so they might exist only on the source.",
 		    unknown);
 	if (movement->n_lost > 0)
 		write_losses(movement, out);

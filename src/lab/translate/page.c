@@ -10,7 +10,7 @@ static const char head[] =
     "# From Client SDK 3 to cloudhsm-cli\n\n"
     "These tables show the `cloudhsm-cli` equivalent of each `key_mgmt_util` and\n"
     "`cloudhsm_mgmt_util` command. Enter the new commands in a `cloudhsm-cli interactive`\n"
-    "session. To translate your own scripts, see localhsm-translate(1).\n\n"
+    "session. To convert your own Client SDK 3 scripts, see localhsm-translate(1).\n\n"
     "Client SDK 3 identifies a key by its key handle. The key reference that `cloudhsm-cli`\n"
     "uses is the same number in hexadecimal. The examples assume that the user with ID 4 is\n"
     "named bob. The translated commands set key attributes explicitly, because `cloudhsm-cli`\n"

@@ -143,7 +143,8 @@ const struct rule translate_rules[] = {
     {KMU, "unWrapKey -f key.bin -w 9 -m 4 -noheader -l new -kc 3 -kt 0", "noheader", UNWRAP("")},
     {KMU, "unWrapKey -f key.bin -w 9 -m 4", "", NULL, no_header},
     {KMU, "aesWrapUnwrap", "", NULL,
-	"cloudhsm-cli can wrap keys, but it cannot wrap files. Use the PKCS #11 library instead"},
+	"cloudhsm-cli can wrap only keys that are in the HSM, so it cannot encrypt or decrypt the "
+	"contents of a file. Use the PKCS #11 library instead"},
     {KMU, "extractMaskedObject", "", NULL, no_masking},
     {KMU, "insertMaskedObject", "", NULL, no_masking},
     {CMU, "syncKey 6 1", "", "key replicate --filter {0:key}{1:}" CLUSTERS, clones, MANUAL},
@@ -230,16 +231,16 @@ const struct rule translate_rules[] = {
 	"number. To see the names, run 'key list --verbose'"},
     {KMU, "listECCCurveIds", "", "key generate-asymmetric-pair ec --help"},
     {KMU, "IsValidKeyHandlefile", "", NULL,
-	"cloudhsm-cli cannot check whether a PEM file contains a key reference or a real private "
-	"key"},
+	"cloudhsm-cli cannot check whether a PEM file contains an actual private key or only "
+	"refers to a key in the HSM"},
     {KMU, "Error2String", "", NULL,
 	"cloudhsm-cli prints descriptive error messages, so you do not "
 	"need to look up error codes"},
     {BOTH, "help", "", "help"},
     {KMU, "exit", "", "quit"},
     {CMU, "exit", "", "",
-	"The exit command was omitted because cloudhsm-cli does not have a "
-	"server mode"},
+	"The exit command was omitted because it only leaves server mode (a session with a single "
+	"HSM), which cloudhsm-cli does not have"},
     {CMU, "quit", "", "quit"},
     {0},
 };

@@ -210,9 +210,9 @@ int twin_assign_passwords(
 		(void)snprintf(name, sizeof(name), "user %s", passwords->items[i].username);
 		if (has_suspicious_characters(&passwords->items[i].password))
 			lists_note(twin, NULL, name,
-			    "this user's password in the credentials file appears to include "
-			    "surrounding spaces, quotes, or a comment. Those characters are "
-			    "treated as part of the password");
+			    "this user's password in the credentials file appears to include a "
+			    "comment, quotation marks, or leading or trailing spaces. Those "
+			    "characters are treated as part of the password");
 	}
 	for (size_t i = 0; rc == 0 && i < twin->n_clusters; i++)
 		rc = assign_passwords(&twin->clusters[i], passwords, err);

@@ -70,10 +70,10 @@ void verify_find_source(struct verification *verification)
 		refuse_other_cluster(verification, source);
 	else if (!verification->knows_material && source->cluster)
 		verify_warn(verification, TOPIC_PLAN,
-		    "The inventory might come from a local replica with dummy keys. It contains no "
-		    "certificate or key that proves that it comes from the real source cluster. "
-		    "Keys were therefore not compared with the public keys and key check values in "
-		    "the plan.");
+		    "The inventory might come from a local replica with dummy keys. No certificate "
+		    "or key in the inventory identifies the real source cluster. As a result, "
+		    "localhsm didn't use the plan's public keys and key check values to verify the "
+		    "keys.");
 }
 
 static bool has_runbook_tag(const struct listed_cluster *cluster)

@@ -329,14 +329,14 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 		return STATE_VERIFIED_BY_RUNBOOK;
 	if (plan_has_compared(verification, key)) {
 		verify_add_detail(verification, row,
-		    "'localhsm plan' confirmed that the source key and its copy have the same key "
-		    "material.");
+		    "When the plan was created, the source key and its copy were compared and had "
+		    "the same key material.");
 		return STATE_VERIFIED_BY_RUNBOOK;
 	}
 	if (!runbook_result || strcmp(runbook_result->result, "left") == 0) {
 		verify_add_detail(verification, row,
-		    "There is no record that migrate.sh compared the key on the destination with "
-		    "the source key, so the two keys might differ.");
+		    "The key on the destination might differ from the source key. There is no "
+		    "record that migrate.sh compared the two keys.");
 		tally->uncompared++;
 	} else if (strcmp(runbook_result->result, "moved") != 0) {
 		tally->failed_comparison++;
@@ -415,7 +415,7 @@ void verify_waive_key(struct verification *verification, struct row *row, enum w
 	 * to the list of unmigrated keys.
 	 */
 	row->is_only_on_source = false;
-	row->detail = "According to the plan, this key is not to be migrated.";
+	row->detail = "The plan doesn't migrate this key.";
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
 }
@@ -480,8 +480,8 @@ static void judge_waived_key(struct verification *verification, const struct pla
 	    row->has_other_copy
 		? "The destination has a copy of this key, although the plan doesn't require the "
 		  "key to be migrated."
-		: "According to the plan, this key is not to be migrated. The destination might "
-		  "have a copy of this key, but the match can't be confirmed.");
+		: "The plan doesn't migrate this key. The destination might have a copy of this "
+		  "key, but the match can't be confirmed.");
 	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL) {
 		row->result = RESULT_DIFFERS;
 		verify_add_detail(verification, row,
@@ -554,8 +554,8 @@ static void report_unlisted_attributes(
 	}
 	verify_unchecked(
 	    verification, pool_format(&verification->pool,
-			      "The destination's inventory is missing some key attributes. The "
-			      "following attributes weren't compared for every key: %s.",
+			      "The destination's inventory is missing some key attributes. For "
+			      "some keys, these attributes weren't compared: %s.",
 			      pool_take(&verification->pool, &text)));
 }
 
@@ -635,7 +635,7 @@ static void report(struct verification *verification, const struct tally *tally)
 		verify_fail(verification, TOPIC_PLAN,
 		    "The plan doesn't specify how to migrate %zu %s. Fix the problems that the "
 		    "plan reports, or exclude the affected keys with 'localhsm plan --leave-key'. "
-		    "Then create a new plan and run it.",
+		    "Then create a new plan and run its migration script.",
 		    COUNTED(verification->undecided_keys, "key"));
 	if (has_empty_selection(&verification->plan))
 		verify_warn(verification, TOPIC_PLAN,
@@ -643,8 +643,8 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "--filter option of 'localhsm plan'.");
 	if (verification->stricter_keys > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
-		    "The destination has stricter attributes than the source for %zu %s. For the "
-		    "differences, see the notes on each key.",
+		    "The attributes of %zu %s are more restrictive on the destination than on the "
+		    "source. This report lists the differences next to each key.",
 		    COUNTED(verification->stricter_keys, "key"));
 	if (verification->restricted_usage_keys > 0)
 		verify_warn(verification, TOPIC_CLUSTER,

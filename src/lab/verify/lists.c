@@ -235,8 +235,8 @@ static void report_gaps(struct verification *verification)
 	}
 	if (lacks_kms_user)
 		verify_unchecked(verification, "The attributes of keys that belong to " KMS_USER
-					       " weren't compared. The inventory shows only the "
-					       "key reference and label of each of those keys.");
+					       " weren't compared. For those keys, the inventory "
+					       "shows only the key reference and label.");
 	if (lacks_other_user)
 		verify_unchecked(verification,
 		    "The inventory is missing the key lists of some users. Verification doesn't "
@@ -289,19 +289,20 @@ static void check_age(struct verification *verification, const struct verify_sid
 		verification->lists.date = dated;
 	if (listed < planned)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory of the %s cluster is outdated. It was collected at %s, which is "
-		    "earlier than the inventory that was used to create the plan. Run the "
-		    "'collect' script again.",
+		    "The inventory of the %s cluster is outdated. It was collected at %s, but the "
+		    "plan is based on a newer inventory. Run the 'collect' script again.",
 		    side->name, time_format(listed, TIME_RFC3339, then));
 	else if (is_source_stale(verification, side))
 		verify_fail(verification, TOPIC_LISTS,
-		    "The source's inventory hasn't been updated since the plan was created, so it "
-		    "doesn't show recent changes. Run the 'collect' script again.");
+		    "The source's inventory hasn't been updated since the plan was created. Any "
+		    "later changes to the source are missing from it. Run the 'collect' script "
+		    "again.");
 	else if (planned == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
-			"The inventory of the %s cluster might be older than the plan. The dates "
-			"can't be compared, because the plan has no reliable creation date.",
+			"The inventory of the %s cluster might be older than the plan. localhsm "
+			"can't check the inventory's age, because the plan has no reliable "
+			"creation date.",
 			side->name));
 	else if (dated == 0)
 		verify_unchecked(verification, pool_format(&verification->pool,
@@ -343,8 +344,8 @@ static void check_side(struct verification *verification, const struct verify_si
 			verify_unchecked(verification,
 			    pool_format(&verification->pool,
 				"The inventory of the %s cluster is missing the key lists of some "
-				"users. localhsm assumes that those users own no keys, because "
-				"every key in the admin's key list belongs to someone else.",
+				"users. The admin's key list shows no keys that belong to those "
+				"users, so localhsm assumes that they own none.",
 				side->name));
 	} else if (side->id) {
 		verify_fail(verification, TOPIC_LISTS,

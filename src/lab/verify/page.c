@@ -190,7 +190,8 @@ static void put_clusters(struct page *page, const struct verification *verificat
 static void put_more(struct page *page, size_t count, size_t shown)
 {
 	if (count > shown)
-		page_put(page, PAGE_ITEM, "The sections below list %zu more %s.",
+		page_put(page, PAGE_ITEM,
+		    "This summary omits %zu %s. For the full list, see the sections below.",
 		    COUNTED(count - shown, "item"));
 }
 
@@ -292,8 +293,8 @@ static void put_scope(struct page *page, const struct verification *verification
 		    "compared. Key material was compared by using public keys or 24-bit key check "
 		    "values.");
 		page_put(page, PAGE_ITEM,
-		    "Each user's role, MFA status, and signing key status were compared. The "
-		    "comparison passed for %zu of %zu %s.",
+		    "Each user's role, MFA status, and signing key status were compared. %zu of "
+		    "%zu %s passed these checks.",
 		    users[STATE_VERIFIED],
 		    COUNTED(users[STATE_VERIFIED] + users[STATE_NOT_REQUIRED] +
 				users[STATE_FAILED] + users[STATE_MISSING_DATA],

@@ -62,8 +62,8 @@ void verify_check_approvers(
 		    &(struct mismatch){"registered-approvers", pool_format(pool, "%u", required),
 			pool_format(pool, "%zu", approvers.registered)});
 		verify_add_detail(verification, row,
-		    "This key is unusable on the destination, because too few users can approve "
-		    "operations with the key.");
+		    "This key is unusable on the destination, because there are too few approvers "
+		    "to meet its quorum.");
 		verify_add_detail(verification, row,
 		    advise(pool, &approvers,
 			"The key's quorum value is higher than the number of users who have access "
@@ -83,9 +83,9 @@ static void check_admins(struct verification *verification, enum quorum_service 
 		add_approver(&approvers, &cluster->users[i], ROLE_ADMIN);
 	if (required >= QUORUM_MIN && approvers.registered < required)
 		verify_fail(verification, TOPIC_QUORUM,
-		    "The destination can't meet the quorum for commands that belong to the '%s' "
-		    "service. Those commands require %u approvals, but the number of admins with a "
-		    "registered signing key is %zu. %s",
+		    "The destination can't meet the quorum for the '%s' service. That service's "
+		    "commands require %u approvals, but the number of admins with a registered "
+		    "signing key is %zu. %s",
 		    quorum_service_name(service), required, approvers.registered,
 		    advise(&verification->pool, &approvers,
 			"Every admin on the destination has already registered a signing key. To "

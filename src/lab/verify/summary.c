@@ -33,10 +33,10 @@ static void say_keys(struct bytes *out, const struct verification *verification)
 {
 	const size_t *keys = verification->key_outcomes;
 
-	SAY_COUNT(out, keys[COUNTED_AS_VERIFIED], "%zu migrated key is verified.",
-	    "%zu migrated keys are verified.");
-	SAY_COUNT(out, keys[COUNTED_AS_NOT_VERIFIED], "%zu migrated key is not verified.",
-	    "%zu migrated keys are not verified.");
+	SAY_COUNT(out, keys[COUNTED_AS_VERIFIED], "%zu migrated key passed verification.",
+	    "%zu migrated keys passed verification.");
+	SAY_COUNT(out, keys[COUNTED_AS_NOT_VERIFIED], "%zu migrated key couldn't be verified.",
+	    "%zu migrated keys couldn't be verified.");
 	SAY_COUNT(
 	    out, keys[COUNTED_AS_EXCLUDED], "%zu key was excluded.", "%zu keys were excluded.");
 	SAY_COUNT(out, keys[COUNTED_AS_UNMOVABLE], "%zu key can't be migrated.",
@@ -67,8 +67,8 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 	    [TOPIC_TRANSPORT_KEY] =
 		"Some temporary wrapping keys from the migration weren't deleted.",
 	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
-	    [TOPIC_QUORUM] = "The destination has a lower quorum value than the source, or has too "
-			     "few approvers to meet a quorum.",
+	    [TOPIC_QUORUM] = "A quorum value on the destination is either lower than on the source "
+			     "or higher than the number of approvers.",
 	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",
 	    [TOPIC_PLAN] = "The plan doesn't specify how to migrate some keys.",
 	    [TOPIC_RESULTS] = "The key material of some migrated keys hasn't been compared with "
@@ -84,9 +84,9 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 static const char *describe_result(const struct verification *verification)
 {
 	if (verify_is_complete(verification))
-		return verification->is_rehearsal ? "Verification of the rehearsal passed"
+		return verification->is_rehearsal ? "The rehearsal passed verification"
 						  : "Verification passed";
-	return verification->is_rehearsal ? "Verification of the rehearsal failed"
+	return verification->is_rehearsal ? "The rehearsal failed verification"
 					  : "Verification failed";
 }
 

@@ -47,12 +47,12 @@ static void note_limits(struct verification *verification)
 	if (!plan->has_attributes)
 		verify_unchecked(verification,
 		    plan->kind == DESTINATION_IN_PLACE
-			? "Only the labels, types, and owners of keys were compared. The plan was "
-			  "created by an earlier version of localhsm that didn't record other "
-			  "attributes."
+			? "Only the labels, types, and owners of keys were compared. The plan "
+			  "contains no other attributes, because an earlier version of localhsm "
+			  "created it."
 			: "Key attributes were compared between the two clusters, but not with the "
-			  "plan. The plan was created by an earlier version of localhsm that "
-			  "didn't record attributes.");
+			  "plan. The plan contains no key attributes, because an earlier version "
+			  "of localhsm created it.");
 	if (verification->key_states[STATE_UNVERIFIABLE] > 0)
 		verify_unchecked(verification,
 		    "The key material of some migrated keys wasn't compared, because the inventory "

@@ -314,7 +314,7 @@ class DeclaredTest(LabTest):
     def test_what_no_copy_can_be(self):
         estate = self.lab.estate("none")
         pair, ec = self.example["clusters"][0]["keys"][1:]
-        place, copied = "clusters[1].keys[2]", "key is copied from cluster blue"
+        place, copied = "clusters[1].keys[2]", "key will be copied from cluster blue"
         differs = (f"this {copied}, and the copy inherits the original key's attributes. "
                    "This attribute can't be changed to")
         must, why = "this field must be set to", f"because the {copied}"
@@ -323,11 +323,11 @@ class DeclaredTest(LabTest):
                 (pair, {"modulus-size-bits": 3072}, {}, f"{place}.modulus-size-bits: {must} 2048, {why}"),
                 (pair, {"public-exponent": 65539}, {}, f"{place}.public-exponent: {must} 65537, {why}"),
                 (pair, {"private-attributes": {"extractable": True}}, {"private-attributes": {"extractable": False}},
-                 f"{place}.private-attributes.extractable: {differs} true on the copy"),
+                 f"{place}.private-attributes.extractable: {differs} true after the key is copied"),
                 (pair, {"public-attributes": {"encrypt": True}}, {"public-attributes": {"modifiable": False}},
-                 f"{place}.public-attributes.encrypt: {differs} true on the copy"),
+                 f"{place}.public-attributes.encrypt: {differs} true after the key is copied"),
                 (pair, {"private-attributes": {"private": False}}, {},
-                 f"{place}.private-attributes.private: {differs} false on the copy"),
+                 f"{place}.private-attributes.private: {differs} false after the key is copied"),
                 (pair, {}, {"shared-with": ["bob"]},
                  f"{place}: this {copied}, where it is shared with user bob. "
                  "Add that user to this cluster as a crypto user"),
@@ -370,10 +370,10 @@ class DeclaredTest(LabTest):
             document = edited(self.example, f"clusters.0.{name}", [{}] * (most + 1))
             self.assertFalse(self.validator.is_valid(document))
             self.assertEqual(self.refused(estate, document),
-                             f"clusters[0].{name}: the number of items can't exceed {most}")
+                             f"clusters[0].{name}: the number of items in this array can't exceed {most}")
         document = {"clusters": [{}] * 17}
         self.assertFalse(self.validator.is_valid(document))
-        self.assertEqual(self.refused(estate, document), "clusters: the number of items can't exceed 16")
+        self.assertEqual(self.refused(estate, document), "clusters: the number of items in this array can't exceed 16")
 
     def test_more_than_the_hsms_hold(self):
         estate = self.lab.estate("none")

@@ -107,7 +107,7 @@ class Description(ChangeCase):
         self.estate.lab_command("set", "quota-hsms", "--number", "2")
         self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", "us-east-1b")
         first = said(self.to("cluster", "--region", "eu-west-1"), "first")
-        self.assertIn("quotas in Region us-east-1. The migration needs capacity for a temporary HSM", first)
+        self.assertIn("quotas in Region us-east-1. Your service quotas must allow for a temporary HSM", first)
         self.assertNotIn("quotas in Region eu-west-1", first)
 
     def test_a_long_plan_is_whole(self):

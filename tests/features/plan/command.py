@@ -329,7 +329,7 @@ class Obstacles(PlanCase):
             plan = self.plan(estate, "--destination-cluster-id", estate.clusters["destination"])
             for row in plan["keys"][0], *(user for user in plan["users"] if user["username"] == "carol"):
                 self.assertEqual(row["route"], "undecided")
-                self.assertIn(f"admin accounts on the {side}", row["reason"])
+                self.assertIn(f"admins on the {side}", row["reason"])
 
     def test_enforced_mutual_tls_needs_a_certificate(self):
         estate = self.lab.estate("mtls")

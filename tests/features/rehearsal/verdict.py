@@ -460,7 +460,7 @@ class Pages(Rehearsal):
         self.use("rehearsed")
         self.estate.sql("DELETE FROM setting WHERE name LIKE 'trace%'")
         self.assertEqual([self.report()[name] for name in ("verdict", "complete")], ["unknown", False])
-        self.assertSays("The result is unknown")
+        self.assertSays("localhsm can't tell whether all keys were migrated")
 
 
 if __name__ == "__main__":

@@ -233,7 +233,8 @@ class Report(TwinTest):
         self.assertEqual([self.migration[name] for name in ("verdict", "complete", "unknown", "temporary")],
                          ["unknown", False, 1, 3])
         self.assertEqual([each["label"] for each in self.migration["lowered"]], ["alpha", "zulu"])
-        self.assertIn("3 of 4 keys were migrated. 1 key might exist only on the source.", self.text)
+        self.assertIn("3 of 4 keys were migrated. 1 key couldn't be checked, so it might exist only on the source.",
+                      self.text)
         self.assertIn("local replica that has dummy keys", self.text)
 
     def test_equal_references_of_clones_prove_no_generic_secret(self):

@@ -97,7 +97,7 @@ class OfficersTest(LabTest):
         self.cluster["keys"].append({"key-type": "aes", "label": "more", "owner": "alice", "key-length-bytes": 32})
         self.cluster["users"][3]["mfa"] = True
         self.cluster["users"].append({"username": "dave", "role": "crypto-user", "password": PASSWORD})
-        self.assertIn("requires approval from 2 admins. To make this change", self.apply().data)
+        self.assertIn("requires approval from 2 admins. Make the change", self.apply().data)
         del self.cluster["users"][-1]
         self.assertEqual(self.changes(), {"bob": "changed", "more": "created"})
 

@@ -310,7 +310,7 @@ class VerifyTest(LabTest):
                 "proved-by-lists": 9, "proved-by-run": by_run, "not-proved": 0, "waived": 1, "failed": 0,
                 "gaps": 2 - by_run})
             self.assertIn(f"11 of 12 keys were migrated, and 1 exists only on the source. {9 + by_run} migrated keys "
-                          "are verified", self.data["summary"])
+                          "passed verification", self.data["summary"])
         self.migrate("new-clone")
         self.assertEqual(self.verify(0)["counts"]["keys"]["not-proved"], 2)
 
@@ -590,7 +590,7 @@ class VerifyTest(LabTest):
         self.assertRegex(self.row("shared")["detail"], "no signing key on the destination: bob")
         self.migrate("new-cluster")
         self.destination.data = {"quorum-values": {"user": 2, "quorum": 2}}
-        self.assertFinding(1, "quorum", "quorum for commands that belong to the 'user' service")
+        self.assertFinding(1, "quorum", "quorum for the 'user' service")
 
     def test_trust_anchors_are_compared_by_value(self):
         def anchors(names, coverage="full"):
@@ -701,7 +701,7 @@ class VerifyTest(LabTest):
         self.files = {"result-rehearsal.csv": self.table()}
         for key in (self.source.keys[0], self.copy_of("orders")):
             key["attributes"]["check-value"] = "0xabcdef"
-        self.assertRegex(self.verify(0)["summary"], "^Verification of the rehearsal passed")
+        self.assertRegex(self.verify(0)["summary"], "^The rehearsal passed verification")
         self.assertEqual(self.row("orders")["result"], "same")
         self.plan["source"]["twin"] = False
         self.assertFinding(1, "lists", "doesn't match the certificate")

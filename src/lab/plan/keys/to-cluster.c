@@ -315,8 +315,8 @@ static int step_admins_log_in(struct candidate *candidate, struct error *err UNU
 	if (has_source && plan_has_admin(&candidate->planner->destination))
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "All admin accounts on the %s cluster are locked, so migrate.sh can't replicate the "
-	    "key. The key's owner can still run 'key replicate' manually.",
+	    "All admins on the %s cluster are locked out, so migrate.sh can't replicate the key. "
+	    "The key's owner can still run 'key replicate' manually.",
 	    has_source ? "destination" : "source");
 }
 

@@ -18,7 +18,7 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 		if (shown++ == 0)
 			page_put(page, PAGE_HEADING,
 			    gaps ? "Data missing from the inventory"
-				 : "Skipped inventory entries and assumed values");
+				 : "Inventory data that localhsm skipped or assumed");
 		if (plan_uses_existing_cluster(plan) && note->cluster_id[0] != '\0') {
 			page_quote(page, note->cluster_id);
 			page_say(page, ", ");

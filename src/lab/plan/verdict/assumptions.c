@@ -11,9 +11,9 @@ static void note_assumed_key_settings(struct planner *planner)
 	if (tally->assumed_hash > 0)
 		plan_note(planner, NOTE_ASSUMPTION,
 		    "CloudHSM doesn't record which hash function an HMAC key is used with, so the "
-		    "plan assumes the default hash function for %zu HMAC %s. The default is "
-		    "SHA-256, or SHA-224 if a key is too short for SHA-256. Find out which hash "
-		    "function your applications use, and specify it with --hmac-hash.",
+		    "plan assumes the default hash function for %zu HMAC %s. The plan uses SHA-256 "
+		    "for keys of at least 32 bytes, and SHA-224 for shorter keys. Find out which "
+		    "hash function your applications use, and specify it with --hmac-hash.",
 		    COUNTED(tally->assumed_hash, "key"));
 	if (tally->assumed_usage > 0)
 		plan_note(planner, NOTE_ASSUMPTION,

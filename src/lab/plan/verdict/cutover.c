@@ -139,7 +139,8 @@ static void note_reference_files(struct planner *planner, enum note_kind kind)
 		    "If you use OpenSSL, regenerate the PEM files that refer to keys in the HSM. "
 		    "If you use the Windows Key Storage Provider (KSP), regenerate its key "
 		    "reference files. Also update any application settings that contain key "
-		    "references. migrate.sh lists the new key references in its results CSV file.");
+		    "references. The new key references are in the results CSV file that "
+		    "migrate.sh creates.");
 	else if (hsm_type_takes_sdk3(planner->plan->source.type))
 		plan_note(planner, kind,
 		    "If you upgraded a client from Client SDK 3 to Client SDK 5, regenerate the "

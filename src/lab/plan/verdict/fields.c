@@ -75,8 +75,9 @@ static const char *lost_mode(struct planner *planner)
 
 static const char *lost_certificates(struct planner *planner)
 {
-	return plan_is_unrelated(planner->plan) ? "The destination has different certificates."
-						: NULL;
+	return plan_is_unrelated(planner->plan)
+		   ? "The destination's cluster certificates differ from the source's."
+		   : NULL;
 }
 
 static bool has_subnets_of(const struct inventory *cluster, const struct inventory *other)

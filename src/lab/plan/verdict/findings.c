@@ -134,7 +134,7 @@ static const struct {
 } scopes[SCOPES] = {
     [SCOPE_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE),
 	" To avoid this issue, migrate to a new cluster. To do so, run 'localhsm plan' again with "
-	"the --region option. You can specify the cluster's current Region."},
+	"the --region option. The new cluster can be in the same Region as the source."},
     [SCOPE_INCONSISTENCY] = {KIND(IN_PLACE), 0,
 	" Fix this issue before you migrate. Otherwise, you could lose data."},
     [SCOPE_SETTINGS] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},
@@ -148,7 +148,8 @@ static const struct {
     [SCOPE_USERS] = {~KIND(KMS), KIND(KMS), ""},
     [SCOPE_KEY] = {~KIND(KMS), KIND(KMS), ""},
     [SCOPE_KEY_STORE] = {ALL_KINDS, 0, ""},
-    [SCOPE_DESTINATION] = {ALL_KINDS, 0, " This issue already exists on the destination."},
+    [SCOPE_DESTINATION] = {ALL_KINDS, 0,
+	" The destination cluster already has this issue, and the migration won't fix it."},
 };
 
 static int by_reference(const void *reference, const void *key)
@@ -357,7 +358,7 @@ void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *
 	}
 	if (rules.count > 0)
 		plan_note(planner, NOTE_UNCHECKED,
-		    "The %s cluster's inventory doesn't have enough data to evaluate these "
-		    "'localhsm check' rules: %s.",
+		    "The %s cluster's inventory doesn't have enough data for 'localhsm check' to "
+		    "evaluate these rules: %s.",
 		    plan_side_name(planner, side), name_list_text(planner, &rules));
 }

@@ -33,11 +33,11 @@ static void note_keys(struct planner *planner)
 	if (tally->recreated > 0)
 		plan_note(planner, NOTE_CHANGE,
 		    BY_COUNT(tally->recreated,
-			"%zu migrated key gets a new key reference. The key's 'local' and "
+			"%zu migrated key will have a new key reference. The key's 'local' and "
 			"'always-sensitive' attributes are false on the destination. As a result, "
 			"you can't use these attributes to prove to an auditor that the key was "
 			"generated in an HSM.",
-			"%zu migrated keys get new key references. Their 'local' and "
+			"%zu migrated keys will have new key references. Their 'local' and "
 			"'always-sensitive' attributes are false on the destination. As a result, "
 			"you can't use these attributes to prove to an auditor that the keys were "
 			"generated in an HSM."),
@@ -54,9 +54,9 @@ static void note_keys(struct planner *planner)
 		    COUNTED(tally->trusted_templates, "key"));
 	else if (tally->trusted > 0 && planner->plan->source.is_twin)
 		plan_note(planner, NOTE_CHANGE,
-		    "migrate.sh marks %zu copied %s as trusted, but doesn't set an unwrap "
-		    "template. The inventory doesn't show whether the original keys have unwrap "
-		    "templates.",
+		    "migrate.sh marks %zu copied %s as trusted, but doesn't set an unwrap template "
+		    "to restrict the keys that a trusted key can unwrap. The inventory doesn't "
+		    "show whether the original keys have unwrap templates.",
 		    COUNTED(tally->trusted, "key"));
 	if (tally->unlabeled > 0)
 		plan_note(planner, NOTE_CHANGE,
@@ -78,8 +78,8 @@ static void note_users(struct planner *planner)
 
 	if (created.count > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "Passwords aren't copied. migrate.sh gives the following users the passwords "
-		    "that you list in the credentials file: %s.",
+		    "Passwords aren't copied. The migration script reads the new passwords for "
+		    "these users from the credentials file: %s.",
 		    name_list_text(planner, &created));
 	if (signers.count > 0)
 		plan_note(planner, NOTE_CHANGE,
@@ -152,13 +152,13 @@ static void note_kms_losses(struct planner *planner)
 		    "affects %zu AES %s.",
 		    COUNTED(tally->symmetric, "key"));
 	plan_note(planner, NOTE_CHANGE,
-	    "The migrated keys will be stored in KMS instead of in dedicated HSMs. HSM users, "
-	    "passwords, key references, and key attributes don't exist in KMS.");
+	    "The migrated keys will be stored in KMS instead of in dedicated HSMs. KMS has no "
+	    "equivalent of HSM users, passwords, key references, or key attributes.");
 	note_kms_access(planner);
 	if (tally->limited_usage > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "A KMS key can have only one key usage, so %zu %s will support only the usage "
-		    "that you specified with --key-usage.",
+		    "A KMS key can have only one key usage, so migrated keys will support only the "
+		    "operations that you chose with --key-usage. This affects %zu %s.",
 		    COUNTED(tally->limited_usage, "key"));
 	if (tally->decrypting > 0)
 		plan_note(planner, NOTE_CHANGE,

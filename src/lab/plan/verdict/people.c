@@ -151,9 +151,10 @@ static void note_passwords(struct planner *planner)
 	const struct name_list listers = plan_name_users(planner, lists_keys);
 	const struct name_list admins = plan_name_users(planner, is_new_admin);
 	struct name_list theirs = NAME_LIST_INIT;
-	const char *admin = plan->kind == DESTINATION_NEW_CLUSTER ? "the user 'admin'"
-			    : plan_uses_existing_cluster(plan)    ? "an admin of each cluster"
-								  : "an admin";
+	const char *admin =
+	    plan->kind == DESTINATION_NEW_CLUSTER ? "Get the password for the user 'admin'."
+	    : plan_uses_existing_cluster(plan) ? "Get the password for one admin on each cluster."
+					       : "Get the password for an admin.";
 
 	for (size_t i = 0; i < plan->n_destination_users; i++) {
 		if (lists_keys(planner, &plan->destination_users[i]))
@@ -161,14 +162,14 @@ static void note_passwords(struct planner *planner)
 	}
 	if (listers.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
-		    "Get the passwords for %s and for each crypto user (%s), and put them in the "
+		    "%s Also get the password for each crypto user (%s). Put the passwords in the "
 		    "credentials file for migrate.sh. The script logs in as each of these users. "
 		    "Each line of the file has the format 'ROLE USERNAME:PASSWORD'.",
 		    admin, name_list_text(planner, &listers));
 	else
 		plan_note(planner, NOTE_PASSWORDS,
-		    "Get the password for %s, and put it in the credentials file for migrate.sh. "
-		    "Each line of the file has the format 'ROLE USERNAME:PASSWORD'.",
+		    "%s Put each password in the credentials file for migrate.sh. Each line of the "
+		    "file has the format 'ROLE USERNAME:PASSWORD'.",
 		    admin);
 	if (admins.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,

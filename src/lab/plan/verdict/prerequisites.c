@@ -44,15 +44,15 @@ static void note_keys(struct planner *planner)
 		    "only if it matches every condition of the filter.");
 	if (undecided.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "The plan can't choose a migration method for these keys: %s. Fix the problems "
-		    "that it reports for them, and then create a new plan.",
+		    "The plan can't choose a migration method for these keys: %s. Fix the problem "
+		    "that is reported for each key, and then create a new plan.",
 		    name_list_text(planner, &undecided));
 	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. migrate.sh "
-		    "can't copy these keys, because their details are missing from the inventory. "
-		    "For example, the inventory can't show the details of keys in a connected KMS "
-		    "key store.",
+		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. The "
+		    "migration script can't copy these keys, because their details are missing "
+		    "from the inventory. For example, key details can't be collected from a "
+		    "connected KMS key store.",
 		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
@@ -150,8 +150,9 @@ static void note_clashes(struct planner *planner)
 	if (taken.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Resolve the label conflict for %zu %s: %s. The destination has a different "
-		    "key with the same label, so rename one of the two keys. Otherwise, a search "
-		    "by label finds both keys, and Java's KeyStore fails.",
+		    "key with the same label, so rename one of the two keys. If two keys have the "
+		    "same label, a search by label finds both, and Java's KeyStore can't load "
+		    "either key.",
 		    COUNTED(taken.count, "key"), name_list_text(planner, &taken));
 	if (same_id.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
@@ -174,8 +175,8 @@ static const char *describe_label_impact(const struct plan *plan, size_t recreat
 		       "(U+FFFD), so applications won't find the key by its original label. Change "
 		       "the key's label on the source, and update your applications to use the new "
 		       "label.";
-	return "The keys keep their labels. However, migrate.sh and 'localhsm verify' can't verify "
-	       "a label that contains invalid UTF-8.";
+	return "The keys keep their labels. However, if a label contains invalid UTF-8, migrate.sh "
+	       "and 'localhsm verify' can't confirm that it was copied exactly.";
 }
 
 static void note_inexact_labels(struct planner *planner)
@@ -263,11 +264,11 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 {
 	const uint64_t most_clusters = effective_quota(planner, quotas->clusters, DEFAULT_CLUSTERS);
 	const char *need =
-	    clusters > 0
-		? pool_format(&planner->plan->pool,
-		      "The migration needs capacity for a new cluster with %zu %s.",
-		      COUNTED(hsms, "HSM"))
-		: "The migration needs capacity for a temporary HSM in the source cluster.";
+	    clusters > 0 ? pool_format(&planner->plan->pool,
+			       "Your service quotas must allow for a new cluster with %zu %s.",
+			       COUNTED(hsms, "HSM"))
+			 : "Your service quotas must allow for a temporary HSM in the source "
+			   "cluster.";
 
 	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
 	    quotas->hsms_used + hsms <= effective_quota(planner, quotas->hsms, DEFAULT_HSMS))

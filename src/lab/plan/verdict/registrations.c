@@ -124,8 +124,8 @@ static void note_key_group(struct planner *planner, const struct key_group *grou
 		"Before you use the key %s, confirm that enough users can approve operations on "
 		"it. At least %u of these users must have registered a signing key on the "
 		"destination: %s.",
-		"Before you use the keys %s, confirm that enough users can approve operations on "
-		"them. At least %u of these users must have registered a signing key on the "
+		"Confirm that enough users can approve operations on these keys before you use "
+		"them: %s. At least %u of these users must have registered a signing key on the "
 		"destination: %s."),
 	    name_list_text(planner, &group->keys), group->missing,
 	    name_list_text(planner, &group->users));
@@ -154,8 +154,8 @@ static void note_keys(struct planner *planner)
 		note_key_group(planner, &groups[i]);
 	if (others.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
-		    "These keys also require quorum approval: %s. Each key's owner, and the users "
-		    "that the key is shared with, must register signing keys on the destination.",
+		    "These keys also require quorum approval: %s. The owners and shared users of "
+		    "these keys must register signing keys on the destination.",
 		    name_list_text(planner, &others));
 }
 

@@ -236,7 +236,7 @@ static void note_alternative(struct planner *planner)
 		return;
 	}
 	plan_note(planner, NOTE_ALTERNATIVE,
-	    "You can migrate %zu more %s by splitting the migration in two. First, migrate only "
+	    "You can migrate %zu more %s if you run two separate migrations. First, migrate only "
 	    "the 3DES keys to a separate cluster with the options '--to cluster --mode NON_FIPS "
 	    "--filter attr.key-type=des3'. Next, check the copies with 'localhsm verify', and "
 	    "switch your applications to them. Only then remove the 3DES keys from the source, and "

@@ -286,8 +286,8 @@ static void compare_sites(struct survey *survey, size_t source, size_t site)
 		return;
 	bytes_append_format(&detail, "migrated from %s", from->id);
 	if (!to->is_kms && (from->presumed & 1U << PRESUMED_MODE))
-		bytes_append_text(
-		    &detail, "; localhsm assumed that the source cluster is in FIPS mode");
+		bytes_append_text(&detail,
+		    ". The source cluster's mode is unknown, so localhsm assumed FIPS mode");
 	add(survey, to->is_kms ? DOWNGRADE_KMS : DOWNGRADE_FIPS, site, NULL, &detail);
 	if (!movement->pool.failed)
 		movement->downgrades[movement->n_downgrades - 1].count = count;

@@ -153,7 +153,8 @@ static void put_alike(struct page *page, const struct journal_command *commands,
 {
 	put_line(page, commands);
 	page_end_block(page, PAGE_ITEM);
-	page_say(page, "The next %zu commands were similar. Last command: ", count - 1);
+	page_say(
+	    page, "This command was followed by %zu similar commands. Last command: ", count - 1);
 	put_line(page, &commands[count - 1]);
 	page_end_block(page, PAGE_DETAIL);
 	put_sums(page, commands, count, PAGE_DETAIL);
@@ -433,8 +434,9 @@ static void put_others(struct page *page, const struct rehearsal *rehearsal)
 	page_say(page, "Other changes");
 	page_end_block(page, PAGE_HEADING);
 	page_say(page,
-	    "No command was recorded for the following changes. These changes were made by "
-	    "client libraries, by interrupted programs, or by the CloudHSM service itself.");
+	    "The following changes don't belong to any command in the command history. These "
+	    "changes were made by client libraries, by interrupted programs, or by the CloudHSM "
+	    "service itself.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	if (report->n_others > CHANGES_MAX && !rehearsal->options.shows_all) {
 		put_sums(page, &all, 1, PAGE_ITEM);
@@ -466,7 +468,7 @@ static void put_differences(struct page *page, const struct journal_report *repo
 {
 	static const char *const heads[] = {"Cluster", "User", "Resource", "Before", "After"};
 
-	page_say(page, "Resources before and after the rehearsal");
+	page_say(page, "Resources before and after the practice migration");
 	page_end_block(page, PAGE_HEADING);
 	if (report->n_differences == 0) {
 		page_say(page, "The clusters have the same resources as before the rehearsal.");

@@ -48,7 +48,7 @@ static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 		page_end_block(page, PAGE_PARAGRAPH);
 		return;
 	}
-	page_say(page, "The rehearsal relied on these unconfirmed assumptions about AWS:");
+	page_say(page, "The simulation relied on these unconfirmed assumptions about AWS:");
 	page_end_block(page, PAGE_PARAGRAPH);
 	for (size_t i = 0; i < rehearsal->guesses.count; i++) {
 		if (rehearsal->guesses.at[i].is_error_message) {
@@ -80,15 +80,17 @@ static void put_subtitle(struct page *page, const struct rehearsal *rehearsal)
 	const size_t calls = rehearsal->n_library_calls;
 	char began[TIME_TEXT_SIZE];
 
-	page_say(page, "Simulated with localhsm since %s: %zu %s, %zu failed.",
+	page_say(page,
+	    "This report covers the commands that have run in the localhsm simulator since %s. It "
+	    "includes %zu %s, of which %zu failed.",
 	    rehearsal_format_time(report->began, began),
 	    COUNTED(report->n_commands - calls, "command"), rehearsal->n_failed - calls);
 	if (calls > 0)
 		page_say(page, " %zu library %s failed.", COUNTED(calls, "call"));
 	if (!report->is_on)
 		page_say(page, " Command recording was turned off during the rehearsal, so "
-			       "commands that ran after that point are not listed. The report "
-			       "still shows where each key is now.");
+			       "commands that ran after that point are not listed. The key "
+			       "locations in this report are still up to date.");
 	page_end_block(page, PAGE_NOTE);
 }
 
@@ -107,7 +109,8 @@ static void put_estimates(struct page *page, const struct rehearsal *rehearsal)
 		    "HSM-hour.",
 		    rehearsal->cost, report->hsm_hours, rehearsal->options.price);
 	else
-		page_say(page, "The commands would use %.2f HSM-hours on AWS.", report->hsm_hours);
+		page_say(page, "On AWS, you would be billed for %.2f hours of HSM usage.",
+		    report->hsm_hours);
 	page_fact(page, "Cost");
 }
 
@@ -119,7 +122,7 @@ static void put_log_gap(struct page *page, const struct log_gap *gap)
 		return;
 	log_gap_describe(gap, "Session keys and read-only calls", &text);
 	page_say(page, "%s ", bytes_text(&text));
-	page_say(page, "The 'logs' setting doesn't affect the command history in this report.");
+	page_say(page, "Reduced logging doesn't affect the command history in this report.");
 	page_fact(page, "Logs");
 	bytes_done(&text);
 }
@@ -136,7 +139,8 @@ static void put_doubts(struct page *page, const struct rehearsal *rehearsal)
 	}
 	if (rehearsal->guesses.count == 0)
 		return;
-	page_say(page, "The rehearsal relied on %zu unconfirmed %s about AWS. See the details.",
+	page_say(page,
+	    "The simulation relied on %zu unconfirmed %s about how AWS behaves. See the details.",
 	    COUNTED(rehearsal->guesses.count, "assumption"));
 	page_fact(page, "Assumptions");
 }

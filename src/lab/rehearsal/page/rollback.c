@@ -61,9 +61,9 @@ static void say_recovery_method(struct page *page, const struct movement_site *s
 		break;
 	case RECOVERY_EXPIRED:
 		page_say(page,
-		    "Cluster %s can no longer be rolled back. Either the pre-migration backup was "
-		    "deleted, or the 24-hour rollback period has ended. In this rehearsal, the "
-		    "rollback deadline is %s.",
+		    "The migration of cluster %s can no longer be rolled back. Either the "
+		    "pre-migration backup was deleted, or the 24-hour rollback period has ended. "
+		    "In this rehearsal, the rollback deadline is %s.",
 		    site->id, rehearsal_format_time(site->rollback.rollback_until, deadline));
 		break;
 	case RECOVERY_SOURCE:
@@ -111,8 +111,9 @@ void rehearsal_put_rollback(struct page *page, const struct movement *movement, 
 			page_end_block(page, PAGE_ITEM);
 	}
 	if (shown < count)
-		page_say(page, " The Rollback section below covers %zu more %s.", count - shown,
-		    plural(count - shown, "cluster", "clusters"));
+		page_say(page,
+		    " For rollback instructions for %zu more %s, see the Rollback section below.",
+		    count - shown, plural(count - shown, "cluster", "clusters"));
 	if (!in_details)
 		page_fact(page, "Rollback");
 }

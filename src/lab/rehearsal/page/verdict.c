@@ -102,15 +102,15 @@ static void say_explanation(struct page *page, const struct movement *movement)
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
 		page_say(page,
-		    "An older version of localhsm started this command history, and didn't "
-		    "record which keys existed at the time. Run 'localhsm set journal off' "
-		    "and 'localhsm set journal on', and then repeat the rehearsal.");
+		    "The command history comes from an older version of localhsm, which didn't "
+		    "record the keys that existed before the rehearsal. Run 'localhsm set journal "
+		    "off' and 'localhsm set journal on', and then repeat the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		page_say(page, "%s",
 		    movement->counts[OUTCOME_ARRIVED] > 0
-			? "The imported keys came from a system outside the simulator. This report "
-			  "can't tell whether that system has other keys that still need to be "
+			? "The imported keys didn't come from a simulated cluster. This report "
+			  "can't tell whether their source has other keys that still need to be "
 			  "migrated."
 			: "The command history shows no migration: no key was copied to another "
 			  "cluster or to KMS, and no cluster changed its HSM type.");

@@ -10,7 +10,8 @@
 #include <string.h>
 
 _Static_assert(KEY_FINGERPRINT_LEN == FINGERPRINT_LEN,
-    "The headers lab/key.h and partition/key/trace.h must define the same key fingerprint length");
+    "The constant KEY_FINGERPRINT_LEN in lab/key.h must equal FINGERPRINT_LEN in "
+    "partition/key/trace.h");
 
 static int compare_fingerprints(const struct key_record *a, const struct key_record *b)
 {

@@ -145,7 +145,7 @@ START_TEST(a_difference_that_cannot_be_changed_is_refused)
 	    apply(CLUSTER(", \"hsms\": 3, \"users\": [" ALICE "], \"keys\": [" KEY("16") "]")),
 	    ERR_LAB);
 	ck_assert_str_eq(err.text,
-	    "clusters[0].keys[0].key-length-bytes: the existing key has size 32, "
+	    "clusters[0].keys[0].key-length-bytes: the size of the existing key is 32 bytes, "
 	    "and a key's size cannot be changed");
 	expect_totals(0, 0, 0);
 }
