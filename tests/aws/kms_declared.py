@@ -135,7 +135,7 @@ class KeysTest(DeclaredCase):
         self.apply(keys({"key-id": taken, "aliases": ["alias/taken"]}))
         self.conflict(keys({"key-id": free, "aliases": ["alias/taken"]}), "keys[0].key-id", "cannot be changed")
         self.conflict(keys({"key-id": free}, {"key-id": free}), "keys[1].key-id", "twice")
-        self.conflict(keys({"key-id": free, "multi-region": True}), "keys[0].key-id", "begin with 'mrk-'")
+        self.conflict(keys({"key-id": free, "multi-region": True}), "keys[0].key-id", "'mrk-' prefix")
         self.conflict(keys({"key-id": taken, "region": "eu-west-1"}), "keys[0].key-id", "in Region us-east-1")
 
     def test_known_material(self):
