@@ -129,7 +129,7 @@ bool repair_drops_mfa(const struct inventory_user *user)
 	return newest_copy_lacks(user, user->mfa_on);
 }
 
-/* A password change also removes a quorum signing key that was registered together with MFA. */
+/* Changing a password also removes the user's quorum signing key if the user has MFA enabled. */
 bool repair_drops_quorum(const struct inventory_user *user)
 {
 	const bool gets_password =
@@ -152,8 +152,8 @@ static bool can_approve_on(const struct inventory_user *user, enum user_role rol
 }
 
 /*
- * Adds a user to the counts. 'allowed_on' is a mask of the HSMs on which the user is eligible to
- * approve, such as those on which a key is shared with the user.
+ * Adds a user to the counts of quorum approvers. 'allowed_on' is a mask of the HSMs on which the
+ * user may approve. For a key's quorum, these are the HSMs on which the user has access to the key.
  */
 static void add_approver(struct approvers *approvers, const struct inventory_user *user,
     enum user_role role, uint64_t hsms, uint64_t allowed_on)
@@ -204,8 +204,8 @@ static struct approvers count_admin_approvers(
 }
 
 /*
- * Returns the highest quorum value for 'service' among 'hsms', and stores the HSMs that enforce a
- * quorum in '*enforcing'. The other HSMs ignore the signatures.
+ * Returns the highest quorum value that any HSM in 'hsms' has for 'service'. Sets '*enforcing' to a
+ * mask of the HSMs that require a quorum. The other HSMs don't check approvals.
  */
 static unsigned find_enforcing_hsms(const struct inventory *cluster, enum quorum_service service,
     uint64_t hsms, uint64_t *enforcing)

@@ -17,8 +17,8 @@ uint64_t access_responding_hsms(const struct inventory *cluster);
 /* Returns a mask of the responding HSMs that accept connections from this host's client. */
 uint64_t access_reachable_hsms(const struct inventory *cluster);
 /*
- * Returns true if users, keys, or policies differ between HSMs. A simulated key that is only
- * waiting to be copied to the other HSMs doesn't count.
+ * Returns true if users, keys, or policies differ between HSMs. In a simulated cluster, a key that
+ * is just waiting to be synchronized doesn't count as a difference.
  */
 bool check_hsms_disagree(const struct inventory *cluster);
 
@@ -33,8 +33,9 @@ bool access_is_unlocked_on(const struct inventory_user *user, enum user_role rol
 bool access_can_log_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 
 /*
- * Finds a user who is locked on an HSM in 'hsms', but not on any HSM that the client can reach.
- * Making that HSM reachable would lock the user out. Returns NULL if there is no such user.
+ * Finds a user who would be locked out if the HSMs in 'hsms' became reachable. Such a user is
+ * locked on one of those HSMs, but is unlocked on every HSM that is reachable now. Returns NULL if
+ * there is no such user.
  */
 const struct inventory_user *access_find_hidden_lock(
     const struct inventory *cluster, uint64_t hsms);
@@ -46,12 +47,12 @@ uint64_t access_kms_hsms(const struct inventory *cluster);
 struct approvers {
 	unsigned value; /* The number of approvals that the quorum requires. */
 	/*
-	 * The numbers of unlocked and locked users who have the same signing key on all of the
-	 * HSMs.
+	 * Both fields count users who have registered the same signing key on every HSM. 'ready'
+	 * counts the unlocked users, and 'locked' counts the locked users.
 	 */
 	size_t ready, locked;
-	size_t ready_after_repairs; /* The number of ready users who can still approve after any
-				       repair. */
+	/* The number of users who can approve now, and still could after the suggested repairs. */
+	size_t ready_after_repairs;
 	/* The number of users who could approve if they registered a signing key. */
 	size_t unregistered;
 	const struct inventory_user *first_locked, *first_unregistered, *first_absent;
@@ -108,13 +109,13 @@ const struct key_record *access_dependent_key(
     const struct inventory *cluster, const struct inventory_user *user);
 
 /*
- * Returns true if a saved inventory shows the key's label as "inconsistent". That might be the real
- * label, or it might mean that the label differs between HSMs.
+ * Returns true if a saved listing of a real cluster shows the key's label as "inconsistent". That
+ * word might be the actual label, or it might mean that the label differs between HSMs.
  */
 bool check_has_ambiguous_label(const struct inventory *cluster, const struct key_record *key);
 /*
- * Returns a description of which HSMs have the key. A saved inventory doesn't record this, so for
- * its keys the result shows the key on all HSMs.
+ * Returns a description of which HSMs have the key. A saved listing of a real cluster doesn't
+ * include this information, so its keys are assumed to be on all HSMs.
  */
 const struct spread *check_key_spread(
     const struct inventory *cluster, const struct key_record *key);

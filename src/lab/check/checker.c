@@ -44,8 +44,8 @@ const char *severity_name(enum severity severity)
 }
 
 /*
- * These rules offer repairs that can't be undone. They run after the other rules, in this order, so
- * that they can withhold a repair until a key's other problems are fixed.
+ * These rules suggest key repairs that can't be undone. They run after the other rules, in this
+ * order, so that they can withhold a repair if another problem was reported for the same key.
  */
 static const enum rule_id irreversible[] = {
     RULE_TRANSPORT_KEY, RULE_TRUSTED_KEY, RULE_EXTRACTABLE_KEY};
@@ -168,7 +168,7 @@ const char *checker_key_name(struct checker *checker, const struct key_record *k
 	return pool_text(&checker->scratch, reference);
 }
 
-/* Recording rules that weren't checked */
+/* Functions that record which rules were skipped */
 
 void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
     bool is_limit, const char *format, ...)
@@ -226,8 +226,8 @@ bool checker_require(struct checker *checker, unsigned facts)
 
 	for (size_t i = 0; i < ARRAY_LENGTH(sources); i++) {
 		/*
-		 * If the HSMs couldn't be read, note_scope() has already reported that for all
-		 * rules.
+		 * If the cluster's users and keys are unavailable, just skip the rule. note_scope()
+		 * has already added one note that covers all rules.
 		 */
 		if ((facts & sources[i].facts) && sources[i].is_from_hsms &&
 		    !(cluster->has_contents && check_is_in_service(cluster)))

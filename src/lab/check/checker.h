@@ -14,16 +14,16 @@
 	"Register a newer trust anchor and use its CA to issue new client certificates. Then "     \
 	"deregister the old trust anchor."
 
-/* The facts about a cluster that all repair commands depend on. repair_prepare() fills this in. */
+/* Facts about a cluster that are needed to build repair commands. Set by repair_prepare(). */
 struct repair_context {
 	/*
-	 * Advice about a problem that blocks every cloudhsm-cli repair, or NULL if there is no such
-	 * problem.
+	 * If a problem prevents all repairs that use cloudhsm-cli, this is the advice for fixing
+	 * that problem. Otherwise, it is NULL.
 	 */
 	const char *obstacle;
 	bool has_faults; /* True if an injected fault would make a change fail. */
 	const struct inventory_user *admin; /* An admin who can log in to all HSMs, or NULL. */
-	/* True if every admin could run a repair command in the same way as 'admin'. */
+	/* True if any admin can run the repair commands, so the advice doesn't need to name one. */
 	bool any_admin_works;
 	/*
 	 * If no admin can log in to all HSMs, 'helper' is an admin who can still repair the account
@@ -36,7 +36,7 @@ struct repair_context {
 	struct spread *user_repairs;
 };
 
-/* Data that a rule needs, but that is missing from the saved inventory. */
+/* Describes data that a rule needs but can't find in the saved listing of a real cluster. */
 struct missing_data {
 	const char *subject, *reason;
 };
@@ -52,7 +52,7 @@ struct rsa_key {
 struct wrapping_keys {
 	/* A key that can wrap keys that have 'wrap-with-trusted' set. */
 	const struct key_record *trusted;
-	/* A key that might be unable to wrap keys that have 'wrap-with-trusted' set. */
+	/* A wrapping key that isn't known to work for keys that have 'wrap-with-trusted' set. */
 	const struct key_record *untrusted;
 };
 
@@ -60,7 +60,11 @@ struct checker {
 	const struct inventory *cluster;
 	/* NULL when check_find_repairs() is computing repairs without a report. */
 	struct check_report *report;
-	struct pool *pool; /* The report's pool, or the cluster's pool if there is no report. */
+	/*
+	 * The memory pool for results. It belongs to the report, or to the cluster if 'report' is
+	 * NULL.
+	 */
+	struct pool *pool;
 	struct pool scratch;
 	struct repair_context repairs;
 	bool *has_finding; /* For each key, true if a finding about it has already been reported. */
@@ -73,7 +77,8 @@ struct checker {
 	 * can use.
 	 */
 	struct wrapping_keys *wrapping_keys;
-	const char *orphaned_store; /* The ID of a key store that refers to this deleted cluster. */
+	/* If the cluster was deleted, this is the ID of a KMS key store that still refers to it. */
+	const char *orphaned_store;
 	struct missing_data *missing;
 	size_t n_missing;
 	enum rule_id rule;
@@ -129,7 +134,10 @@ void check_omit(struct check_report *report, enum rule_id rule, const char *clus
  * the missing data. Both strings must remain valid until checker_done() is called.
  */
 void checker_note_missing(struct checker *checker, const char *subject, const char *reason);
-/* Records that the current rule needs data that this type of input never contains. */
+/*
+ * Records that the current rule couldn't be fully checked, because it needs data that the input
+ * format can't provide.
+ */
 void checker_note_limit(struct checker *checker, const char *reason);
 /*
  * Returns true if all of the data in 'facts', a mask of enum shown_fact values, is available.
@@ -137,13 +145,13 @@ void checker_note_limit(struct checker *checker, const char *reason);
  */
 bool checker_require(struct checker *checker, unsigned facts);
 /*
- * Returns true if the key's owner is known, and each of the given attributes is either known or
- * known to differ between HSMs.
+ * Returns true if the key's owner and all of the given attributes are known. An attribute that is
+ * reported as inconsistent between HSMs counts as known.
  */
 bool check_key_is_known(const struct key_record *key, uint64_t attributes);
 /*
- * Returns true if a saved inventory is missing the key's details because only kmsuser could have
- * listed them.
+ * Returns true if the key's details are missing from a saved listing of a real cluster because only
+ * kmsuser, the user that KMS logs in as, can see them.
  */
 bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key);
 void checker_note_unknown_keys(struct checker *checker, size_t count);

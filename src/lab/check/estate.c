@@ -1,4 +1,4 @@
-/* Runs the check on simulated clusters. */
+/* Runs the rules of 'localhsm check' on simulated clusters. */
 #include "lab/check/checker.h"
 
 #include "base/error.h"

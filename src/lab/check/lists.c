@@ -1,4 +1,4 @@
-/* Runs the check on a saved inventory of real clusters. */
+/* Runs the rules of 'localhsm check' on an inventory, which is a saved listing of real clusters. */
 #include "lab/check/checker.h"
 
 #include "base/error.h"
@@ -20,7 +20,10 @@ static int check_cluster(const struct lists *lists, const struct listed_cluster 
 	return rc;
 }
 
-/* Reports the inventory's inactive clusters, and the key stores whose cluster wasn't checked. */
+/*
+ * Reports the clusters that were skipped because they aren't active. Also reports each KMS key
+ * store that doesn't belong to any of the checked clusters.
+ */
 static void report_left_out(struct check_report *report, const struct lists *lists)
 {
 	for (size_t i = 0; i < lists->n_idle; i++)

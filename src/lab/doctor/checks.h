@@ -17,9 +17,12 @@ struct share_view;
 
 /* A program or library that has a client configuration file. */
 struct component {
-	/* The name of the component's check, which also appears in its file name. */
+	/* A name such as "pkcs11", which is also part of the configuration file's name. */
 	const char *name;
-	/* The program that edits the file, or NULL for the file in CONFIG_VARIABLE. */
+	/*
+	 * The configure tool, such as configure-cli. It is NULL for the configuration file that
+	 * CLOUDHSM_CONFIG_FILENAME names.
+	 */
 	const char *tool;
 	bool allows_several_clusters; /* True if the component can use more than one cluster. */
 };
@@ -93,9 +96,9 @@ struct obstacle {
 	bool needs_write;
 };
 /*
- * Returns true, and fills in 'obstacle', if the current user can't access 'path' with the given
- * access(2) mode. A missing file counts only if a parent directory prevents looking it up or
- * creating it.
+ * Returns true if the current user is denied access to 'path', and describes the cause in
+ * 'obstacle'. 'mode' is the same as for access(2). If the file doesn't exist, only the permissions
+ * of its parent directories are checked.
  */
 bool doctor_find_obstacle(const char *path, int mode, struct obstacle *obstacle);
 /*
@@ -134,7 +137,8 @@ char *doctor_target_ca_file(const struct doctor *doctor, const struct doctor_tar
 void doctor_repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const char *ca_file);
 /*
- * Adds steps that replace 'entry' with any usable cluster, or with a new cluster if there is none.
+ * Adds repair steps that point the configuration entry at any usable cluster. If there is no such
+ * cluster, the steps create one.
  */
 void doctor_repair_with_any_cluster(struct doctor *doctor, const struct doctor_entry *entry);
 void doctor_repair_uninitialized(

@@ -12,8 +12,8 @@ struct hsm_summary {
 	size_t reachable;
 	bool is_slow;
 	/*
-	 * These flags are true if an HSM at a configured address responds or is unreachable,
-	 * respectively.
+	 * The first flag is true if the client's configuration lists an HSM that responds. The
+	 * second is true if it lists an HSM that is unreachable.
 	 */
 	bool is_configured_reachable, is_configured_unreachable;
 };
@@ -188,7 +188,7 @@ static void report_failure(struct doctor *doctor, const struct doctor_entry *ent
 	}
 }
 
-/* Using a successful connection */
+/* Checks that run after the connection succeeds */
 
 static void use_connection(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, struct connection *connection, struct known_cluster *known)

@@ -88,8 +88,9 @@ static bool has_library(const struct doctor *doctor)
 }
 
 /*
- * Reports a component that has no cluster configured. For cloudhsm-cli, this is only a warning if a
- * library is configured, because the host might use only that library.
+ * Reports a program or library that has no cluster configured. This is normally an error. For
+ * cloudhsm-cli, it is just a warning if a library is configured, because the host might not need
+ * the CLI.
  */
 static void report_unconfigured(
     struct doctor *doctor, const struct doctor_entry *entry, const char *path)
@@ -136,8 +137,8 @@ static void report_unloaded(struct doctor *doctor, const struct doctor_entry *en
 }
 
 /*
- * Checks a configuration file, or the component's default file if 'file' is NULL. Returns true if
- * the first result is a success.
+ * Checks a client configuration file. If 'file' is NULL, checks the default file of the program or
+ * library. Returns true if the first finding for the file reports success.
  */
 static bool check_file(struct doctor *doctor, const struct component *component, const char *file)
 {

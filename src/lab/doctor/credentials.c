@@ -24,7 +24,8 @@ enum login_result {
 
 struct login_variables {
 	const char *variable, *partner;
-	bool has_role; /* True if 'partner' names the environment variable that holds the role. */
+	/* True if the environment variable named by 'partner' contains the user's role. */
+	bool has_role;
 	enum user_role role;
 	const char *username, *password;
 };

@@ -15,8 +15,8 @@
 
 #define LOCAL_WAIT_MS 5000
 /*
- * Keep this wait short. A client that waits longer terminates the database connection of a stalled
- * writer, and doctor must not do that.
+ * The time to wait for a busy PostgreSQL database. After a longer wait, localhsm would terminate
+ * the connection that holds the write lock, and 'localhsm doctor' must never do that.
  */
 #define SHARED_WAIT_MS 1500
 
@@ -70,8 +70,9 @@ static bool check_permissions(struct doctor *doctor, bool is_shared)
 }
 
 /*
- * Adds steps that create a new simulated account. They first remove the old clusters from a client
- * configuration that is stored elsewhere, because 'localhsm up' would leave them there.
+ * Adds repair steps that create a new simulated account. If the client configuration is in a custom
+ * location, the steps first remove the old clusters from it, because 'localhsm up' wouldn't remove
+ * them.
  */
 static void repair_by_new_estate(struct doctor *doctor)
 {
@@ -126,8 +127,8 @@ static void repair_database(struct doctor *doctor, const struct error *error)
 		doctor_append(doctor, " <INVITATION> --database <URL>");
 	} else {
 		/*
-		 * This host can't fix the error with a command. The error message explains what to
-		 * do.
+		 * No local command can fix this error, and its message already says what to do.
+		 * Just suggest running 'localhsm doctor' again afterward.
 		 */
 		doctor_localhsm(doctor, "doctor");
 	}

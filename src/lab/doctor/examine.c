@@ -15,8 +15,8 @@
 #include <stdlib.h>
 
 /*
- * Tolerates configuration mistakes unless strict mode is on, as a real client does, but without
- * logging them.
+ * Decides whether to tolerate a configuration mistake. Like localhsm's other clients, we tolerate
+ * mistakes unless strict mode is on. Unlike them, we don't log the mistakes.
  */
 static bool allows(void *context, enum leniency_id id UNUSED)
 {

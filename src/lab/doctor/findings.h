@@ -20,8 +20,8 @@ struct fault_view;
 struct user_view;
 
 /*
- * The result of 'localhsm check' for one cluster. Components with the same client settings share
- * one result.
+ * The cached result of 'localhsm check' for one cluster. Programs and libraries that have the same
+ * client settings share one result.
  */
 struct known_cluster {
 	bool needs_two_hsms, is_reported;
@@ -52,7 +52,7 @@ struct doctor {
 /* Adds a finding. The functions declared after this one append to that finding's repair command. */
 void doctor_report(struct doctor *doctor, const char *check, enum doctor_result result,
     const char *format, ...) PRINTF_LIKE(4, 5);
-/* Attaches the command that has been built so far to the most recent finding. */
+/* Finishes the most recent finding by attaching the repair command that was built for it. */
 void doctor_end_finding(struct doctor *doctor);
 /*
  * Appends raw shell syntax to the repair command. Never pass untrusted text, because it isn't

@@ -1,4 +1,7 @@
-/* Builds the repair commands that point a component at a cluster, and that initialize a cluster. */
+/*
+ * Builds the repair commands that initialize a cluster, and those that configure a program or
+ * library to use a cluster.
+ */
 #include "lab/doctor/checks.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
@@ -117,8 +120,8 @@ static bool is_cli(const struct doctor_entry *entry)
 }
 
 /*
- * Returns true if 'localhsm join' can repair the entry. That command preserves other settings, but
- * it doesn't replace a CA file that the user chose.
+ * Returns true if 'localhsm join' can repair this entry in the client configuration. That command
+ * preserves the other settings, but it can't replace a custom CA file.
  */
 static bool can_join(const struct doctor_entry *entry, const struct doctor_target *target)
 {
@@ -134,8 +137,9 @@ static bool can_join(const struct doctor_entry *entry, const struct doctor_targe
 }
 
 /*
- * Adds a step that saves the cluster's CA certificate, and stores the file's name in 'path'. Only
- * 'localhsm join' writes that file, so the step runs it with a separate configuration directory.
+ * Adds a repair step that saves the cluster's CA certificate to a file, and appends the file's name
+ * to 'path'. Only 'localhsm join' can write this file. The step runs that command with a separate
+ * configuration directory, so that the user's configuration is unchanged.
  */
 static void fetch_ca(struct doctor *doctor, const struct doctor_target *target, struct bytes *path)
 {

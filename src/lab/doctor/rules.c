@@ -26,7 +26,8 @@ struct known_cluster *doctor_run_rules(
 	struct error error = ERROR_INIT;
 
 	/*
-	 * The rules read every key, so reuse an earlier result if the client settings are the same.
+	 * Running the rules is slow because they read every key, so reuse an earlier result for
+	 * this cluster if the client settings are the same.
 	 */
 	for (size_t i = 0; i < doctor->n_clusters; i++) {
 		known = &doctor->clusters[i];
@@ -72,7 +73,10 @@ static const char *check_name_for(const struct check_finding *finding,
 		return entry->component->name;
 	if (rule == RULE_LOCKED_APPROVER && !finding->label)
 		return "users";
-	/* Skip this rule, because doctor has already tested each component's connection. */
+	/*
+	 * Skip the rule about rejected client certificates, because 'localhsm doctor' has already
+	 * tested the connection of each program and library.
+	 */
 	if (rule == RULE_MTLS_CLIENT)
 		return "";
 	if (names[rule])
@@ -81,8 +85,9 @@ static const char *check_name_for(const struct check_finding *finding,
 }
 
 /*
- * Returns true if the finding's repair command is valid for this component. A command that logs in
- * with cloudhsm-cli isn't valid for a library, which can have a different configuration.
+ * Returns true if the finding has a repair command that applies to this program or library. A
+ * command that logs in with cloudhsm-cli doesn't apply to a library, which can have a different
+ * configuration.
  */
 static bool has_command(const struct doctor_entry *entry, const struct check_finding *finding)
 {
@@ -108,8 +113,8 @@ static const char *explain_repair(
 }
 
 /*
- * Adds the repair command for a finding, including any steps that this host needs in addition to
- * the rule's own command.
+ * Adds the repair command for a finding from 'localhsm check', along with any steps that are needed
+ * to update this host's client configuration.
  */
 static void repair(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct check_finding *finding)
@@ -131,7 +136,10 @@ static void repair(struct doctor *doctor, const struct doctor_entry *entry,
 		doctor_repair_entry(doctor, entry, target, NULL);
 }
 
-/* Reports the findings that belong to the given check. Returns true if there were any. */
+/*
+ * Reports the findings that belong under the heading 'check', such as "users" or "keys". Returns
+ * true if there were any.
+ */
 static bool report_findings(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct check_report *found, const char *check)
 {

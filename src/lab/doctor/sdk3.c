@@ -37,8 +37,9 @@ static void repair(struct doctor *doctor, const char *path, const struct doctor_
 }
 
 /*
- * Returns the severity of a connection error. An unsupported HSM type is only a warning if no
- * hsm1.medium cluster exists, because 'localhsm up' points these files at every new cluster.
+ * Returns the severity of a Client SDK 3 connection error. If no hsm1.medium cluster exists, an
+ * unsupported HSM type is just a warning. The user might not need Client SDK 3, because 'localhsm
+ * up' configures it for every new cluster.
  */
 static enum doctor_result result_of(struct doctor *doctor, int rc)
 {
@@ -54,8 +55,8 @@ static enum doctor_result result_of(struct doctor *doctor, int rc)
 }
 
 /*
- * Returns true if the configured HSM is usable, and reports the problem otherwise. This avoids
- * connection_check_sdk3(), which would record that Client SDK 3 was used.
+ * Returns true if Client SDK 3 can use the configured HSM. Otherwise, reports the problem. We don't
+ * call connection_check_sdk3(), because it would record this test as a real use of Client SDK 3.
  */
 static bool check_server(
     struct doctor *doctor, struct client *client, const struct doctor_entry *entry)

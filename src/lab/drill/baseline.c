@@ -1,4 +1,7 @@
-/* Runs the command without faults, and records the results as the baseline for all trials. */
+/*
+ * Runs the tested command without injecting faults. The results are the baseline with which every
+ * test case is compared.
+ */
 #include "lab/drill/private.h"
 
 #include "base/plural.h"
@@ -44,7 +47,10 @@ static const char *find_last_message(const char *output)
 	return last;
 }
 
-/* Reruns the failed command with strict mode off, and sets '*works' if it then succeeds. */
+/*
+ * Reruns the failed command with strict mode off, so that localhsm accepts some requests that AWS
+ * rejects. Sets '*works' to true if the command then succeeds.
+ */
 static int works_without_strict_mode(struct setup *setup, bool *works, struct error *err)
 {
 	struct drill_trial lenient;
@@ -130,7 +136,10 @@ static int adapt_isolation(
 	return landlock_allow_public(setup, has_adapted, err);
 }
 
-/* Adjusts the sandbox and repeats the first baseline run, until no further adjustment applies. */
+/*
+ * If the sandbox caused errors in the first fault-free run, adjusts the sandbox and repeats that
+ * run. This continues until there is nothing left to adjust.
+ */
 static int retry_after_obstacles(struct setup *setup, struct drill_trial *run, struct error *err)
 {
 	for (;;) {
@@ -163,8 +172,9 @@ static int run_to_success(
 }
 
 /*
- * Reads the final state of a baseline run into '*state', and frees the previous value. If 'drill'
- * is not NULL, also records the run's requests and the assumptions about AWS that it relied on.
+ * Reads the final state of a fault-free run into '*state', and frees the previous value. If 'drill'
+ * is not NULL, also records the requests that the run sent and the assumptions about AWS that it
+ * relied on.
  */
 static int read_state(struct setup *setup, size_t number, struct drill_state **state,
     struct drill *drill, struct error *err)
@@ -242,8 +252,8 @@ static bool has_numbered_name(const struct setup *setup)
 }
 
 /*
- * Waits for the next second to begin, so that names that contain a timestamp differ between the two
- * baseline runs.
+ * If the command creates names that might contain a timestamp, waits for the next second to begin.
+ * Such names then differ between the two fault-free runs, which lets us detect them.
  */
 static int await_next_second(const struct setup *setup, struct error *err)
 {
@@ -305,8 +315,8 @@ int baseline_run_again(
 	rc = run_next(setup, &run, err);
 	if (rc != 0 || run.runs[0].status != 0) {
 		/*
-		 * Prevent further baseline runs, so that this failed run is never used for
-		 * comparison.
+		 * This extra fault-free run failed. Don't attempt any more, so that its results
+		 * never become part of the baseline.
 		 */
 		setup->n_baseline_runs = BASELINE_RUNS_MAX;
 		return rc;

@@ -1,6 +1,6 @@
 /*
- * Reads the log of requests that a run sent, and looks up the command line of each request in the
- * command history.
+ * Reads the log of requests that the tested command sent. The command line that caused each request
+ * is looked up in the simulated account's command history.
  */
 #include "lab/drill/private.h"
 
@@ -60,9 +60,9 @@ static bool next_line(struct request_log *request_log, char *columns[COLUMNS])
 }
 
 /*
- * Finds a command in the history by its entry number. Returns NULL if a library sent the request,
- * or if the process was killed. Requests are usually in history order, so the search resumes at the
- * previous match.
+ * Finds the command that sent a request, given its entry number in the command history. Returns
+ * NULL if there is no entry, which happens if a library sent the request or the process was killed.
+ * Lookups usually come in order, so the search resumes at the previous match.
  */
 static const struct journal_command *find_command(
     struct request_log *request_log, const char *entry)
@@ -211,8 +211,8 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 		    has_fault ? find_command(&request_log, columns[ENTRY]) : NULL;
 
 		/*
-		 * Prefer this trial's command line to the baseline's, because its IDs and key
-		 * references match the trial's output.
+		 * Prefer this test case's command line to the one from the fault-free run, because
+		 * its IDs and key references match the output that the report shows.
 		 */
 		if (command)
 			trial->command = describe(setup->pool, command, columns);

@@ -1,6 +1,7 @@
 /*
- * Chooses the trials of a drill. The first round tests each fault and each assumption about AWS
- * separately. The second round repeats some of those trials under different conditions.
+ * Chooses the test cases (trials) of a fault-injection test. In the first round, each test case
+ * either injects one fault or changes one assumption about AWS. The second round repeats some of
+ * those test cases under different conditions.
  */
 #include "lab/drill/private.h"
 
@@ -40,7 +41,10 @@ static void add_repetition(
 			     variant, drill_severity(original)});
 }
 
-/* Adds the trial, or one of its variations, if its name matches 'only'. */
+/*
+ * Adds the test case 'original' if the user selected it with --only. If the selected name has a
+ * suffix such as "+rerun", adds that variation of the test case instead.
+ */
 static void add_if_named(struct drill *drill, const struct drill_trial *original, const char *only)
 {
 	const size_t len = strlen(original->name);
@@ -71,8 +75,8 @@ static void add_if_selected(
 }
 
 /*
- * Adds a trial for each fault that applies to each sampled request. Returns the number of requests
- * that were left out of the sample.
+ * Adds a test case for each combination of a request and a fault that applies to it. By default,
+ * only a sample of the requests is tested. Returns the number of requests that were skipped.
  */
 static size_t add_fault_trials(const struct drill_request *request, struct drill *drill,
     const struct drill_change *all, size_t n_all)
@@ -96,7 +100,7 @@ static size_t add_fault_trials(const struct drill_request *request, struct drill
 	return n_skipped;
 }
 
-/* Adds the first round of trials. 'request->only' must be NULL or a single trial name. */
+/* Adds the first round of test cases. 'request->only' must be NULL or the name of one test case. */
 static int add_first_round(const struct setup *setup, const struct drill_request *request,
     struct drill *drill, struct error *err)
 {
@@ -142,8 +146,8 @@ int choose_trials(const struct setup *setup, struct drill *drill, struct error *
 }
 
 /*
- * Returns true if the trial should be repeated under other conditions. A trial that has already
- * failed isn't repeated, because that would reveal nothing new.
+ * Returns true if a test case should be repeated under other conditions. A test case that has
+ * already failed isn't repeated, because that would reveal nothing new.
  */
 static bool is_worth_repeating(const struct setup *setup, const struct drill_trial *trial)
 {
@@ -168,9 +172,9 @@ bool choose_wants_rerun(const struct setup *setup, const struct drill *drill)
 }
 
 /*
- * Returns the assumptions about AWS that the first round has already tested. Assumptions about
- * error reporting are left out so that they are tested again. A script that handles an expected
- * error may still mishandle an injected one.
+ * Returns the assumptions about AWS that don't need to be tested again in the second round of test
+ * cases. Assumptions about how errors are reported are tested again, because a script that handles
+ * an expected error may still mishandle an injected one.
  */
 static struct guess_set find_tested_guesses(const struct setup *setup, const struct drill *drill)
 {
@@ -188,11 +192,12 @@ static struct guess_set find_tested_guesses(const struct setup *setup, const str
 }
 
 /*
- * Returns true if another trial already combines this request type, fault, and assumption. Three or
- * more requests of one type probably come from a loop, so one trial is enough.
+ * Returns true if an existing test case already combines this request type, fault, and assumption
+ * about AWS. This shortcut applies only if the command sends three or more requests of that type,
+ * because they probably come from a loop.
  *
- * Throttling combined with the exit status assumption is always tested, because the effect of an
- * unnoticed failure depends on which request fails.
+ * Throttling is always tested together with the assumption about cloudhsm-cli's exit status. If a
+ * script doesn't notice a failure, the effect depends on which request failed.
  */
 static bool is_already_covered(
     const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)
@@ -215,7 +220,7 @@ void choose_repetitions(const struct setup *setup, struct drill *drill, bool may
 	const size_t count = drill->n_trials;
 
 	for (size_t i = 0; i < count; i++) {
-		/* Copy the trial, because adding trials can reallocate the array. */
+		/* Copy the element, because adding test cases can reallocate the array. */
 		const struct drill_trial trial = drill->trials[i];
 
 		if (!trial.change || !is_worth_repeating(setup, &trial))

@@ -1,4 +1,7 @@
-/* Rewrites the paths in a trial's client configuration files to point to the trial's own files. */
+/*
+ * Rewrites the paths in the client configuration files to point to a test case's private copies of
+ * the user's files.
+ */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -14,8 +17,8 @@
 #define CONFIG_MAX ((size_t)1 << 20)
 
 /*
- * Copies the JSON string at 'text' to 'out', and redirects it if it is a path. Returns a pointer
- * past the closing quotation mark.
+ * Copies the JSON string at 'text' to 'out'. If the string is the path of one of the user's files,
+ * substitutes the path of the test case's copy. Returns a pointer past the closing quotation mark.
  */
 static const char *move_string(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
@@ -41,8 +44,8 @@ static const char *move_string(
 }
 
 /*
- * Copies the path from a "Name = /path;" line in Chrystoki.conf to 'out', and redirects it if
- * necessary. Returns a pointer past the path.
+ * Copies the path from a "Name = /path;" line in Chrystoki.conf to 'out'. If the test case has its
+ * own copy of the file, substitutes the copy's path. Returns a pointer past the path.
  */
 static const char *move_value(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
@@ -72,8 +75,8 @@ static int rewrite(const char *path, const struct bytes *text, struct error *err
 }
 
 /*
- * Redirects the paths in one configuration file. All other bytes are preserved, so that a file with
- * invalid JSON is still rejected in strict mode.
+ * Rewrites the paths in one configuration file to point to the test case's copies. All other bytes
+ * are preserved, so that any JSON syntax errors are still detected.
  */
 static int move_paths(
     const struct setup *setup, size_t number, const char *path, bool is_json, struct error *err)

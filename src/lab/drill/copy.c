@@ -1,4 +1,4 @@
-/* Creates each trial's private copy of the simulated account and of the user's files. */
+/* Gives each test case a private copy of the simulated account and of the user's files. */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -29,8 +29,9 @@ struct copy {
 	 */
 	const struct private_directories *others;
 	/*
-	 * True when copying a client directory. Links to files are followed, because the files may
-	 * be rewritten later. Unreadable files are skipped.
+	 * True when copying the CloudHSM client's configuration directory. Unreadable files are
+	 * then skipped. Symbolic links to files are replaced with copies, because we may edit those
+	 * files later.
 	 */
 	bool is_client;
 	bool keeps_links; /* If true, symbolic links are copied unchanged. */
@@ -262,8 +263,9 @@ int drill_copy_client(const char *client, bool is_own, const char *workspace,
 }
 
 /*
- * The user's own account and client directories are never copied. Instead, this function creates
- * symbolic links in their place that point to the trial's directories.
+ * The directories of the user's simulated account and client configuration aren't copied with the
+ * other files. This function replaces them with symbolic links to the test case's own account and
+ * configuration.
  */
 static int link_covers(const struct setup *setup, size_t number, struct error *err)
 {

@@ -157,9 +157,9 @@ struct family {
 };
 
 /*
- * Adds the process to 'family' and returns true if it belongs to the tested command. Checking the
- * session isn't enough, because programs such as sudo start new sessions, so the parent is checked
- * too. This works because /proc normally lists parents before their children.
+ * If the process belongs to the tested command, adds it to 'family' and returns true. We check its
+ * parent as well as its session, because programs such as sudo start new sessions. One pass is
+ * enough, because /proc normally lists parents before their children.
  */
 static bool join_family(struct family *family, pid_t session, const struct process *process)
 {

@@ -51,9 +51,9 @@ int exports_learn(struct setup *setup, const struct drill *drill, struct error *
 }
 
 /*
- * Returns true if the trial deleted the keys that the baseline run deletes. A key that the command
- * both creates and deletes appears in neither state, so in that case we look for a delete request
- * instead.
+ * Returns true if the test case deleted as many keys as the fault-free run did. A key that the
+ * command both creates and deletes appears in neither the initial state nor the final state. To
+ * detect such a key, we look for a delete request instead.
  */
 static bool has_deleted_all(
     const struct setup *setup, const struct drill_state *state, const struct drill_trial *trial)

@@ -19,8 +19,8 @@
 #define INPUT_MEGABYTES 256
 
 /*
- * All worker processes share this structure. They must lock the file 'copy' before changing the
- * buffered input.
+ * Buffers standard input for all worker processes, which share this structure. A worker must lock
+ * the file descriptor 'copy' before it changes the buffer.
  */
 struct input {
 	mode_t type; /* The file type of standard input. */
@@ -188,7 +188,10 @@ int feed_step(struct feed *feed, struct error *err)
 {
 	int rc;
 
-	/* If another worker holds the lock, skip this step. The caller polls again shortly. */
+	/*
+	 * If another worker process has locked the input buffer, do nothing. The caller soon tries
+	 * again.
+	 */
 	if (feed->writer < 0 ||
 	    fcntl(feed->input->copy, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)
 		return 0;

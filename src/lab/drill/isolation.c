@@ -1,4 +1,7 @@
-/* Chooses the strongest isolation that the system allows, and applies it to each run. */
+/*
+ * Isolates the tested command from the user's files, using the strongest method that the system
+ * allows.
+ */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -13,8 +16,8 @@
 #define MOUNTED_TEMPORARY ".localhsm-tmp"
 
 /*
- * Rewrites the paths in the command's arguments and environment to point to the trial's files. The
- * new strings are never freed, because the process is about to call exec.
+ * Rewrites the paths in the command's arguments and environment to point to the test case's copies
+ * of the user's files. The new strings are never freed, because the process is about to call exec.
  */
 static bool redirect_all(const struct setup *setup, size_t number, const char **argv)
 {
@@ -43,8 +46,9 @@ static bool has_mirror(const struct isolation *isolation)
 }
 
 /*
- * Sets TMPDIR for the trial. The real directory's path can contain spaces, which break scripts that
- * don't quote the output of mktemp. TMPDIR therefore points to a symbolic link.
+ * Sets TMPDIR for a test case. The temporary directory's path can contain spaces, which would break
+ * scripts that don't quote the output of mktemp. TMPDIR therefore points to a symbolic link to that
+ * directory.
  */
 static bool set_temporary(const struct setup *setup, size_t number)
 {
@@ -119,8 +123,8 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 		added = POOL_ADD(setup->pool, chosen->items, chosen->count);
 		*added = wanted->items[i];
 		/*
-		 * A directory inside a mirrored directory can't use an overlay, because the mirror
-		 * would populate the overlay's upper layer.
+		 * Don't use an overlay mount inside a directory that is being copied instead of
+		 * mounted. The copied files would end up in the overlay's upper layer.
 		 */
 		added->has_overlay = !is_nested && !mounts_exist_below(added->path);
 		if (added->has_overlay && !can_mount(setup))
@@ -162,8 +166,8 @@ static int choose_temporary(const struct setup *setup, struct error *err)
 }
 
 /*
- * Tries each overlay mount in turn. The working directory is tried last, because the script would
- * then see the temporary directory among its own files.
+ * Each call moves the temporary directory into the next overlay mount. The working directory is the
+ * last choice, because the script would then see the temporary directory among its own files.
  */
 int isolation_move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
 {

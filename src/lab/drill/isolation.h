@@ -1,17 +1,18 @@
 /*
- * Isolation keeps the runs of a drill from changing the user's files.
+ * Keeps the tested command from changing the user's files during a fault-injection test.
  *
- * Each trial has a tree named TRIAL_FILES, in which every private file has its original absolute
- * path. The tree always contains a full copy of the working directory. The home directory, the
- * script's directory, and the parent of the working directory are private too, but they can be
- * large, so each of them uses one of two methods:
+ * Each test case (trial) works on private copies of those files. The copies are stored under the
+ * directory TRIAL_FILES, at their original absolute paths. The working directory is always copied
+ * in full. The home directory, the script's directory, and the parent of the working directory can
+ * be large, so each of them is replaced by one of the following:
  *
- * - An overlay mount, whose upper layer is in the tree. This requires a mount namespace.
- * - A mirror, which contains copies of small files and links to everything else. Absolute paths in
- *   the command's arguments and environment are redirected to the mirror. The original directory
- *   is protected by a read-only mount, by Landlock, or by a check after each run.
+ * - An overlay mount, whose upper layer is under TRIAL_FILES. This requires a mount namespace.
+ * - A mirror, which contains copies of small files and symbolic links to everything else. Absolute
+ *   paths in the command's arguments and environment are rewritten to point to the mirror. The
+ *   original directory is protected by a read-only mount or by Landlock, or is checked for changes
+ *   after each run.
  *
- * The drill builds the tree once in its workspace, and copies it for each trial.
+ * The files are first copied into a template, which is then copied for each test case.
  */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_H
 #define LOCALHSM_LAB_DRILL_ISOLATION_H
@@ -24,20 +25,21 @@
 #define TRIAL_FILES "files"
 
 /*
- * Describes a directory, other than the working directory, for which each trial gets a private
- * copy.
+ * Describes a directory, other than the working directory, that is copied or overlaid for each test
+ * case.
  */
 struct private_directory {
 	const char *path; /* The absolute path, with symbolic links resolved. */
-	/*
-	 * If true and an overlay mount fails, the directory stays shared instead of being mirrored.
-	 */
+	/* If true, the directory is isolated only if an overlay mount works. It is never copied. */
 	bool is_optional;
-	/* True for an overlay mount, and false for a mirror made of copies and symbolic links. */
+	/*
+	 * True if the directory is isolated with an overlay mount. Otherwise, it is replaced by a
+	 * mirror, which contains copies of small files and symbolic links to the rest.
+	 */
 	bool has_overlay;
 	/*
-	 * If true, the mirror contains only symbolic links. This is used when HOME is unset,
-	 * because programs then wouldn't find the copies.
+	 * If true, the directory's files are linked instead of copied. This is set for the home
+	 * directory when HOME is unset, because programs then wouldn't find the copies.
 	 */
 	bool only_links;
 };
@@ -53,11 +55,14 @@ struct tcp_ports {
 };
 
 struct landlock {
-	int ruleset;     /* A file descriptor, or -1 if Landlock is not in use. */
+	/* The file descriptor of the Landlock ruleset, or -1 if Landlock is not in use. */
+	int ruleset;
 	uint64_t rights; /* The file operations that the ruleset restricts. */
-	/* True if the ruleset blocks every way of changing a file's contents. */
+	/* True if the Landlock ruleset blocks every way of changing a file's contents. */
 	bool protects_files;
-	/* True if the ruleset blocks connections to the user's 'localhsm serve' processes. */
+	/*
+	 * True if the Landlock ruleset blocks connections to the user's 'localhsm serve' processes.
+	 */
 	bool protects_ports;
 	/* True if the command may create files in world-writable directories such as /tmp. */
 	bool allows_public;
@@ -70,7 +75,7 @@ struct isolation {
 	struct private_directories others;
 	struct covers covers;
 	bool has_mounts;
-	/* The directory that TMPDIR points to if it is inside a private mount, or NULL. */
+	/* The TMPDIR directory if it is inside one of the sandbox's mounts, or NULL. */
 	const char *temporary;
 	/* The index of the next location that isolation_move_temporary() will try. */
 	size_t next_temporary;
@@ -83,10 +88,12 @@ struct isolation {
 /* isolation.c */
 
 /*
- * Call these two functions in the child process before it executes the command. isolation_enter()
- * switches to the trial's private files, and may rewrite the paths in 'argv'. isolation_describe()
- * saves the environment so that subprocesses that clear theirs can recover it. On failure, both
- * return false and set errno.
+ * Call these two functions in the child process before it executes the tested command. On failure,
+ * both return false and set errno.
+ *
+ * isolation_enter() switches to the test case's copies of the user's files, and may rewrite the
+ * paths in 'argv'. isolation_describe() saves the sandbox's environment variables, so that a
+ * subprocess can recover them if its environment was cleared.
  */
 MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **argv);
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
@@ -94,10 +101,11 @@ MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
 /* directories.c */
 
 /*
- * Lists the directories that each trial needs a private copy of, apart from the working directory.
+ * Lists the directories that must be copied for each test case, in addition to the working
+ * directory.
  */
 void directories_find(const struct setup *setup, struct private_directories *found);
-/* Returns the outermost private directory that contains the path, or NULL. */
+/* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
 const struct private_directory *directories_containing(
     const struct private_directories *directories, const char *path);
 /* Returns true for a directory such as /tmp, in which every user can create files. */
@@ -110,35 +118,36 @@ bool directory_is_public(const char *path);
  */
 bool mounts_exist_below(const char *directory);
 /*
- * Enters a new mount namespace, and mounts the private copies in 'sandbox' over the user's files.
- * 'sandbox' is a trial's directory or the drill's workspace. On failure, returns false and sets
- * errno.
+ * Enters a new mount namespace, and mounts private copies over the user's files. 'sandbox' is the
+ * directory that contains the copies, which is either a test case's directory or the top-level
+ * workspace. On failure, returns false and sets errno.
  */
 MUST_CHECK bool mounts_enter(const struct setup *setup, const char *sandbox);
 
 /* redirect.c */
 
 /*
- * If the trial has its own copy of the absolute path, appends the copy's path to 'out' and returns
- * true.
+ * If the test case has its own copy of the file at the absolute path 'path', appends the path of
+ * that copy to 'out' and returns true.
  */
 bool redirect_path(const struct setup *setup, size_t number, const char *path, struct bytes *out);
 /*
- * Returns a copy of an argument or NAME=VALUE string, with its paths rewritten to point to the
- * trial's files. The caller must free the result. Returns NULL if memory runs out.
+ * Returns a copy of an argument or NAME=VALUE string, in which paths point to the test case's
+ * copies of the user's files. The caller must free the result. Returns NULL if memory runs out.
  */
 char *redirect_word(const struct setup *setup, size_t number, const char *word);
 
 /* copy.c */
 
 /*
- * Returns the path of the trial's copy of the user's file 'path'. The result is stored in 'buffer'.
+ * Returns the path of a test case's private copy of the file 'path'. The result is stored in
+ * 'buffer'.
  */
 const char *trial_file(
     const struct setup *setup, size_t number, const char *path, char buffer[PATH_MAX]);
 /*
- * Returns the path of the master copy of the user's file 'path', from which each trial's copy is
- * made. The result is stored in 'buffer'.
+ * Returns the location of the file 'path' in the template, which is the directory tree that is
+ * copied for each test case. The result is stored in 'buffer'.
  */
 const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX]);
 struct stat;
@@ -153,8 +162,8 @@ MUST_CHECK bool copy_file(const char *from, const char *to, const struct stat *s
  */
 void copy_append_relative_target(struct bytes *out, const char *path, const char *target);
 /*
- * Creates the master copy of the user's files. It contains the working directory, and an empty
- * directory for each entry in 'others'.
+ * Creates the template, which is the directory tree that is copied for each test case. It starts
+ * with a copy of the working directory, and an empty directory for each entry in 'others'.
  */
 MUST_CHECK int copy_make_template(
     const struct setup *setup, const struct private_directories *others, struct error *err);
@@ -162,8 +171,9 @@ MUST_CHECK int copy_make_template(
 /* mirror.c */
 
 /*
- * Populates the master copy with the directories that can't use an overlay mount, and with their
- * parent directories. Fails with ERR_RUN.
+ * Mirrors each directory that can't use an overlay mount, by copying its small files and linking to
+ * the rest. The mirrors are added to the template that is copied for each test case. Fails with
+ * ERR_RUN.
  */
 MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 
@@ -191,8 +201,8 @@ bool endpoints_include(const struct tcp_ports *ports, unsigned port);
 /* client.c */
 
 /*
- * Rewrites the paths in the trial's client configuration files to point to the trial's own files.
- * Fails with ERR_RUN.
+ * Rewrites the paths in a test case's client configuration files to point to its private copies of
+ * the user's files. Fails with ERR_RUN.
  */
 MUST_CHECK int client_move_paths(const struct setup *setup, size_t number, struct error *err);
 
@@ -244,7 +254,9 @@ MUST_CHECK int watch_check(
  * is a pipe, a socket, or a regular file. Fails with ERR_RUN.
  */
 MUST_CHECK int input_open(struct input **input, struct error *err);
-/* Returns true if any run has read from standard input. 'input' may be NULL. */
+/*
+ * Returns true if the tested command has read from standard input in any run. 'input' may be NULL.
+ */
 bool input_was_read(const struct input *input);
 /* Frees the buffered input. 'input' may be NULL. */
 void input_close(struct input *input);

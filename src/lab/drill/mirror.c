@@ -1,10 +1,11 @@
 /*
- * Builds a mirror, which is an inexpensive substitute for a directory that can't use an overlay
- * mount.
+ * Builds a mirror, which is an inexpensive partial copy of a directory. Mirrors isolate the user's
+ * directories when an overlay mount isn't possible.
  *
- * A mirror has the same entries as the original. Small files near the top are copied, so a script
- * can change them freely. Everything else is a symbolic link to the original. The mirror's parent
- * directories contain only links, so that paths that contain ".." still work.
+ * A mirror has the same entries as the original directory. Small files in the top few levels are
+ * copied, so a script can change them freely. Every other entry is a symbolic link to the original.
+ * The mirror's parent directories are filled with links too, so that paths that contain ".." still
+ * work.
  */
 #include "lab/drill/isolation.h"
 
@@ -18,7 +19,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* These limits keep trials fast, because each mirrored directory is copied for every trial. */
+/*
+ * Limits on how much of a directory is copied. They are low because the copy is repeated for every
+ * test case.
+ */
 #define FILE_BYTES_MAX ((off_t)256 << 10)
 #define MIRROR_BYTES_MAX ((off_t)4 << 20)
 #define MIRROR_ENTRIES_MAX 500
@@ -26,7 +30,9 @@
 
 struct mirror {
 	const struct setup *setup;
-	/* The directories that still need to be populated, in breadth-first order. */
+	/*
+	 * The directories whose entries still need to be copied or linked, in breadth-first order.
+	 */
 	const char **queue;
 	size_t n_queued;
 	off_t bytes_left;
@@ -57,8 +63,8 @@ static size_t count_entries(const char *path)
 }
 
 /*
- * Returns true for the user's own account and client directories. These aren't mirrored, because
- * copy_for_trial() replaces them with symbolic links.
+ * Returns true if 'path' is the directory of the user's simulated account or client configuration.
+ * We skip these directories, because copy_for_trial() replaces them with symbolic links.
  */
 static bool is_covered(const struct isolation *isolation, const char *path)
 {
@@ -70,8 +76,9 @@ static bool is_covered(const struct isolation *isolation, const char *path)
 }
 
 /*
- * Returns the target for a symbolic link that stands in for 'path'. An absolute link into a copied
- * directory is made relative, so that it points to each trial's own copy.
+ * Returns the target for the symbolic link that replaces 'path' in the copied tree. If 'path' is
+ * itself an absolute link into a copied directory, the target is made relative. The link then
+ * points to each test case's own copy.
  */
 static const char *link_target(const struct setup *setup, const char *path)
 {
@@ -127,8 +134,8 @@ static int add_entry(struct mirror *mirror, const char *from, struct error *err)
 		return 0;
 	if (lstat(template_file(setup, from, to), &existing) == 0) {
 		/*
-		 * The entry already exists, because it contains another copied directory or was
-		 * mirrored earlier.
+		 * The entry has already been created, either as the parent of another copied
+		 * directory or in an earlier pass.
 		 */
 		if (S_ISDIR(existing.st_mode) && mirror->entries_left > 0 &&
 		    strcmp(from, setup->isolation->directory) != 0)
@@ -196,7 +203,10 @@ int mirror_build(const struct setup *setup, struct error *err)
 	const struct private_directories *others = &isolation->others;
 	int rc = 0;
 
-	/* Process the innermost directories first, so that each one gets its own size budget. */
+	/*
+	 * Copy the innermost directories first, so that they don't count toward the size limit of
+	 * the directories that contain them.
+	 */
 	for (size_t i = others->count; rc == 0 && i-- > 0;)
 		rc = others->items[i].has_overlay ? 0 : fill_mirror(setup, &others->items[i], err);
 	for (size_t i = 0; rc == 0 && i < others->count; i++) {

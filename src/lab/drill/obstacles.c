@@ -114,8 +114,8 @@ static const char *explain_denial(const struct setup *setup, size_t number, cons
 	const char *explanation = NULL;
 
 	/*
-	 * Use the last matching path in the message, because earlier paths usually name the
-	 * program.
+	 * An error message can contain several paths. Use the last one that the sandbox blocks,
+	 * because earlier paths usually name the program.
 	 */
 	for (const char *at = line; *(at += strspn(at, SEPARATORS)) != '\0';) {
 		const size_t len = strcspn(at, is_delimited(line, at) ? DELIMITERS : SEPARATORS);

@@ -1,6 +1,6 @@
 /*
- * Checks that a successful trial leaves the same output files as the baseline runs. Contents are
- * not compared, because signatures and new keys differ from run to run.
+ * Checks that a command that reports success has written the same output files as it does without
+ * faults. The contents aren't compared, because signatures and new keys differ from run to run.
  */
 #include "lab/drill/isolation.h"
 
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Returns the path of a file in a trial's working directory. */
+/* Returns the path of a file in a test case's working directory. */
 static const char *locate(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX])
 {
@@ -87,8 +87,8 @@ int outputs_check(
 	struct drill_differences *found = &trial->differences;
 
 	/*
-	 * Skip this check if the command failed. Also skip it if the command had already succeeded
-	 * once, because a second run may have nothing to write.
+	 * Don't look for output files if the command failed. Also skip the check if the fault was
+	 * injected into a second run of the command, which may have nothing left to write.
 	 */
 	if (trial->runs[trial->n_runs - 1].status != 0 || trial->variant == VARIANT_RERUN)
 		return 0;

@@ -7,14 +7,17 @@
 
 #include <string.h>
 
-/* Holds the state of the password check for one trial. */
+/* Holds the state of the search for lost passwords in one test case. */
 
 struct password_check {
 	const struct setup *setup;
 	size_t number;
 	const struct drill_trial *trial;
 	struct password_notes notes;
-	bool login_failed; /* True if the last run failed and its last admin login was rejected. */
+	/*
+	 * True if the command's last run failed, and the last admin login in that run was rejected.
+	 */
+	bool login_failed;
 	/* Caches search results, because every HSM in a cluster usually has the same password. */
 	struct cached_result {
 		uint64_t verifier;
@@ -24,8 +27,9 @@ struct password_check {
 };
 
 /*
- * Returns the first record in which the password was set or accepted. A password is set before it
- * is used, so this record shows whether the password is new.
+ * Returns the first log record in which the given password was set or used to log in, or NULL if
+ * there is none. A new password is set before it is used, so this record shows whether the command
+ * created the password.
  */
 static const struct trial_password *find_note(const struct password_notes *notes, uint64_t verifier)
 {
@@ -64,7 +68,10 @@ static bool search_for_password(const struct password_check *c, const struct dri
 
 	if (!password)
 		password = find_note(&baseline->runs[0], login->verifier);
-	/* The password is safe if the command never used it, or if it can still be found. */
+	/*
+	 * The password isn't lost if the command never used it, or if it appears in the command's
+	 * arguments, environment, output, or files.
+	 */
 	if (!password || trace_is_in_command(c->setup, c->trial, password) ||
 	    trace_is_in_files(c->setup, c->number, password))
 		return true;
@@ -72,8 +79,8 @@ static bool search_for_password(const struct password_check *c, const struct dri
 		return !c->login_failed &&
 		       (is_untraced || !trace_was_in_original_files(c->setup, password));
 	/*
-	 * If both baseline runs set this password, the command can generate it again. That doesn't
-	 * apply if the password was read from a file.
+	 * If both fault-free runs set this same password, the command can reproduce it, so it isn't
+	 * lost. The exception is a password that the command read from a file.
 	 */
 	if (is_set_in(&baseline->runs[0], password) && is_set_in(&baseline->runs[1], password) &&
 	    !trace_was_in_original_files(c->setup, password))
@@ -177,8 +184,8 @@ static void add_name(struct pool *pool, struct drill_names *names, const char *s
 }
 
 /*
- * Runs the password check on the baseline itself. Any problem found there is ignored in the trials,
- * because no fault caused it.
+ * Looks for lost passwords after a fault-free run. Any problem found here is ignored in the test
+ * cases, because it wasn't caused by a fault.
  */
 int passwords_learn(struct setup *setup, struct error *err)
 {

@@ -11,40 +11,52 @@
 #include <limits.h>
 
 /*
- * Baseline runs use the directory numbers below this value, and trials use the rest. Two baseline
- * runs always happen, and more are added if a name might contain a timestamp.
+ * The maximum number of fault-free (baseline) runs. There are always two, and more are added if a
+ * name might contain a timestamp. The test cases' directories are numbered from this value, because
+ * the lower numbers are reserved for the baseline runs.
  */
 #define BASELINE_RUNS_MAX 4
 
-/* Records how the command handled passwords in the baseline runs. */
+/* Records how the tested command handles passwords when no fault is injected. */
 struct baseline_passwords {
 	struct password_notes runs[2];
 	struct drill_trial first;
-	/* See the fields with the same names in struct drill. */
+	/*
+	 * Password problems that occur even without faults: the users whose passwords the command
+	 * doesn't save, and the clusters in which it locks out all admins.
+	 */
 	struct drill_names untraced_users, locked_clusters;
 };
 
-/* Contains the settings and baseline results that all trials share. */
+/* Contains the settings that all test cases share, and the results of the fault-free runs. */
 struct setup {
 	const struct drill_request *request;
 	struct pool *pool; /* The memory pool of the struct drill that is being filled in. */
 	struct isolation *isolation;
 	unsigned limit_ms; /* The time limit for each run of the command. */
-	/* Advance the simulated clock if a run changes nothing for this long. 0 disables this. */
+	/*
+	 * If the command makes no changes for this long, the simulated clock is advanced. A value
+	 * of 0 disables this behavior.
+	 */
 	unsigned idle_ms;
 	struct drill_state *start, *baseline;
 	struct guess_set guesses; /* The assumptions about AWS that the baseline run relied on. */
 	struct baseline_passwords passwords;
 	size_t n_baseline_runs;
-	/* True while the command is rerun with strict mode off, to diagnose a failure. */
+	/*
+	 * True while a failed command is being rerun to find out whether strict mode caused the
+	 * failure.
+	 */
 	bool is_lenient;
 	struct drill_names outputs; /* The output files that every baseline run writes. */
 	/*
-	 * The number of wrap requests in the baseline run, and the number of wrapped keys that it
-	 * saved to files.
+	 * The number of keys that the command wraps in a fault-free run, and the number of those
+	 * that it saves to files.
 	 */
 	size_t n_wraps, n_saved;
-	/* True if the baseline run deletes a key, but never unwraps or imports one. */
+	/*
+	 * True if the command deletes a key in a fault-free run, but never unwraps or imports one.
+	 */
 	bool only_exports;
 	/*
 	 * A pipe that tells a worker process to stop. The parent closes the write end to signal
@@ -54,25 +66,29 @@ struct setup {
 };
 
 /*
- * Returns the path of 'name' in the directory of trial 'number'. The result is stored in 'path'.
- * Pass an empty name to get the directory itself.
+ * Returns the path of 'name' in the directory of the given test case. The result is stored in
+ * 'path'. Pass an empty name to get the directory itself.
  */
 const char *trial_path(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX]);
 
 /* isolation.c */
 
-/* Copies the user's files, and chooses how to protect the originals. Fails with ERR_RUN. */
+/*
+ * Copies the user's files, and chooses how to keep the tested command from changing the original
+ * files. Fails with ERR_RUN.
+ */
 MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 /*
- * Moves the TMPDIR of later runs to another private mount, so that the command can rename files
- * into that mount. *has_moved is false once every mount has been tried.
+ * Moves TMPDIR into another of the sandbox's mounts for later runs. The command can then rename
+ * temporary files into that mount. Sets '*has_moved' to false if every mount has already been
+ * tried.
  */
 MUST_CHECK int isolation_move_temporary(
     const struct setup *setup, bool *has_moved, struct error *err);
 /*
- * Records in 'drill' how the user's files were protected, and releases the resources. Call this
- * even if isolation_begin() failed.
+ * Records in 'drill' how the user's files were protected, and frees what isolation_begin()
+ * allocated. Call this even if isolation_begin() failed.
  */
 void isolation_end(struct setup *setup, struct drill *drill);
 
@@ -89,7 +105,7 @@ MUST_CHECK int landlock_allow_public(
 /* copy.c */
 
 /*
- * Creates a trial's directory, with private copies of the simulated account, the client
+ * Creates a test case's directory, with private copies of the simulated account, the client
  * configuration, and the user's files. Fails with ERR_RUN.
  */
 MUST_CHECK int copy_for_trial(const struct setup *setup, size_t number, struct error *err);
@@ -99,8 +115,8 @@ MUST_CHECK int copy_for_trial(const struct setup *setup, size_t number, struct e
 int64_t milliseconds_now(void);
 /*
  * Runs the tested command once under 'localhsm run', and then kills any processes that it left
- * behind. 'target' names the fault to inject, and 'guess' names the assumption about AWS to change.
- * Either may be NULL. Fails with ERR_RUN or ERR_INTERRUPTED.
+ * behind. 'target' names the fault to inject. 'guess' names an assumption about AWS that this run
+ * treats as wrong. Either may be NULL. Fails with ERR_RUN or ERR_INTERRUPTED.
  */
 MUST_CHECK int process_run(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err);
@@ -108,9 +124,11 @@ MUST_CHECK int process_run(const struct setup *setup, size_t number, const char 
 /* run.c */
 
 /*
- * Runs the pending trials in parallel worker processes. Their directories are numbered from
- * 'first', and 'what' labels the progress display. All workers are stopped if one reports an error,
- * or if a trial's result reaches 'stop_on'. Pass DRILL_VERDICTS to continue after any result.
+ * Runs the pending test cases in parallel worker processes. Their directory numbers start at
+ * 'first', and 'what' is the label for the progress display.
+ *
+ * All workers are stopped if one reports an error, or if a result is 'stop_on' or worse. To
+ * continue after any result, pass DRILL_VERDICTS as 'stop_on'.
  */
 MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size_t count,
     size_t first, const char *what, enum drill_verdict stop_on, struct error *err);
@@ -121,8 +139,9 @@ MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size
 MUST_CHECK int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
 /*
- * Performs an extra baseline run to detect names that change slowly, such as names that contain the
- * current minute. Sets '*baseline_changed' if trials that differed from the baseline must be rerun.
+ * Runs the command once more without faults, to detect names that change slowly, such as those that
+ * contain the current minute. Sets '*baseline_changed' if this changes the expected results. The
+ * test cases that didn't match the old results must then be rerun.
  */
 MUST_CHECK int baseline_run_again(
     struct setup *setup, struct drill *drill, bool *baseline_changed, struct error *err);
@@ -130,33 +149,38 @@ MUST_CHECK int baseline_run_again(
 /* choose.c */
 
 /*
- * Adds the first round of trials, or only the trials that --only names. Fails with ERR_RUN if a
- * name is unknown.
+ * Adds the first round of test cases, or just those that --only selects. Fails with ERR_RUN if
+ * --only names an unknown test case.
  */
 MUST_CHECK int choose_trials(const struct setup *setup, struct drill *drill, struct error *err);
 /*
- * Returns true if the command ignored a failed read request in some trial. Such a command might
+ * Returns true if the command ignored a failed read request in any test case. Such a command might
  * create duplicates when it is run a second time.
  */
 bool choose_wants_rerun(const struct setup *setup, const struct drill *drill);
 /*
- * Adds the second round of trials, based on the results of the first. Set 'may_rerun' only if
- * running the command twice gives the same result as running it once.
+ * Adds the second round of test cases, based on the results of the first round. Set 'may_rerun'
+ * only if running the command twice gives the same result as running it once.
  */
 void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
 
 /* traces.c */
 
-#define TRACE_MAX 64 /* This limit exceeds the maximum password length. */
+/*
+ * The size of the buffer that is used to search files for a password. It exceeds the maximum
+ * password length.
+ */
+#define TRACE_MAX 64
 
 /*
- * Reads the password or wrapped key fingerprints that a trial recorded. 'file' is TRIAL_PASSWORDS
- * or TRIAL_WRAPS. The records are allocated from 'setup->pool'.
+ * Reads the fingerprints of the passwords or wrapped keys that were used in a test case. 'file' is
+ * TRIAL_PASSWORDS or TRIAL_WRAPS. The records are allocated from 'setup->pool'.
  */
 MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char *file,
     struct password_notes *notes, struct error *err);
 /*
- * Returns true if the password or wrapped key appears in the trial's files or temporary directory.
+ * Returns true if the password or wrapped key appears in any of the test case's files, including
+ * its temporary files.
  */
 bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
 /* Returns true if the password appears in the command's environment, arguments, or output. */
@@ -170,7 +194,8 @@ bool trace_was_in_original_files(const struct setup *setup, const struct trial_p
 /* Records how many keys the command exports. Call this after the first baseline run. */
 MUST_CHECK int exports_learn(struct setup *setup, const struct drill *drill, struct error *err);
 /*
- * Reports a lost key if the trial deleted keys, but exported fewer of them than the baseline run.
+ * Reports a lost key if the command deleted keys in this test case, but exported fewer keys than it
+ * does without faults.
  */
 MUST_CHECK int exports_check(const struct setup *setup, size_t number,
     const struct drill_state *state, struct drill_trial *trial, struct error *err);
@@ -183,13 +208,16 @@ MUST_CHECK int exports_check(const struct setup *setup, size_t number,
  */
 MUST_CHECK int outputs_learn(struct setup *setup, struct error *err);
 /*
- * Removes from the list of expected output files any that baseline run 'number' didn't write.
- * Returns true if the list changed.
+ * Stops expecting any output file that the fault-free run 'number' didn't write. Returns true if
+ * the list of expected files changed.
  */
 bool outputs_narrow(struct setup *setup, size_t number);
 /* Returns true if the name of an output file contains a digit, and so might contain a timestamp. */
 bool outputs_have_numbered_name(const struct setup *setup);
-/* If the trial reported success, appends a difference for each missing or empty output file. */
+/*
+ * If the tested command reported success, records a difference for each expected output file that
+ * is missing or empty.
+ */
 MUST_CHECK int outputs_check(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
 
@@ -206,8 +234,8 @@ struct obstacles {
 };
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
 /*
- * Returns troubleshooting advice for a failure that the sandbox might have caused, if no specific
- * error was recognized.
+ * Returns general troubleshooting advice for a failure that the sandbox might have caused. Use this
+ * if no specific error was recognized in the command's output.
  */
 const char *obstacles_suggest(const struct setup *setup);
 /* Returns the first line of untrusted text, shortened and escaped for use in a message. */
@@ -216,13 +244,13 @@ const char *obstacles_quote(struct pool *pool, const char *line);
 /* passwords.c */
 
 /*
- * Records how the baseline runs handle passwords. Call this after the second baseline run, and
- * again whenever the name patterns change.
+ * Records how the command handles passwords when no fault is injected. Call this after the second
+ * fault-free run, and again whenever drill_state_learn_names() changes the name patterns.
  */
 MUST_CHECK int passwords_learn(struct setup *setup, struct error *err);
 /*
- * Adds a difference for each password that the trial lost. 'last_run' is the offset in
- * TRIAL_PASSWORDS at which the records of the last run begin.
+ * Records a difference for each password that the command lost in a test case. 'last_run' is the
+ * offset in the password log (TRIAL_PASSWORDS) at which the command's last run begins.
  */
 MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t last_run,
     const struct drill_state *state, struct drill_trial *trial, struct error *err);
@@ -233,15 +261,15 @@ MUST_CHECK int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err);
 MUST_CHECK int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
     struct drill_state **state, struct error *err);
-/* Advances the trial's simulated clock, and runs the background operations that become due. */
+/* Advances a test case's simulated clock, and runs the background operations that become due. */
 MUST_CHECK int trial_catch_up(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);
 /*
- * Executes a trial in a worker process, and saves the result to a file. A trial without a name is a
- * baseline run.
+ * Executes a test case in a worker process, and saves the result to a file. If 'trial' has no name,
+ * this is a fault-free baseline run.
  */
 void trial_work(const struct setup *setup, size_t number, struct drill_trial *trial);
-/* Loads the result that trial_work() saved. If the worker failed, raises the worker's error. */
+/* Loads the test result that trial_work() saved. If the worker process failed, raises its error. */
 MUST_CHECK int trial_load(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
 
@@ -251,9 +279,9 @@ MUST_CHECK int trial_load(
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
 /*
- * Reads a trial's request log to find out whether the fault was injected and what the command did
- * afterward, and stores the results in 'trial'. 'run_end' is the size that the log had after the
- * first run.
+ * Reads a test case's request log to find out whether the fault was injected and what the command
+ * did afterward. The results are stored in 'trial'. 'run_end' is the offset in the log at which the
+ * command's first run ends.
  */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err);

@@ -28,8 +28,8 @@
 #define TAIL_SHORT 2000
 #define TAIL_LONG 1000000
 /*
- * This is long enough for key synchronization (5 minutes), but too short for quorum tokens to
- * expire (10 minutes).
+ * The simulated clock is advanced by this much while the command is idle. That is long enough for
+ * key synchronization (5 minutes), but too short for quorum tokens to expire (10 minutes).
  */
 #define SYNCHRONIZATION_MINUTES 6
 #define STATUS_TIMED_OUT 124
@@ -220,8 +220,8 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 }
 
 /*
- * Registers this worker as the owner of the trial's sandbox. Setting TRIAL_DIRECTORY also keeps the
- * worker from opening a remote database that the command may have configured.
+ * Registers this worker process as the owner of the test case's sandbox. Also sets TRIAL_DIRECTORY,
+ * which keeps the worker from opening any remote database that the tested command has configured.
  */
 static int claim_sandbox(
     const struct setup *setup, size_t number, sigset_t *denial, struct error *err)
@@ -252,8 +252,9 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 	if (rc == 0)
 		rc = watch_check(setup, &before, err);
 	/*
-	 * Check whether the command was denied access to the user's own account. If the command
-	 * failed, its output already shows that error.
+	 * The sandbox sends a signal if the command tries to use the user's own simulated account.
+	 * Report the attempt only if the command succeeded, because a failed command's output
+	 * already shows the error.
 	 */
 	if (sigtimedwait(&denial, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,

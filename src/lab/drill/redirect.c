@@ -1,4 +1,7 @@
-/* Rewrites absolute paths so that they refer to a trial's copies instead of the user's files. */
+/*
+ * Rewrites absolute paths so that they refer to a test case's private copies instead of the user's
+ * files.
+ */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -52,8 +55,9 @@ static bool redirect_file(
 }
 
 /*
- * Redirects a path without resolving its last component. Some programs, such as Python in a virtual
- * environment, depend on the path of the symbolic link that they were started from.
+ * Maps a path to the test case's private copy, without resolving a symbolic link in the last
+ * component. Some programs, such as Python in a virtual environment, depend on the path of the link
+ * that they were started from.
  */
 static bool redirect_name(
     const struct setup *setup, size_t number, const char *path, struct bytes *out)
@@ -89,8 +93,8 @@ static void append_path(
 }
 
 /*
- * Appends a URL, and redirects its path if it is a file:// or fileb:// URL. The AWS CLI accepts
- * such URLs as parameter values.
+ * Appends a URL. If it is a file:// or fileb:// URL, which the AWS CLI accepts as a parameter
+ * value, its path is rewritten to point to the test case's copy of the file.
  */
 static void append_url(const struct setup *setup, size_t number, const char *url, struct bytes *out)
 {
@@ -104,7 +108,10 @@ static void append_url(const struct setup *setup, size_t number, const char *url
 	}
 }
 
-/* Redirects a single path, or each entry of a colon-separated list such as PATH. */
+/*
+ * Appends a path, or a colon-separated list such as PATH. Each path is rewritten to point to the
+ * test case's private copy, if there is one.
+ */
 static void append_list(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
 {

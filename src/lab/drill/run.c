@@ -1,13 +1,13 @@
 /*
  * Coordinates a drill, which tests a command by injecting faults. The steps are:
  *
- * 1. Copy the user's files, and choose how to protect the originals (isolation.c).
+ * 1. Copy the user's files, and choose how to protect the original files (isolation.c).
  * 2. Run the command twice without faults to get a baseline (baseline.c).
- * 3. Choose the trials (choose.c), and run them in parallel (trial.c).
- * 4. Repeat some of the trials that passed under different conditions.
+ * 3. Choose the test cases, called trials (choose.c), and run them in parallel (trial.c).
+ * 4. Under different conditions, repeat some of the test cases that passed.
  *
- * Each trial runs in a forked worker process, in its own numbered directory. Workers return their
- * results through files, so the parent never sees changes that a worker makes to 'setup'.
+ * Each test case runs in a forked worker process, in its own numbered directory. Workers return
+ * their results through files, so the parent never sees changes that a worker makes to 'setup'.
  */
 #include "lab/drill/private.h"
 
@@ -140,8 +140,9 @@ static void reset_differing_trials(struct drill *drill, size_t from)
 }
 
 /*
- * Runs the trials starting at index 'from'. If an extra baseline run changes the baseline, reruns
- * the trials that differed from it.
+ * Runs the test cases from index 'from' onward. If any result is unexpected, the command may be run
+ * once more without faults to refine the expected results. If those change, the test cases that
+ * didn't match are run again.
  */
 static int run_round(
     struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
@@ -184,8 +185,9 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 }
 
 /*
- * Removes the trials that never ran. Also removes '+rerun' trials that injected no fault, which is
- * normal because a second run may send fewer requests.
+ * Removes the test cases that never ran. Also removes each "+rerun" test case in which no fault was
+ * injected. Those cases target the command's second run, which may send fewer requests than the
+ * first.
  */
 static void drop_unused_trials(const struct drill_request *request, struct drill *drill)
 {

@@ -1,17 +1,18 @@
 /*
- * Captures the contents of a simulated account in a form that can be compared between runs.
- * Generated IDs and new key material differ in every run, so they are replaced with placeholders.
+ * Captures the contents of a simulated account in a form that can be compared between runs of the
+ * tested command. Generated IDs and new key material differ in every run, so they are replaced with
+ * placeholders.
  *
- * First, read the initial state by calling drill_state_read() with a NULL 'start'. Then read the
- * final state of each run against that initial state, and compare final states with
- * drill_state_compare().
+ * First, read the initial state by calling drill_state_read() with a NULL 'start'. After each run,
+ * call it again with the initial state as 'start' to get the final state. Compare two final states
+ * with drill_state_compare().
  *
  * The following are not captured:
  * - Session keys, logins, quorum tokens, logs, tags, and CloudHSM Classic resources.
- * - New automatic backups, and the resource policies and NeverExpires setting of backups.
+ * - New automatic backups, and each backup's resource policy and NeverExpires setting.
  * - AWS managed KMS keys, and a KMS key's policy, grants, key store, replica role, and expiration.
- * - The contents of wrap templates, the value of a new key's ID, and whether two new keys have the
- *   same material.
+ * - The contents of wrap templates, and the value of a new key's ID.
+ * - Whether two new keys have the same key material.
  *
  * For passwords and certificates, the state records only whether they are new.
  */
@@ -23,21 +24,21 @@
 struct drill_state;
 struct estate;
 
-/* Lists the passwords that the command set or used during one trial. */
+/* Lists the passwords that the command set or used during one test case. */
 struct password_notes {
 	const struct trial_password *items;
 	size_t count;
 };
 
 /*
- * Reads the account's contents into a new '*state', which remains valid after the account is
- * closed. Don't call this function inside a transaction.
+ * Reads the simulated account's contents into a new '*state', which remains valid after the account
+ * is closed. Don't call this function inside a transaction.
  *
- * To read the initial state, pass NULL for 'start'. The initial state can't be compared itself, and
- * it must outlive every state that is read against it.
+ * 'start' is the account's initial state, or NULL to read the initial state. The initial state must
+ * outlive every state that is based on it, and it can't be passed to drill_state_compare().
  *
- * 'notes' may be NULL. If it is provided, HSMs that received the same password in separate requests
- * are considered consistent.
+ * 'notes' lists the passwords that the command set, and may be NULL. Without it, a password that
+ * was set on each HSM separately appears to differ between the HSMs.
  */
 MUST_CHECK int drill_state_read(struct estate *estate, const struct drill_state *start,
     const struct password_notes *notes, struct drill_state **state, struct error *err);
@@ -58,7 +59,8 @@ MUST_CHECK int drill_state_compare(struct pool *pool, const struct drill_state *
 size_t drill_state_count_removed(const struct drill_state *state);
 
 /*
- * Returns true if the run created a name that contains a digit, and so might contain a timestamp.
+ * Returns true if the command created a name or label that contains a digit. Such a name might
+ * include a timestamp.
  */
 bool drill_state_has_numbered_name(const struct drill_state *state);
 /*

@@ -16,7 +16,7 @@
 struct scan {
 	const struct trial_password *wanted;
 	uint64_t sum;    /* The rolling hash of the last 'wanted->len' bytes. */
-	uint64_t oldest; /* The multiplier of the byte that is about to leave the window. */
+	uint64_t oldest; /* The weight of the window's oldest byte in the rolling hash. */
 	unsigned char window[TRACE_MAX];
 	size_t at;
 	bool is_found;

@@ -1,6 +1,6 @@
 /*
- * Executes one trial in a worker process, determines its result, and passes that result back to the
- * parent through a file.
+ * Executes one trial, which is a test case of a fault-injection test. The trial runs in a worker
+ * process, which passes the result back to its parent through a file.
  */
 #include "lab/drill/private.h"
 
@@ -15,8 +15,8 @@
 #include <sys/stat.h>
 
 /*
- * This is enough simulated time to add or replace HSMs, synchronize keys, or migrate a small
- * cluster.
+ * The simulated time that we allow for background operations to finish. It is enough to add or
+ * replace HSMs, synchronize keys, or migrate a small cluster.
  */
 #define CATCH_UP_MINUTES (6 * 60)
 #define RESULT_MAX ((size_t)256 << 20)
@@ -56,7 +56,7 @@ int trial_catch_up(const struct setup *setup, size_t number, unsigned minutes, s
 	return rc;
 }
 
-/* Tracks the progress of the trial that is being executed. */
+/* Tracks the progress of the test case that is being executed. */
 struct execution {
 	const struct setup *setup;
 	size_t number;
@@ -86,8 +86,8 @@ static int wait_until(struct execution *execution, unsigned minutes, struct erro
 }
 
 /*
- * Runs the command once. The fault is injected only into the first run, but a changed assumption
- * about AWS applies to every run.
+ * Runs the tested command once. If the test case has a fault, it is injected only into the first
+ * run. If the test case changes an assumption about AWS, that change applies to every run.
  */
 static int run_once(struct execution *execution, struct error *err)
 {
@@ -122,8 +122,8 @@ static int read_state(
 }
 
 /*
- * Lets background operations finish, and records whether they changed the state. If they didn't,
- * there is no need to test an immediate rerun.
+ * Lets background operations finish, and records whether they changed the simulated account. If
+ * they did, a later test case reruns the command without waiting for them.
  */
 static int wait_and_compare(struct execution *execution, struct error *err)
 {
@@ -234,8 +234,8 @@ static int execute_trial(
 	if (rc == 0 && trial->name && has_failed(trial))
 		rc = run_again(&execution, err);
 	/*
-	 * Advance every trial to the same simulated time. Otherwise, a resource that expires in the
-	 * meantime would be reported as a difference.
+	 * Advance the simulated clock to the same time in every test case. Otherwise, a resource
+	 * could expire in only some of them, and would be reported as a difference.
 	 */
 	if (rc == 0)
 		rc = wait_until(&execution, CATCH_UP_MINUTES, err);
@@ -244,7 +244,7 @@ static int execute_trial(
 	return rc == 0 && trial->name ? evaluate(&execution, err) : rc;
 }
 
-/* Serializes a trial's result for the parent process, which parses it with read_result(). */
+/* Serializes a test case's result for the parent process, which parses it with read_result(). */
 
 static void write_result(const struct drill_trial *trial, struct bytes *out)
 {
@@ -287,8 +287,8 @@ void trial_work(const struct setup *setup, size_t number, struct drill_trial *tr
 	const int rc = execute_trial(setup, number, trial, &err);
 
 	/*
-	 * Delete the trial's directory. A baseline run has no name, and its directory is kept
-	 * because the parent reads it later.
+	 * Delete the test case's directory. Fault-free baseline runs, which have no name, keep
+	 * their directories because the parent process reads them later.
 	 */
 	(void)trial_path(setup, number, "", path);
 	if (trial->name)
@@ -357,8 +357,8 @@ int trial_load(
 	int rc = file_read(result_path(setup, number, path), RESULT_MAX, &text, err);
 
 	/*
-	 * Delete the result file, so that it can't be mistaken for the result of a later trial with
-	 * the same number.
+	 * Delete the result file, so that it can't be mistaken for the result of a later test case
+	 * with the same number.
 	 */
 	(void)remove(path);
 	bytes_reader_init(&reader, text.data, text.len);

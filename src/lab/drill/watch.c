@@ -153,8 +153,9 @@ static bool is_being_written(const glob_t *descriptors, const struct listed_file
 }
 
 /*
- * Returns true if the command could have changed the file. Even if Landlock blocks direct writes,
- * the command might change the user's database through a 'localhsm serve' process.
+ * Returns true if the tested command could have changed the file. Landlock may block direct writes,
+ * but the command might still change the user's database by sending requests to a 'localhsm serve'
+ * process.
  */
 static bool is_writable(const struct setup *setup, const char *path)
 {
@@ -181,8 +182,8 @@ struct changes {
 };
 
 /*
- * Records a changed file. Consecutive duplicates are skipped, because a file is listed more than
- * once if the protected directories are nested.
+ * Records a changed file, unless it was just recorded. The same file can come up more than once if
+ * one watched directory contains another.
  */
 static void add_change(
     struct changes *changes, const char *before, const char *path, const char *after)
@@ -206,8 +207,8 @@ static void find_changes(
 		const struct listed_file *file = &before->items[i];
 
 		/*
-		 * Confirm that the file is really gone, because the size limit can also drop a file
-		 * from the listing.
+		 * Confirm that the file was really deleted. It could also be missing from the
+		 * second scan because that scan reached its limit on entries.
 		 */
 		if (!find(after, file) && is_writable(setup, file->path) &&
 		    !file_exists(file->path))

@@ -1,6 +1,6 @@
 /*
- * Extracts a command's response from recorded output that may also contain prompts and log lines.
- * This must follow the same rules as scripts/probe.
+ * Extracts a cloudhsm-cli command's response from recorded output, which may also contain prompts
+ * and log lines. Keep this parsing consistent with the parsing in scripts/probe.
  */
 #include "lab/parity/private.h"
 

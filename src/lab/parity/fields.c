@@ -147,8 +147,9 @@ static bool is_reference(const char *text)
 }
 
 /*
- * Pairs a new local key reference with the recorded reference in the same position. The pair is
- * skipped if the recorded reference was already paired in this response.
+ * Records that a new key reference from localhsm corresponds to the reference that the real cluster
+ * returned in the same field. Does nothing if the real cluster's reference was already matched
+ * earlier in this response.
  */
 static void pair_references(struct field_walk *walk, const char *local, const char *recorded)
 {
@@ -236,9 +237,9 @@ static bool varies(const struct field_walk *walk, const struct json *parent,
 }
 
 /*
- * Returns true if the field describes the state of the default admin, which depends on how the
- * cluster's owner has set it up. Such fields are ignored. The probe's own users still show whether
- * these fields have the expected format.
+ * Returns true if the field describes the default admin's account. Such fields aren't compared,
+ * because they depend on how the owner set up the real cluster. Their format is still checked,
+ * using the users that the probe script creates.
  */
 static bool is_default_admin_state(
     const struct field_walk *walk, const struct json *child, const struct json *match)
@@ -262,8 +263,9 @@ static bool is_default_admin_state(
 static void compare(struct field_walk *walk, const struct json *local, const struct json *recorded);
 
 /*
- * Compares the children of an object or array. For the local side, every child is compared. For the
- * recorded side, only children without a local counterpart are reported.
+ * Compares the children of a JSON object or array with those of 'other'. If 'parent' is from
+ * localhsm's response, every child is compared. If it is from the real cluster's response, only the
+ * children that are missing from 'other' are reported.
  */
 /* NOLINTNEXTLINE(misc-no-recursion): json_parse limits the depth */
 static void compare_children(struct field_walk *walk, enum parity_side side,

@@ -1,6 +1,7 @@
 /*
- * Determines whether a recording confirms or refutes each of localhsm's assumptions about AWS. If
- * an error message turns out to be worded differently, suggests a corrected line for errors.def.
+ * Determines whether the recorded output of a real cluster confirms or refutes each of localhsm's
+ * assumptions about AWS. If AWS words an error message differently, this file suggests a corrected
+ * line for errors.def.
  */
 #include "lab/parity/private.h"
 
@@ -14,29 +15,39 @@
 
 #define ARGUMENT "\x01"
 
-/* The order matters: if several steps test an assumption, the highest value is reported. */
+/*
+ * The order matters. If several steps test the same assumption about AWS, the result that comes
+ * last in this list is reported.
+ */
 enum guess_result { UNTESTED, CONFIRMED, OPEN, REFUTED };
 static const char *const results[] = {"open", "confirmed", "open", "refuted"};
 
 struct guess {
 	const char *name, *kind, *text;
 	/*
-	 * The ID from guess_find_line(), or -1 if the assumption is the wording of an error
-	 * message.
+	 * The ID of the assumption about AWS, from guess_find_line(). It is -1 if the assumption is
+	 * about the wording of an error message.
 	 */
 	int id;
-	enum error_code error; /* The error whose wording is assumed, if 'id' is -1. */
+	/* If 'id' is -1, this is the error whose wording on AWS is unconfirmed. */
+	enum error_code error;
 };
 
-/* Lists the parts of the output that each assumption affects, apart from success or failure. */
+/*
+ * For each assumption about AWS, lists the parts of a command's output that would differ if the
+ * assumption were wrong. Success or failure is always compared, so it isn't listed.
+ */
 static const struct guess_scope {
 	const char *paths[4]; /* fnmatch() patterns for the affected JSON fields. */
-	/* The steps that test the assumption, if the command history doesn't identify them. */
+	/*
+	 * The names of the steps that test this assumption about AWS. They are needed only if the
+	 * assumption doesn't show up in localhsm's command history.
+	 */
 	const char *steps[3];
 	bool wording, file, extra_output;
 	/*
-	 * True if the steps test only part of the assumption, so they can refute it but never
-	 * confirm it.
+	 * True if the steps test only part of this assumption about AWS. They can then refute the
+	 * assumption, but can't confirm it.
 	 */
 	bool is_partly_tested;
 } scopes[GUESS_COUNT + LENIENCY_COUNT] = {
@@ -122,8 +133,9 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 	static const struct guess_scope text = {.wording = true};
 	const struct guess_scope *scope = guess->id < 0 ? &text : &scopes[guess->id];
 	/*
-	 * A step may deliberately send a request that only localhsm accepts. Its failure on the
-	 * real cluster then says nothing about the other assumptions.
+	 * Some steps deliberately send a request that localhsm allows but AWS is expected to
+	 * reject. If such a step fails on the real cluster, that doesn't refute any other
+	 * assumption about AWS.
 	 */
 	const bool is_explained =
 	    guess->id < GUESS_COUNT && step->guesses && strstr(step->guesses, GUESS_LENIENCY_MARK);
@@ -155,9 +167,9 @@ static const char *find_argument(const char *text, const char *argument, size_t 
 }
 
 /*
- * Converts the real cluster's message, 'theirs', into a template. The arguments are extracted by
- * matching 'ours' against 'form', and each is replaced with "{}". Returns false if 'theirs' doesn't
- * contain all of the arguments.
+ * Converts the real cluster's error message, 'theirs', into a template by replacing each argument
+ * with "{}". To find the arguments, we match localhsm's message, 'ours', against its own template,
+ * 'form'. Returns false if 'theirs' doesn't contain all of the arguments.
  */
 static bool replace_arguments(
     const char *form, const char *ours, const char *theirs, struct bytes *out)
@@ -184,8 +196,8 @@ static bool replace_arguments(
 }
 
 /*
- * Appends an error message in the form that errors.def uses. For a startup error, this removes the
- * surrounding Error: "..." wrapper.
+ * Appends the response's error message. A startup error is printed as Error: "MESSAGE", so only the
+ * MESSAGE part is appended, to match the format of errors.def.
  */
 static void append_message(const struct response *response, struct bytes *out)
 {
@@ -201,8 +213,9 @@ static void append_message(const struct response *response, struct bytes *out)
 }
 
 /*
- * Returns true if the template is safe to suggest. It must not contain a name from the probe or a
- * masked value, because those would be arguments that localhsm doesn't supply.
+ * Returns true if an error message template is suitable for errors.def. The template must not
+ * contain a test user's name, a test key's label, or a masked value. Such text would have to be an
+ * argument, which localhsm doesn't supply.
  */
 static bool is_usable_template(const char *template)
 {
@@ -230,7 +243,9 @@ static void append_line(const struct step *step, struct bytes *line)
 		bytes_append_format(line, "ERROR(%d, %s, %s, ", (int)step->error,
 		    error_name(step->error),
 		    recorded->kind == KIND_STARTUP_ERROR ? "CLASS_START" : "CLASS_ANSWER");
-		/* A printable string is quoted the same way in C as in JSON. */
+		/*
+		 * The string is printable, so JSON quoting also produces a valid C string literal.
+		 */
 		json_print_string(bytes_text(&template), line);
 		bytes_append_text(line, ", ");
 		json_print_string(error_hint(step->error), line);
@@ -242,8 +257,8 @@ static void append_line(const struct step *step, struct bytes *line)
 }
 
 /*
- * Writes the suggested errors.def line for an error, if every step that failed with this error
- * suggests the same line.
+ * Writes a suggested errors.def line that matches the real cluster's wording of an error. Writes
+ * nothing unless all steps that failed with this error produce the same suggestion.
  */
 static void write_line(
     struct json_writer *out, const struct parity_comparison *comparison, enum error_code error)
@@ -270,7 +285,10 @@ static void write_line(
 	bytes_done(&line);
 }
 
-/* Writes the result for one assumption. Writes nothing if no step depends on the assumption. */
+/*
+ * Writes whether the real cluster confirmed or refuted one assumption about AWS. Writes nothing if
+ * no step tests the assumption.
+ */
 static void write_guess(
     struct json_writer *out, const struct parity_comparison *comparison, const struct guess *guess)
 {

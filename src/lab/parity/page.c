@@ -1,6 +1,6 @@
 /*
- * Formats the JSON report from report.c as text, Markdown, or HTML. A recording is untrusted input,
- * so every string that comes from it is printed with page_quote().
+ * Formats the JSON report from report.c as text, Markdown, or HTML. The output that was recorded on
+ * a real cluster is untrusted, so every string from it is printed with page_quote().
  */
 #include "lab/parity/private.h"
 
@@ -13,7 +13,10 @@
 #define DIFFERENCES_MAX 10
 #define FINDINGS_HEADING "Differences in cloudhsm-cli's exit statuses, prompts, and log messages"
 
-/* For each of the two clusters, lists its JSON field name and its name in the report. */
+/*
+ * The JSON field names and display names for the two sides of the comparison: localhsm and the real
+ * cluster.
+ */
 static const struct {
 	const char *field, *name;
 } sides[SIDES] = {[LOCAL] = {"here", "localhsm"}, [RECORDED] = {"there", "recording"}};
@@ -41,7 +44,7 @@ static size_t number(const struct json *object, const char *name)
 	return (size_t)json_number(json_member(object, name));
 }
 
-/* Prints the local and recorded values of a field or an exit status. */
+/* Prints the value of a field or exit status, first for localhsm and then for the real cluster. */
 static void say_values(struct page *page, const struct json *item)
 {
 	for (enum parity_side side = LOCAL; side < SIDES; side++) {
@@ -135,7 +138,8 @@ static void put_findings(struct page *page, const struct json *finding)
 }
 
 /*
- * Prints how a step's result differed between the two clusters. Prints nothing if it didn't differ.
+ * Prints how a step's result differed between localhsm and the real cluster. Prints nothing if the
+ * results were the same.
  */
 static void put_evidence(struct page *page, const struct json *step)
 {

@@ -8,20 +8,24 @@
 #include "json/writer.h"
 #include "lab/parity.h"
 
-/* This is more than ten times the number of keys that the probe creates. */
+/*
+ * The maximum number of key references to track. The probe script creates less than a tenth as many
+ * keys.
+ */
 #define REFERENCES_MAX 1024
 
 enum parity_side { LOCAL, RECORDED, SIDES };
 
 enum verdict { NOT_COMPARED, LENIENT, TOO_STRICT, FIELDS, WORDING, SAME, VERDICTS };
 extern const struct verdict_strings {
-	const char *name;          /* The value that appears in JSON output. */
-	const char *heading;       /* The heading of the report section that lists these steps. */
+	const char *name; /* The value that appears in JSON output. */
+	/* The heading of the report section that lists the steps with this result. */
+	const char *heading;
 	const char *introduction;  /* The first paragraph of the section. */
 	const char *step_sentence; /* A sentence that describes a single step with this result. */
 } parity_verdicts[VERDICTS];
 
-/* The reasons why a step can't be compared. */
+/* The reasons why a step's results from localhsm and from a real cluster can't be compared. */
 enum skip_reason {
 	SKIP_NONE,
 	SKIP_NOT_RECORDED,
@@ -34,8 +38,9 @@ enum skip_reason {
 	SKIP_REASONS
 };
 extern const struct skip_strings {
-	const char *name;        /* The value that appears in JSON output. */
-	const char *explanation; /* The sentence that introduces the list of skipped steps. */
+	const char *name; /* The value that appears in JSON output. */
+	/* The sentence that introduces the steps that were skipped for this reason. */
+	const char *explanation;
 } parity_skip_reasons[SKIP_REASONS];
 
 /*
@@ -54,12 +59,18 @@ struct response {
 
 struct step {
 	const char *name;
-	/* An entry is NULL if that recording doesn't contain the step. */
+	/*
+	 * The step's recorded output from localhsm and from the real cluster. An entry is NULL if
+	 * the step wasn't recorded on that side.
+	 */
 	const struct json *records[SIDES];
 	struct response responses[SIDES];
 	enum verdict verdict;
 	enum skip_reason reason;
-	/* True if this step or one of its prerequisites succeeded on only one cluster. */
+	/*
+	 * True if localhsm and the real cluster disagree on whether this step, or a step that it
+	 * depends on, succeeded.
+	 */
 	bool has_diverged;
 	/*
 	 * True if both clusters returned the same type of response, and both exit statuses are
@@ -67,11 +78,12 @@ struct step {
 	 */
 	bool has_statuses;
 	struct json *differences;
-	/* The first line of extra output that only the real cluster printed. */
+	/* The first prompt or log line that the real cluster printed but localhsm didn't. */
 	struct bytes extra_output;
 	/*
-	 * The assumptions and relaxed checks that the local command relied on, one per line. This
-	 * field may be NULL.
+	 * Lists what localhsm relied on to run this step, one item per line. An item is either an
+	 * unconfirmed assumption about AWS, or something that localhsm allows but AWS may reject.
+	 * This field may be NULL.
 	 */
 	const char *guesses;
 	enum error_code error; /* The error code that the local command returned. */
@@ -80,7 +92,10 @@ struct step {
 struct parity_comparison {
 	struct step *steps;
 	size_t n_steps;
-	/* Key references at the same index identify the same key in the two recordings. */
+	/*
+	 * The key references that localhsm and the real cluster returned. Entries at the same index
+	 * refer to corresponding keys.
+	 */
 	uint64_t references[SIDES][REFERENCES_MAX];
 	size_t n_references;
 	bool failed; /* True if a memory allocation failed. */
@@ -94,8 +109,8 @@ struct parity_comparison {
 size_t parity_object_length(const char *text);
 void parity_read_response(struct response *response, const struct json *record);
 /*
- * Finds the first line of 'text' that doesn't appear in the record's output, and appends it to
- * 'line'. Returns false if there is no such line.
+ * Finds the first line of 'text' that appears in neither the standard output nor the standard error
+ * saved in 'record'. Appends that line to 'line', or returns false if there is none.
  */
 bool parity_find_new_line(
     const char *text, const struct json *record, bool skips_warnings, struct bytes *line);
@@ -111,8 +126,8 @@ void parity_mask(struct parity_comparison *comparison, enum parity_side side, st
  */
 void parity_compare_fields(struct parity_comparison *comparison, struct step *step);
 /*
- * Writes a string from a recording as a JSON field, and truncates it if it is long. Does nothing if
- * 'text' is NULL.
+ * Writes a piece of recorded command output as a JSON field, and truncates it if it is long. Does
+ * nothing if 'text' is NULL.
  */
 void parity_write_text(struct json_writer *out, const char *name, const char *text);
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #define FORMAT 1
-/* Both limits are more than ten times the size of a real recording. */
+/* Limits on the probe script's output. Both are more than ten times what the script produces. */
 #define RECORDING_MAX ((size_t)16 << 20)
 #define STEPS_MAX 4000
 
@@ -133,8 +133,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 	}
 	if (json_bool(json_member(record, "end"))) {
 		/*
-		 * Keep only the last final record, because running the probe with --clean can
-		 * append a second one.
+		 * Running the probe script with --clean can append a second "end" record. Keep only
+		 * the last one.
 		 */
 		json_free(recording->end);
 		recording->end = record;

@@ -1,7 +1,9 @@
 /*
- * Compares two recordings step by step, and builds the report as a JSON tree. The other output
- * formats are generated from that tree. Steps are compared in the order in which they ran, because
- * a step's result depends on its prerequisites and on the key references seen so far.
+ * Compares the probe script's output from localhsm with its output from a real cluster, and builds
+ * the report as a JSON tree. The other output formats are generated from that tree.
+ *
+ * Steps are compared in the order in which they ran, because each comparison depends on the results
+ * and key references of earlier steps.
  */
 #include "lab/parity/private.h"
 
@@ -11,9 +13,9 @@
 #include <string.h>
 
 /*
- * Advances '*next' past the cloudhsm-cli commands that a record accounts for in the command
- * history. The last of these is the step's own command, whose details are stored in 'step' unless
- * it is NULL. If the history is too short, '*next' ends up past its end.
+ * Advances the index '*next' in the command history past the cloudhsm-cli commands that were run
+ * for 'record'. The last of them is the step's main command. If 'step' isn't NULL, it receives that
+ * command's details. If the history is too short, '*next' ends up past the last entry.
  */
 static void consume_entries(const struct journal_report *journal, size_t *next,
     const struct json *record, struct step *step)
@@ -32,8 +34,9 @@ static void consume_entries(const struct journal_report *journal, size_t *next,
 }
 
 /*
- * Pairs the steps of the two recordings by name. Returns false if the command history doesn't line
- * up with the local steps, because history entries would then be attributed to the wrong step.
+ * Pairs each step that ran on localhsm with the step of the same name that ran on the real cluster.
+ * Returns false if localhsm's command history has an unexpected number of entries, because entries
+ * could then be attributed to the wrong steps.
  */
 static bool list_steps(struct parity_comparison *comparison, const struct recording *local,
     const struct journal_report *journal, const struct recording *recorded)
@@ -162,8 +165,8 @@ static void write_notes(struct json_writer *out, const struct recording *recorde
 }
 
 /*
- * Some differences affect many steps and are reported only once. These are the exit status for each
- * type of response, and extra output.
+ * Differences in exit statuses and in extra output affect many steps, so each is reported only
+ * once. There is one finding for the exit status of each response type, and one for extra output.
  */
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {

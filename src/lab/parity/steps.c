@@ -1,6 +1,6 @@
 /*
- * Compares the local and recorded responses to one step of the probe, and classifies the
- * difference.
+ * Compares how localhsm and a real cluster responded to one step of the probe script, and
+ * classifies the difference.
  */
 #include "lab/parity/private.h"
 
@@ -47,8 +47,8 @@ const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
 };
 
 /*
- * Returns true if the named step, or one of its prerequisites, succeeded on only one cluster.
- * 'name' is 'len' bytes long, and doesn't have to be NUL-terminated.
+ * Returns true if localhsm and the real cluster disagree on whether the named step, or a step that
+ * it depends on, succeeded. 'name' is 'len' bytes long, and doesn't have to be NUL-terminated.
  */
 static bool has_diverged(const struct parity_comparison *comparison, const char *name, size_t len)
 {
@@ -63,8 +63,8 @@ static bool has_diverged(const struct parity_comparison *comparison, const char 
 }
 
 /*
- * Returns true if a key listing differs because an earlier step created a key on only one cluster.
- * The probe labels each key with the name of the step that created it.
+ * Returns true if two key listings differ because an earlier step created a key only in localhsm or
+ * only on the real cluster. Each key's label contains the name of the step that created the key.
  */
 static bool lists_diverged_key(const struct parity_comparison *comparison, const struct step *step)
 {

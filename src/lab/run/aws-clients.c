@@ -43,8 +43,8 @@ static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_
 extern const char aws_wrapper_sh[];
 
 /*
- * Holds the settings that redirect AWS clients. Each variable is also exported by the 'aws' wrapper
- * script, in case the command overrides it.
+ * Holds the settings that point the AWS CLI and SDKs at localhsm. The 'aws' wrapper script exports
+ * each environment variable again, in case the user's command has changed it.
  */
 struct redirection {
 	const struct run_variables *variables;

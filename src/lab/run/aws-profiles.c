@@ -11,7 +11,10 @@
 
 #include <string.h>
 
-/* For the default profile, the caller supplies these two settings. */
+/*
+ * These settings are copied from every AWS profile except the default one, whose Region and output
+ * format come from the caller.
+ */
 static const char *const resolved[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
     "cli_timestamp_format", "max_attempts", "parameter_validation", "retry_mode"};

@@ -191,8 +191,8 @@ static bool has_terminal(void)
 static void suspend_with_child(const struct child *child, int number)
 {
 	/*
-	 * Without a terminal, this isn't job control. Keep running, because the sender may resume
-	 * only the child.
+	 * Without a terminal, the child wasn't stopped by a shell's job control. Keep running,
+	 * because whoever stopped the child might resume only the child.
 	 */
 	if (number == SIGSTOP ? tcgetpgrp(STDIN_FILENO) < 0 : !has_terminal())
 		return;

@@ -37,8 +37,8 @@ static void add_cover(const struct cover_search *search, const char *path, const
 	struct stat status;
 
 	/*
-	 * Never hide /etc or /run, which would be selected if the client directory were the root
-	 * directory.
+	 * Never hide the system's /etc or /run. These paths would come up if the client
+	 * configuration directory were set to "/".
 	 */
 	if (!realpath(path, real) || stat(real, &status) != 0 || !S_ISDIR(status.st_mode) ||
 	    strcmp(real, "/etc") == 0 || strcmp(real, "/run") == 0 || contains(real, "."))
@@ -56,8 +56,8 @@ static void add_cover(const struct cover_search *search, const char *path, const
 }
 
 /*
- * For a client directory, only "etc" and "run" are hidden, because the directory may also contain
- * the installed programs.
+ * Finds the user's directories that must be hidden. In a client installation such as /opt/cloudhsm,
+ * only the "etc" and "run" subdirectories are hidden, because the rest may contain programs.
  */
 void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
     size_t n_needed, struct covers *covers)

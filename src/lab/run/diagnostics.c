@@ -24,11 +24,16 @@
 #define DIAGNOSTICS_FILE "diagnostics"
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
-/* Secondary errors are guaranteed this many of the ERRORS_SHOWN slots. */
+/*
+ * Of the ERRORS_SHOWN errors that are printed, this many are reserved for secondary errors, which
+ * are unlikely to be the root cause of a failure.
+ */
 #define SECONDARY_ERRORS_RESERVED 3
-#define VARIANTS_SHOWN 3 /* The limit for messages that differ only in a number or a label. */
+/* Of the messages that differ only in a number or a label, at most this many are printed. */
+#define VARIANTS_SHOWN 3
 #define WARNINGS_SHOWN 5
-#define TEXT_SHOWN 600 /* The maximum length of a cause or a fix, in bytes. */
+/* The printed explanation of an error's cause or fix is truncated to this many bytes. */
+#define TEXT_SHOWN 600
 
 static_assert(
     WARNINGS_SHOWN <= ERRORS_SHOWN, "struct group_list must be large enough for the warnings");
@@ -48,7 +53,10 @@ struct group_list {
 	} * items;
 	size_t count;
 	size_t occurrences;
-	/* The identities of the groups to print. Warnings have a lower limit, so they fit too. */
+	/*
+	 * Identifies the message groups that were selected for printing. The array is large enough
+	 * for either errors or warnings.
+	 */
 	const char *shown[ERRORS_SHOWN];
 	size_t n_shown;
 };
@@ -90,8 +98,8 @@ static size_t handle_length(const char *text)
 }
 
 /*
- * Appends the text without its handles. Each test creates its own keys, so the same mistake can
- * appear with many different handles.
+ * Appends a message with its key and session handles removed. Handles differ from test to test, so
+ * they would make repeats of one error look like different errors.
  */
 static void append_without_handles(struct bytes *out, const char *text)
 {
@@ -222,8 +230,9 @@ static bool is_variant(const char *text, const char *other)
 }
 
 /*
- * Selects the messages of one type to print, until 'limit' messages are selected. Each round adds
- * one variant of each message, so that hundreds of similar errors can't crowd out other problems.
+ * Selects messages of one type for printing, until 'limit' messages are selected. Each pass takes
+ * only one message from each set of similar messages, so that hundreds of similar errors can't
+ * crowd out other problems.
  */
 static void choose(struct group_list *list, enum diagnostic_kind kind, size_t limit)
 {

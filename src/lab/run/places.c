@@ -1,6 +1,6 @@
 /*
- * Hides the user's simulated account and client configuration from a command that uses temporary
- * ones.
+ * Hides the user's own simulated account and client configuration while a command runs with a
+ * temporary account.
  */
 #include "lab/run.h"
 
@@ -18,8 +18,9 @@
 #include <unistd.h>
 
 /*
- * Mounts temporary directories over the user's directories. Mount errors are ignored, because
- * localhsm's programs also check the sandbox's list of forbidden directories.
+ * Hides the user's simulated account and client configuration by mounting temporary directories
+ * over them. Mount errors are ignored, because localhsm's programs refuse to open those locations
+ * in the sandbox anyway.
  */
 static int cover_places(
     const struct scratch *scratch, const struct bytes *places, struct error *err)
@@ -38,8 +39,8 @@ static int cover_places(
 }
 
 /*
- * Drops the capabilities that this process gained from its new user namespace. Until then, its
- * unprivileged children can't read its file descriptors in /proc.
+ * Drops the capabilities that this process gained from its new user namespace. If it kept them, its
+ * unprivileged children couldn't read its file descriptors in /proc.
  */
 static void drop_capabilities(void)
 {

@@ -1,6 +1,7 @@
 /*
  * Puts localhsm's programs first on PATH by using a directory of symbolic links. We can't prepend
- * the installation directory itself, because /usr/bin could hide the user's own python or aws.
+ * the installation directory itself. If that were /usr/bin, the system's 'python' or 'aws' command
+ * would take precedence over the user's own version.
  */
 #include "lab/run.h"
 

@@ -90,7 +90,10 @@ static void put_finding(struct page *page, const struct check_row *row,
 		page_end_block(page, PAGE_DETAIL);
 }
 
-/* Writes an ignored finding, a rule that wasn't checked, or an unused entry of the ignore file. */
+/*
+ * Writes one list item. The item describes an ignored finding, a skipped rule, or an unused entry
+ * in the ignore file.
+ */
 static void put_remark(struct page *page, const struct check_row *row, bool has_one_cluster)
 {
 	if (row->line > 0)
@@ -106,8 +109,9 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 }
 
 /*
- * Combines skipped rules that have the same reason into one line. If rows[at] is the last such row,
- * writes the names of the earlier rules and returns true. Otherwise, returns false.
+ * Rules that were skipped for the same reason share one line of output. If rows[at] is the last
+ * rule in its group, this function writes the names of the other rules and returns true. For an
+ * earlier rule in the group, it writes nothing and returns false.
  */
 static bool begin_omission(struct page *page, const struct check_row *rows, size_t count, size_t at)
 {
@@ -165,7 +169,10 @@ static void put_heading(
 	page_toned_heading(page, tones[severity], severity_name(severity));
 }
 
-/* Writes the leading rows that have the same rule and severity, and returns how many there are. */
+/*
+ * Writes the first group of findings in 'rows', and returns the size of that group. A group
+ * consists of consecutive findings with the same rule and severity.
+ */
 static size_t put_rule(
     struct page *page, const struct check_row *rows, size_t left, bool has_one_cluster)
 {

@@ -21,8 +21,9 @@ static bool cluster_ids_match(const char *cluster_id, const char *other)
 }
 
 /*
- * Marks each ignore file entry that matches the finding as used. Returns the reason from the most
- * specific entry that covers the finding's severity, or NULL if the finding isn't ignored.
+ * Returns the reason that the ignore file gives for ignoring the finding, or NULL if the finding
+ * isn't ignored. If several entries apply, the most specific one wins. All matching entries are
+ * marked as used.
  */
 static const char *find_ignore_reason(
     const struct check_finding *finding, struct ignore_index_entry *index, size_t count)
@@ -168,8 +169,9 @@ int check_conclude(
 			: entry->cluster_id;
 
 		/*
-		 * If only one cluster was checked, an entry without a cluster ID might be needed
-		 * for another cluster, so don't mark it as stale.
+		 * Report unused entries in the ignore file. If only one cluster was checked, an
+		 * entry without a cluster ID isn't marked as stale, because another cluster might
+		 * need it.
 		 */
 		if (!entry->is_used && (!cluster_id || cluster_ids_match(own, cluster_id)))
 			add_row(result, CHECK_UNUSED,

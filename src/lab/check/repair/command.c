@@ -134,9 +134,11 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, b
 	if (needs_session && checker->repairs.has_faults)
 		return defer_repair(checker, CLEAR_FAULTS_FIRST);
 	/*
-	 * Don't add a second cluster to the client's configuration automatically, because the
-	 * repair commands for the first cluster would then need --cluster-id. An interactive
-	 * session can't run 'localhsm join' either.
+	 * If this host isn't configured for the cluster yet, the repair normally starts with
+	 * 'localhsm join'. In two cases, the user must run that command first instead:
+	 * - The repair needs an interactive session, which can't run 'localhsm join'.
+	 * - Another cluster is already configured. Adding a second cluster would break the repair
+	 *   commands for the first, because they would then need --cluster-id.
 	 */
 	if ((needs_session || checker->cluster->client_has_other_clusters) &&
 	    must_join(checker->cluster))
@@ -190,8 +192,9 @@ bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 }
 
 /*
- * Returns advice about a problem that prevents the owner from changing the key, or NULL. The key
- * must exist on enough HSMs, unless the repair finishes deleting it.
+ * Checks whether the owner can change the key. Returns NULL if so, or else advice on what to fix
+ * first. By default, a key must exist on at least two HSMs, but we don't require that of a key that
+ * is being deleted.
  */
 static const char *find_key_obstacle(const struct inventory *cluster, const struct key_record *key,
     const struct inventory_user *owner)

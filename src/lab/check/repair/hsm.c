@@ -7,8 +7,8 @@
 #include <string.h>
 
 /*
- * The maximum number of users and keys that are listed when advising a replacement. No command is
- * offered if the replacement would delete more than can be listed.
+ * The advice to replace HSMs lists at most this many of the users and keys that would be deleted.
+ * If there are more, no repair command is suggested.
  */
 #define NAMES_MAX 20
 
@@ -104,7 +104,7 @@ static uint64_t count_planned_hsms(const struct checker *checker)
 	return count;
 }
 
-/* Returns how many HSMs the repair commands of this cluster's earlier findings would add. */
+/* Returns the number of new HSMs that the report already recommends for this cluster. */
 static uint64_t count_added_hsms(const struct checker *checker)
 {
 	const struct check_report *report = checker->report;
@@ -208,10 +208,13 @@ struct name_list {
 };
 
 struct impact {
-	struct name_list losses; /* Users, keys, and changes that no remaining HSM has. */
-	/* Users and keys that were already deleted from the remaining HSMs. */
+	/* The users, keys, and changes that exist only on the HSMs to be deleted. */
+	struct name_list losses;
+	/*
+	 * The users and keys that were meant to be deleted, but remain on the HSMs to be replaced.
+	 */
 	struct name_list leftovers;
-	/* Complete sentences that describe what else would stop working. */
+	/* Sentences that describe the KMS resources and key quorums that would stop working. */
 	struct name_list effects;
 };
 
@@ -378,8 +381,9 @@ static void impact_done(struct checker *checker, struct impact *impact)
 /* Choosing the HSMs to replace */
 
 /*
- * Chooses to keep the HSMs in 'survivors' if that loses less data than the best choice so far. In a
- * tie, the choice that replaces fewer HSMs wins.
+ * Evaluates the option of keeping the HSMs in 'survivors' and replacing the rest. Saves this option
+ * if it loses less data than the best one so far. In a tie, the option that replaces fewer HSMs
+ * wins.
  */
 static void consider_survivors(struct checker *checker, uint64_t survivors, size_t *fewest_losses)
 {

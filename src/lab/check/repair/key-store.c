@@ -32,8 +32,8 @@ static void step_password(struct checker *checker, const char *command)
 }
 
 /*
- * Adds the steps that reset the password. If the command is run a second time and fails, it does so
- * before it disconnects the key store.
+ * Adds the steps that reset the password for kmsuser. It is safe to run the command twice: if the
+ * second run fails, the failure occurs before the key store is disconnected.
  */
 static void write_steps(struct checker *checker, const struct inventory_user *user, bool connects)
 {
@@ -62,7 +62,10 @@ static void write_steps(struct checker *checker, const struct inventory_user *us
 		    checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
 }
 
-/* Returns the reason why the repair can't be done in a single command, or NULL if it can. */
+/*
+ * Returns NULL if a single command line can reset the password for kmsuser. Otherwise, returns
+ * advice on what to do first.
+ */
 static const char *find_blocker(const struct checker *checker, const struct inventory_user *user)
 {
 	const struct inventory *cluster = checker->cluster;

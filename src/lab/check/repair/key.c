@@ -1,4 +1,7 @@
-/* Builds the repair for an inconsistent key, which repeats the change that some HSMs missed. */
+/*
+ * Builds the command that repairs a key that differs between HSMs. The command repeats the change
+ * that some HSMs missed.
+ */
 #include "lab/check/repair/repair.h"
 
 #include "base/array.h"
@@ -7,8 +10,8 @@
 #include <string.h>
 
 /*
- * These attributes can change in only one direction, so a repair must set the final value on all
- * HSMs.
+ * These attributes can change in only one direction. If one has changed on any HSM, the only
+ * possible repair is to change it on the other HSMs too.
  */
 #define ENDS_FALSE (ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE))
 #define ENDS_TRUE ATTRIBUTE(WRAP_WITH_TRUSTED)
@@ -84,8 +87,8 @@ static void finish_deletion(
 		return;
 	advise(checker, " Delete the key again.");
 	/*
-	 * configure-cli can disable the key availability check only if this is the only cluster in
-	 * the configuration.
+	 * configure-cli can disable the key availability check only if the client is configured for
+	 * a single cluster.
 	 */
 	if (is_only_copy &&
 	    (needs_session || cluster->client_has_other_clusters || !cluster->client.is_known)) {
@@ -112,8 +115,8 @@ static void finish_deletion(
 }
 
 /*
- * Returns the name of the key's owner or a shared user who is missing from an HSM in 'hsms', or
- * NULL if they all exist.
+ * Checks that the key's owner, and every user that the key is shared with, exists on all HSMs in
+ * 'hsms'. Returns the name of the first missing user, or NULL if none is missing.
  */
 static const char *find_missing_user(
     const struct inventory *cluster, const struct key_record *key, uint64_t hsms)
@@ -178,8 +181,9 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 }
 
 /*
- * Counts the users with whom the key is shared on only some HSMs. If 'are_shared' is true, counts
- * those who have access on the HSM 'model'. Otherwise, counts those who don't.
+ * Counts users whose access to the key differs between HSMs. If 'are_shared' is true, counts only
+ * those who have access on the HSM 'model'. Otherwise, counts only those who have no access on that
+ * HSM.
  */
 static size_t count_shares(const struct spread *spread, uint64_t model, bool are_shared)
 {
@@ -217,9 +221,10 @@ static void set_shares(
 }
 
 /*
- * Adds the steps that make every copy of the key match 'model'. If the key has a quorum, users are
- * added before others are removed, so that the quorum can still be met. Otherwise, users are
- * removed first, to stay within the limit on shared users.
+ * Adds the steps that make the key match 'model' on every HSM.
+ *
+ * If the key has a quorum, the steps share the key before they unshare it, so that enough approvers
+ * remain. Otherwise, they unshare it first, to stay within the limit on shared users.
  */
 static void repeat_changes(struct checker *checker, const struct key_record *key,
     const struct key_view *model, uint64_t model_hsm)
@@ -252,8 +257,8 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 }
 
 /*
- * Returns true if the key's quorum can be met now, but couldn't be met if every HSM had the same
- * shared users as the HSM 'model'.
+ * Returns true if the repair would leave too few approvers for a key quorum that can be met now.
+ * The repair unshares the key from every user who has no access to it on the HSM 'model'.
  */
 static bool breaks_quorum(
     const struct inventory *cluster, const struct key_record *key, uint64_t model)
@@ -267,8 +272,8 @@ static bool breaks_quorum(
 }
 
 /*
- * Returns true if it is safe to make every copy of the key match the copy on the HSM 'model'.
- * Otherwise, adds the reason to the advice.
+ * Returns true if it is safe to change the key on all HSMs to match the copy on the HSM 'model'. If
+ * it isn't safe, explains why in the finding's advice.
  */
 static bool can_make_consistent(
     struct checker *checker, const struct key_record *key, uint64_t model)
@@ -279,8 +284,9 @@ static bool can_make_consistent(
 	    count_shares(spread, model, true) + count_shares(spread, model, false);
 	const size_t choices = shares + count_attributes(attributes & ~(ENDS_FALSE | ENDS_TRUE));
 	/*
-	 * If there are more differences than recent changes, then the HSM with the newest copy has
-	 * itself missed an older change.
+	 * 'n_missed' counts the changes that the most up-to-date HSM received but another HSM
+	 * missed. If the copies of the key have more differences than that, even the most
+	 * up-to-date HSM has missed a change.
 	 */
 	const bool is_model_behind =
 	    spread->has_diverged && shares + count_attributes(attributes) > spread->n_missed;

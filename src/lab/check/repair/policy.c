@@ -22,8 +22,9 @@ bool repair_may_change_users(const struct checker *checker)
 }
 
 /*
- * Returns true if AWS would allow the service's most recent quorum value to be set again. The value
- * for the 'user' service can't exceed the value for the 'quorum' service, unless the latter is 1.
+ * Returns true if AWS would allow the latest quorum value for 'service' to be set on all HSMs. The
+ * value for the 'user' service can't exceed the value for the 'quorum' service, except when the
+ * 'quorum' service's value is 1.
  */
 static bool respects_quorum_order(const struct inventory *cluster, enum quorum_service service)
 {
@@ -48,7 +49,10 @@ static size_t count_admins_on_all(const struct inventory *cluster)
 	return count;
 }
 
-/* Returns the reason why the service's most recent quorum value can't be set again now, or NULL. */
+/*
+ * The repair applies the most recently set quorum value for 'service' to all HSMs. Returns the
+ * reason why that isn't possible now, or NULL if it is possible.
+ */
 static const char *find_blocker(const struct checker *checker, enum quorum_service service)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -76,8 +80,8 @@ static const char *find_blocker(const struct checker *checker, enum quorum_servi
 }
 
 /*
- * Chooses the one service whose quorum value is repaired in this run. Changing one value can affect
- * the approvals that the next change needs.
+ * Chooses the service whose quorum value to repair. Only one value is repaired at a time, because
+ * changing it can affect how many approvals the next change needs.
  */
 static enum quorum_service choose_service(const struct checker *checker)
 {

@@ -24,9 +24,11 @@
 /* Fills in 'checker->repairs'. Call this before any other function in this header. */
 void repair_prepare(struct checker *checker);
 /*
- * These functions choose the user who runs the cloudhsm-cli steps that follow, and name that user
- * in the advice. If something blocks the repair, they explain it and return false, and the caller
- * must not add steps. Pass QUORUM_SERVICES as 'service' if the operation never requires a quorum.
+ * These functions choose the HSM user who must run the cloudhsm-cli repair command, and name that
+ * user in the finding's advice. If the repair isn't possible yet, they explain why and return
+ * false. The caller must not add any steps in that case.
+ *
+ * Pass QUORUM_SERVICES as 'service' if the operation never requires a quorum.
  */
 bool repair_run_as_admin(struct checker *checker, enum quorum_service service);
 bool repair_run_as_owner(struct checker *checker, const struct key_record *key, bool needs_quorum);
@@ -51,8 +53,9 @@ bool repair_run_as_user(
 	    repair_add_region_option(checker))
 #define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
 /*
- * Starts a cloudhsm-cli step. Returns false if the step must wait for the next check, because a
- * repair that needs an interactive session can have only one step.
+ * Starts a cloudhsm-cli step in the repair command. A repair that runs in an interactive session
+ * can have only one step, so this function returns false for any further step. The next run of
+ * 'localhsm check' then suggests that step.
  */
 bool repair_begin_cli_step(struct checker *checker);
 void repair_add_cluster_option(struct checker *checker);
@@ -63,8 +66,8 @@ void repair_add_region_option(struct checker *checker);
 void repair_add_key_step(struct checker *checker, const struct key_record *key,
     const char *attribute, const char *value);
 /*
- * repair_save() moves the current advice and command into 'spread', and repair_load() copies them
- * back into the current finding.
+ * These functions cache a repair. repair_save() moves the current finding's advice and repair
+ * command into 'spread', and repair_load() copies them from there into the current finding.
  */
 void repair_save(struct checker *checker, struct pool *pool, struct spread *spread);
 void repair_load(struct checker *checker, const struct spread *spread);
@@ -86,8 +89,8 @@ MUST_CHECK int repair_key(struct checker *checker, size_t index, struct error *e
 /* Adds the repair for a quorum value that differs between the HSMs of a simulated cluster. */
 void repair_quorum_value(struct checker *checker, enum quorum_service service);
 /*
- * Returns true if the report might contain a repair command for a user. Turning a quorum on or off
- * would make such a command fail.
+ * Returns true if the report might suggest a command that repairs a user account. Enabling or
+ * disabling a quorum beforehand would make that command fail.
  */
 bool repair_may_change_users(const struct checker *checker);
 
@@ -99,8 +102,8 @@ void repair_by_new_hsm(struct checker *checker);
  */
 void repair_choose_replacement(struct checker *checker);
 /*
- * Adds the advice for a lockout that no admin can fix, which is to replace HSMs or restore a
- * backup.
+ * Advises the user to replace HSMs or restore a backup. This is the last resort for a lockout that
+ * no admin can fix.
  */
 void repair_by_replacement(struct checker *checker);
 

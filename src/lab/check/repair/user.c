@@ -11,8 +11,8 @@
 	    user_role_name((user)->role))
 
 /*
- * Returns true, and explains why in the advice, if a working quorum depends on the user's signing
- * key.
+ * Returns true if removing the user's signing key would leave a quorum with too few approvers. In
+ * that case, also explains the problem in the finding's advice.
  */
 static bool is_needed_for_quorum(struct checker *checker, const struct inventory_user *user)
 {
@@ -38,11 +38,11 @@ static bool is_needed_for_quorum(struct checker *checker, const struct inventory
 	return true;
 }
 
-/* Repairs in which one admin restores another, because no admin can log in to all HSMs */
+/* Repairs for clusters in which no admin can log in to all HSMs */
 
 /*
- * Returns true if the admin 'helper' can log in to the HSMs from which the admin 'helped' is
- * missing.
+ * Returns true if the admin 'helper' can re-create the account of the admin 'helped' on the HSMs
+ * where that account is missing.
  */
 static bool can_create(const struct inventory_user *helper, const struct inventory_user *helped)
 {
@@ -54,8 +54,9 @@ static bool can_create(const struct inventory_user *helper, const struct invento
 }
 
 /*
- * Returns true if the admin 'helper' can unlock the admin 'helped'. The helper logs in while the
- * HSMs on which the helper is locked are made unreachable.
+ * Returns true if the admin 'helper' can unlock the admin 'helped' when each of them is locked on
+ * some HSMs. The helper can log in only if the HSMs on which the helper is locked are unreachable,
+ * so the repair cuts them off temporarily.
  */
 static bool can_unlock(const struct inventory *cluster, const struct inventory_user *helper,
     const struct inventory_user *helped)
@@ -208,8 +209,9 @@ static void step_password(struct checker *checker, const struct inventory_user *
 }
 
 /*
- * Lets an admin reset their own password, which needs neither a quorum nor another admin. Each
- * login reaches only the HSMs that accept its password, so the command might have to be repeated.
+ * Advises an admin to reset their own password, which needs neither a quorum nor another admin. The
+ * command affects only the HSMs that accept the old password, so it might have to be run once for
+ * each old password.
  */
 static void repair_own_password(struct checker *checker, const struct inventory_user *user)
 {
@@ -316,7 +318,9 @@ void repair_user(struct checker *checker, const struct inventory_user *user)
 {
 	struct spread *kept = &checker->repairs.user_repairs[user - checker->cluster->users];
 
-	/* Any earlier advice would be cached as part of this repair. */
+	/*
+	 * The finding must still be empty, or its existing text would be cached with this repair.
+	 */
 	assert(checker->advice.len == 0 && checker->command.len == 0);
 	if (!kept->advice) {
 		write_repair(checker, user);

@@ -35,8 +35,8 @@ struct visible_keys {
 };
 
 /*
- * Adds an entry for each combination of a key and a user who can see it. Returns the number of keys
- * that were skipped because data is missing.
+ * Adds each key to 'visible' once for every user who can see the key. Returns the number of keys
+ * that were skipped because their attributes are unknown.
  */
 static size_t list_visible_keys(
     const struct inventory *cluster, enum key_attribute attribute, struct visible_keys *visible)

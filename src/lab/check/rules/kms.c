@@ -21,7 +21,7 @@ static const struct listed_key_store *find_store(struct checker *checker, const 
 /* Describes the HSMs that KMS can't log in to, and the main reason why. */
 struct login_failure {
 	uint64_t hsms;
-	/* The reason as a complete sentence, or NULL if KMS can log in to every HSM. */
+	/* A sentence that explains why the login fails, or NULL if KMS can log in to every HSM. */
 	const char *cause;
 };
 
@@ -103,7 +103,8 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 	}
 	advise(checker, "If you didn't disconnect the key store on purpose, reconnect it.");
 	/*
-	 * A saved inventory doesn't show whether KMS has the current password, so always reset it.
+	 * For a real cluster, we can't tell whether KMS has the current password for kmsuser, so
+	 * always reset that password.
 	 */
 	if (find_login_failure(cluster).cause || cluster->is_from_lists) {
 		advise(checker, " ");
@@ -293,8 +294,8 @@ void rule_kms_key(struct checker *checker)
 	const uint64_t admitting =
 	    access_responding_hsms(cluster) & ~find_login_failure(cluster).hsms;
 	/*
-	 * If KMS can't log in to any HSM, the key-store-broken rule reports that, so don't also
-	 * report every key.
+	 * If KMS can't log in to any HSM, check the keys as if it could. The key-store-broken rule
+	 * already reports the login failure, so there is no need to repeat it for every key.
 	 */
 	const uint64_t reached = admitting != 0 ? admitting : access_responding_hsms(cluster);
 

@@ -1,4 +1,7 @@
-/* Implements the rules about a saved inventory that is damaged, out of date, or incomplete. */
+/*
+ * Implements the rules that detect a damaged, outdated, or incomplete inventory. An inventory is
+ * the saved listing of a real cluster.
+ */
 #include "lab/check/checker.h"
 
 #include "base/time.h"
@@ -65,8 +68,8 @@ void rule_old_list(struct checker *checker)
 	const struct inventory_lists *lists = &checker->cluster->lists;
 	const int64_t saved = lists->saved_at != 0 ? lists->saved_at : lists->modified;
 	/*
-	 * Don't use cluster->now here, because that value can be derived from the newest backup in
-	 * the inventory.
+	 * Use the report's time to compute the age of the saved listing. cluster->now won't work,
+	 * because it can be derived from a backup date in that same listing.
 	 */
 	const int64_t age = checker->report->now - saved;
 	char date[TIME_TEXT_SIZE];

@@ -1,4 +1,7 @@
-/* Implements the rules about losing admin access to a cluster, which AWS can't restore. */
+/*
+ * Implements the rules that warn about losing admin access to a cluster. AWS can't restore that
+ * access.
+ */
 #include "lab/check/repair/repair.h"
 
 bool checker_require_admins(struct checker *checker, unsigned facts)

@@ -30,8 +30,8 @@ uint64_t check_closed_hsms(const struct inventory *cluster)
 }
 
 /*
- * Returns true if one valid trust anchor is registered on every HSM that verifies client
- * certificates. An HSM with no trust anchors accepts all clients, unless it enforces mutual TLS.
+ * Returns true if all HSMs that verify client certificates have a valid trust anchor in common. An
+ * HSM with no trust anchors accepts all clients, unless it enforces mutual TLS.
  */
 static bool has_common_anchor(const struct inventory *cluster)
 {

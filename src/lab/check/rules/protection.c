@@ -29,8 +29,8 @@ void rule_no_quorum(struct checker *checker)
 		    "approvals that user management requires.",
 		    value, quorum[QUORUM_QUORUM]);
 	/*
-	 * Don't offer to set a quorum unless there is a spare approver, because losing one admin
-	 * would then cause a lockout.
+	 * Suggest the command that sets a quorum only if there are more approvers than the quorum
+	 * requires. Otherwise, losing one admin would cause a lockout.
 	 */
 	if (approvers_for_value(checker->cluster, value).ready_after_repairs <= value) {
 		advise(checker,
@@ -59,7 +59,10 @@ void rule_no_quorum(struct checker *checker)
 	}
 }
 
-/* If user management has no quorum, the no-quorum rule reports that larger problem instead. */
+/*
+ * Reports a cluster in which one admin can change the mutual TLS settings. This rule is skipped if
+ * user management has no quorum either, because the no-quorum rule reports that larger problem.
+ */
 void rule_no_mtls_quorum(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -224,8 +227,8 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
 }
 
 /*
- * Returns true if an irreversible repair may be offered for the key. The key and its paired key
- * must have no other findings, and the owner must be able to run the command.
+ * Returns true if we can suggest an irreversible change to the key. This requires that the key and
+ * its key pair have no other reported problems, and that the owner can run the command.
  */
 static bool allows_irreversible_repair(
     struct checker *checker, const struct key_record *key, bool needs_quorum)
@@ -243,9 +246,10 @@ static bool allows_irreversible_repair(
 }
 
 /*
- * Returns true if the key is certain to remain able to wrap keys that have 'wrap-with-trusted' set.
- * RSA keys don't qualify, because it is unconfirmed that AWS allows them to. Temporary migration
- * keys don't qualify, because they will be deleted.
+ * Returns true if the key is a permanent trusted key, which can wrap keys that have
+ * 'wrap-with-trusted' set. RSA keys don't qualify, because we haven't confirmed that AWS allows
+ * them to wrap such keys. A migration's temporary wrapping keys don't qualify, because they will be
+ * deleted.
  */
 static bool is_lasting_trusted_key(const struct inventory *cluster, const struct key_record *key)
 {
@@ -287,8 +291,8 @@ static void find_wrapping_keys(struct checker *checker)
 }
 
 /*
- * Returns true if the owner could still export the key with all existing wrapping keys after
- * 'wrap-with-trusted' is set. Otherwise, adds the reason to the advice.
+ * Returns true if setting 'wrap-with-trusted' on the key wouldn't break exports that use the
+ * owner's wrapping keys. Otherwise, explains the problem in the finding's advice.
  */
 static bool keeps_exports_working(struct checker *checker, const struct key_record *key)
 {
@@ -370,8 +374,8 @@ static void report_usage(struct checker *checker, const struct key_record *key,
 }
 
 /*
- * Checks whether a key or key pair can both wrap and decrypt. For a key pair, the finding names the
- * private key if the public key is trusted, and the public key otherwise.
+ * Reports a key or key pair that can both wrap and decrypt. For a key pair, the finding normally
+ * names the public key. If the public key is trusted, the finding names the private key instead.
  */
 static void examine_usage(struct checker *checker, const struct key_record *key)
 {

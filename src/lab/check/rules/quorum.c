@@ -50,7 +50,10 @@ static void describe_approvers(struct checker *checker, const struct approvers *
 		say(checker, " Some HSMs don't accept approvals from user %s.", absent->name);
 }
 
-/* Advises how an existing user can become an approver. Returns false if no existing user can. */
+/*
+ * Adds advice on how to make an existing user eligible to approve quorum requests. Returns false if
+ * there is no suitable user.
+ */
 static bool advise_existing(struct checker *checker, const struct approvers *approvers)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -107,8 +110,9 @@ static void advise_service(struct checker *checker, enum quorum_service service)
 }
 
 /*
- * Lowers the finding to a warning if the quorum might still be met. A saved inventory shows only
- * the highest quorum value, and an HSM that is missing an approver might not enforce the quorum.
+ * Lowers the finding's severity to a warning if we can't be sure that the quorum has too few
+ * approvers. A saved listing of a real cluster shows only the highest quorum value among its HSMs.
+ * The HSMs that are missing an approver therefore might not require a quorum at all.
  */
 static void downgrade_if_uncertain(struct checker *checker, enum quorum_service service)
 {

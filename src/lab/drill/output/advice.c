@@ -178,8 +178,8 @@ static const struct row {
 };
 
 /*
- * Chooses which type of resource the example is about. This is the resource that differs from the
- * baseline or, if nothing differs, the resource in the failed request.
+ * Chooses the type of resource to use in the example of how to fix a problem. If a resource ended
+ * up in the wrong state, its type is used. Otherwise, the type comes from the request that failed.
  */
 static enum drill_resource topic_of(const struct drill_trial *trial)
 {

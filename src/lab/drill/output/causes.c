@@ -1,4 +1,7 @@
-/* Infers why a trial went wrong from its fault, its runs, and its final state. */
+/*
+ * Infers why a test case failed, based on the injected fault, the command's behavior, and the final
+ * state of the simulated account.
+ */
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
@@ -46,7 +49,10 @@ static bool has_disagreement(const struct drill_trial *trial)
 	return false;
 }
 
-/* Determines the cause when the final state is wrong, but no resource was lost or duplicated. */
+/*
+ * Determines why a test case ended in the wrong state, given that no resource was lost or
+ * duplicated.
+ */
 static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 {
 	if (has_single_copy(trial))
@@ -65,7 +71,10 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 {
 	const struct drill_difference *worst =
 	    trial->differences.count > 0 ? trial->differences.items : NULL;
-	/* Blame the changed conditions only if the result is worse than in the original trial. */
+	/*
+	 * Some test cases repeat an earlier one under different conditions. Blame those conditions
+	 * only if the result got worse.
+	 */
 	const bool is_worse = drill_severity(trial) > trial->original_severity;
 
 	if (trial->guess >= 0 && (is_worse || !trial->change))
@@ -107,8 +116,8 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
 {
 	/*
-	 * With --only, the original trial didn't run, so we can't tell whether the changed
-	 * assumption caused the failure.
+	 * With --only, the same fault wasn't also tested on its own. We therefore can't tell
+	 * whether the fault or the changed assumption about AWS caused the failure.
 	 */
 	if (view->shows_output && trial->change)
 		return false;

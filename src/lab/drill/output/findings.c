@@ -1,4 +1,7 @@
-/* Describes each problem: the fault, what the command did, what was wrong, and how to fix it. */
+/*
+ * Describes each problem that a fault-injection test found: which fault was injected, what the
+ * command did, what went wrong, and how to fix it.
+ */
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
@@ -61,8 +64,9 @@ static const char *title_of(const struct drill_trial *trial)
 }
 
 /*
- * Returns true if scripts/probe can test this assumption on a real cluster. The probe only runs
- * cloudhsm-cli on one cluster, and doesn't use faults or trust anchors.
+ * Returns true if scripts/probe can check this assumption about AWS on a real cluster. That script
+ * only runs cloudhsm-cli commands on a single cluster. It can't inject faults, and it doesn't use
+ * trust anchors.
  */
 static bool is_probed(enum guess_id guess)
 {

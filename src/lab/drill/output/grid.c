@@ -1,6 +1,6 @@
 /*
- * Prints the result of every trial, as a grid of requests and faults followed by tables for the
- * remaining trials.
+ * Prints the result of every test case. Most results appear in a grid, with a row for each request
+ * and a column for each fault. The remaining results follow in separate tables.
  */
 #include "lab/drill/output/private.h"
 
@@ -24,7 +24,10 @@ enum { MARK_DAMAGE = DRILL_VERDICTS, MARK_HANG, MARK_MISSED, MARK_NONE, MARKS };
 
 static const struct mark {
 	const char *word;
-	/* The short form for plain text, where uppercase letters highlight failures. */
+	/*
+	 * The abbreviation of 'word' for plain text output. Failures are uppercase so that they
+	 * stand out.
+	 */
 	const char *narrow;
 	enum page_tone tone;
 	const char *meaning;
@@ -105,8 +108,8 @@ static size_t width_of(const struct bytes *text)
 }
 
 /*
- * Builds a row label such as "user-create:2 alice". The name may be truncated, but the request type
- * and number are kept because --only needs them.
+ * Builds a row label such as "user-create:2 alice". The resource name may be truncated. The request
+ * type and number are always shown in full, because users pass them to --only.
  */
 static void make_label(const struct drill_change *change, struct bytes *label)
 {
@@ -232,7 +235,10 @@ static void put_table_row(
 	}
 }
 
-/* Prints the grid of requests and faults. Returns the number of trials in the grid. */
+/*
+ * Prints the grid of results, with a row for each request and a column for each fault. Returns the
+ * number of test cases in the grid.
+ */
 static size_t put_faults(const struct grid *grid, const struct drill *drill)
 {
 	const bool is_text = grid->page->form == PAGE_TEXT;
@@ -302,8 +308,9 @@ static const char *suffix_of(const struct drill_trial *trial)
 }
 
 /*
- * Returns the worst trial whose name has the same suffix as trials[first], and counts the trials
- * with that suffix. Returns NULL if an earlier trial has the suffix, so that each suffix is listed
+ * Test cases whose names have the same suffix, such as "+rerun", form a group. Returns the test
+ * case with the worst result in the group of trials[first], and sets '*n_alike' to the group's
+ * size. Returns NULL unless trials[first] is the first in its group, so that each group is listed
  * only once.
  */
 static const struct drill_trial *find_worst(

@@ -1,4 +1,4 @@
-/* Writes the results of a drill as JUnit XML, with one test case for each trial. */
+/* Writes the results of 'localhsm drill' as JUnit XML. */
 #include "lab/drill/output/private.h"
 
 #include "lab/document/junit.h"

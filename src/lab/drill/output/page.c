@@ -99,7 +99,9 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 		    n_guessed);
 }
 
-/* Lists what the drill didn't check, so that readers don't overestimate a passing result. */
+/*
+ * Lists what the test didn't check, so that readers don't put too much trust in a passing result.
+ */
 static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)

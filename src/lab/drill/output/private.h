@@ -22,14 +22,14 @@
 
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /*
- * Returns the number of requests into which no trial managed to inject a fault. Read requests of
- * the same type count as one.
+ * Returns the number of requests that were never tested with an injected fault. Read requests of
+ * the same type count as one request.
  */
 size_t drill_count_untested(const struct drill *drill);
 /* Appends a one-line summary of the overall result. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
 void drill_append_command(const struct drill *drill, struct bytes *out);
-/* Appends the command line that runs only this trial. */
+/* Appends the command line that reruns just this test case. */
 void drill_append_repeat(
     const struct drill_view *view, const struct drill_trial *trial, struct bytes *out);
 /*
@@ -46,7 +46,10 @@ enum problem_kind {
 	PROBLEM_EXIT_STATUS,
 	PROBLEM_WORDING,
 	PROBLEM_ORDER,
-	PROBLEM_GUESS, /* The command relies on some other assumption about AWS. */
+	/*
+	 * The command relies on an unconfirmed assumption about AWS that has no entry of its own.
+	 */
+	PROBLEM_GUESS,
 	PROBLEM_NOT_INJECTED,
 	PROBLEM_TIMEOUT,
 	PROBLEM_PASSWORD,
@@ -64,28 +67,28 @@ enum problem_kind {
 	PROBLEM_SECOND_RUN,
 	PROBLEM_NO_RETRY,
 };
-/* Trials that have the same key are reported together as one problem. */
+/* Identifies the cause of a failure. Test cases with the same cause are reported as one problem. */
 struct cause_key {
 	enum problem_kind cause;
 	enum drill_resource resource;
 	int guess;
 };
 /*
- * Infers why a trial went wrong. The result is meaningless if the trial passed on the first
+ * Infers why a test case failed. The result is meaningless if the test case passed on the first
  * attempt.
  */
 struct cause_key drill_cause(const struct drill_trial *trial);
 /*
- * Returns true if the trial's result is this bad only because it treats an assumption about AWS as
- * wrong.
+ * Returns true if the test case changed one of localhsm's assumptions about AWS, and that change
+ * made the result worse.
  */
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
 /*
- * Returns true if the report uses this trial as the example of its problem. The example is the
- * worst trial with that cause, or the earliest one if there is a tie.
+ * Returns true if the report uses this test case to illustrate a problem. Of all test cases with
+ * the same cause, the report uses the one with the worst result, or the earliest in a tie.
  */
 bool drill_represents_finding(const struct drill_view *view, const struct drill_trial *trial);
-/* Returns true if 'trial' is reported under the same problem as 'lead'. */
+/* Returns true if the test cases 'trial' and 'lead' are reported as the same problem. */
 bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial);
 
@@ -99,23 +102,25 @@ const struct drill_advice *drill_advice(const struct drill_trial *trial);
 
 /* grid.c */
 /*
- * Returns the name of the trial's result. The names "damage", "hang", and "missed" are used where
- * they are more precise than the general name.
+ * Returns the name of a test case's result, such as "recovered". If a more specific name applies
+ * ("damage", "hang", or "missed"), that name is returned instead.
  */
 const char *drill_result_name(const struct drill_trial *trial);
-/* Lists each result that occurred, with its meaning and its number of trials. */
+/* Prints a legend that explains each type of result and says how many test cases had it. */
 void drill_put_legend(struct page *page, const struct drill *drill);
 void drill_put_grid(struct page *page, const struct drill *drill);
 
 /* findings.c */
 /*
- * Describes a trial in plain text. Appends a one-line summary to 'cause', and the details to
+ * Describes a test case in plain text. Appends a one-line summary to 'cause', and the details to
  * 'facts'.
  */
 void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
     struct bytes *cause, struct bytes *facts);
 void drill_put_findings(struct page *page, const struct drill_view *view);
-/* Describes a trial, even one that passed, with the complete output of its runs. */
+/*
+ * Describes a test case, whether it passed or failed, and includes the command's complete output.
+ */
 void drill_put_trial(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial);
 

@@ -32,8 +32,9 @@ static size_t count_failed(const struct drill_view *view)
 }
 
 /*
- * Returns true if two requests count as the same for test coverage. All reads of one type are
- * equivalent, because the number of polling requests can vary between runs.
+ * Returns true if injecting a fault into one of the requests also counts as testing the other. All
+ * read requests of one type are equivalent, because the number of polling requests can vary between
+ * runs.
  */
 static bool is_equivalent_request(const struct drill_change *a, const struct drill_change *b)
 {
@@ -63,8 +64,8 @@ size_t drill_count_untested(const struct drill *drill)
 }
 
 /*
- * Returns true if at least one trial injected a fault. A trial that only changes an assumption
- * about AWS counts if the user selected it with --only.
+ * Returns true if at least one test case injected a fault. A test case that just changes an
+ * assumption about AWS also counts, but only if the user selected it with --only.
  */
 static bool has_injected_fault(const struct drill_view *view)
 {
@@ -85,8 +86,8 @@ bool drill_passes(const struct drill_view *view)
 }
 
 /*
- * Appends the overall result, followed by a description of all trials whose result is 'severity' or
- * worse. The caller ends the sentence.
+ * Appends a summary such as "Drill failed: the command timed out in 2 of 10 trials", without a
+ * final period. The summary counts the test cases whose result is 'severity' or worse.
  */
 static void describe_trials(
     const struct drill *drill, const char *result, enum drill_verdict severity, struct bytes *out)

@@ -1,4 +1,7 @@
-/* Compares a trial's final state with the baseline, and describes each difference in English. */
+/*
+ * Compares a test case's final state with the state after a fault-free run (the baseline), and
+ * describes each difference in words.
+ */
 #include "lab/drill/state/private.h"
 
 #include "base/plural.h"
@@ -23,8 +26,8 @@ static struct drill_difference *report(struct state_comparison *c, enum drill_di
 }
 
 /*
- * Returns true if the trial lost key material that the baseline run keeps. A private key counts as
- * lost even if its public key remains.
+ * Returns true if key material is gone after the test case, although it survives a fault-free run.
+ * A private key counts as lost even if its public key remains.
  */
 static bool is_lost(const struct state_comparison *c, const struct known_value *old)
 {
@@ -134,9 +137,9 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 }
 
 /*
- * Decides whether having too many or too few copies of a resource counts as damage. Several
- * leftover resources whose names contain a placeholder aren't duplicates, because their real names
- * may differ.
+ * Decides whether having too many or too few copies of a resource counts as damage. Leftover
+ * resources whose names were replaced with the same placeholder aren't duplicates, because their
+ * real names may differ.
  */
 static enum drill_damage classify_count(
     const struct state_comparison *c, const struct state_item *item, size_t count, size_t wanted)
@@ -153,8 +156,8 @@ static enum drill_damage classify_count(
 }
 
 /*
- * Reports that the trial and the baseline have different numbers of resources with this item's
- * name.
+ * Reports that the test case left more or fewer resources with this item's name than a fault-free
+ * run does.
  */
 static void report_number(struct state_comparison *c, const struct state_item *item)
 {

@@ -56,8 +56,9 @@ static void append_masked(struct state_reader *r, const char *text, struct bytes
 
 		memcpy(id, text + at[1].rm_so, (size_t)(at[1].rm_eo - at[1].rm_so));
 		/*
-		 * An ordinary name such as "backup-certificate" can look like an ID. Cluster and
-		 * backup IDs are never forgotten, so only known ones are treated as IDs.
+		 * An ordinary name such as "backup-certificate" can look like an ID. We know the ID
+		 * of every cluster and backup, even deleted ones, so any other string with these
+		 * prefixes is not an ID.
 		 */
 		is_id = !(starts_with(id, "cluster-") || starts_with(id, "backup-")) ||
 			state_find_value(r->state, id);
@@ -84,8 +85,8 @@ void state_add_item(struct state_reader *r, enum drill_resource resource, const 
 	*r->item = (struct state_item){
 	    .subject = pool_take(&state->pool, &masked), .holders = 1, .resource = resource};
 	/*
-	 * If the pool is out of memory, the item is a placeholder that is never freed. Mark its
-	 * buffers as failed so that they don't allocate memory.
+	 * If memory has run out, POOL_ADD() returned a dummy item that is never freed. Mark the
+	 * item's buffers as failed, so that they don't allocate memory that would leak.
 	 */
 	r->item->properties.failed = r->item->exact.failed = state->pool.failed;
 }

@@ -1,6 +1,7 @@
 /*
- * Detects labels and names that contain a timestamp or a random string, by comparing the baseline
- * runs. Such names are replaced with patterns so that they match across runs.
+ * Detects labels and names that contain a timestamp or a random string, by comparing several
+ * fault-free runs of the tested command. Such names are replaced with patterns so that they match
+ * across runs.
  */
 #include "lab/drill/state/private.h"
 
@@ -76,9 +77,9 @@ static size_t word_start(const char *name, size_t at)
 }
 
 /*
- * Computes the lengths of the common prefix and suffix of two names, in whole words. Numbers next
- * to the differing words are excluded too, because they may be parts of a timestamp that change
- * more slowly, such as the hour.
+ * Computes the lengths of the common prefix and suffix of two names, counting only whole words. A
+ * number next to the differing part is treated as differing too, because it may be a slowly
+ * changing part of a timestamp, such as the hour.
  */
 static void measure_common_parts(const char *name, const char *other, size_t *before, size_t *after)
 {
@@ -100,8 +101,8 @@ static void measure_common_parts(const char *name, const char *other, size_t *be
 }
 
 /*
- * Derives a pattern for a name from the first baseline run, by comparing it with the most similar
- * name that appears only in a later baseline run.
+ * Adds a pattern for a name that the command generated in its first fault-free run. The pattern is
+ * the prefix and suffix that the name shares with the most similar new name from a later run.
  */
 static void add_pattern(struct drill_state *start, struct drill_state *const *baseline,
     size_t n_baselines, const char *name)

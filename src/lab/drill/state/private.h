@@ -28,14 +28,20 @@
 enum material_kind { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
 
 /*
- * Records a resource ID or a hash of some data. A value that is absent from the initial state was
- * created by the run, so it is expected to differ between runs.
+ * Records a resource ID, or a hash of data such as a key. If the value didn't exist before the
+ * tested command ran, it is expected to differ between runs.
  */
 struct known_value {
 	char text[65]; /* This field must come first, because it is the key for tsearch(). */
-	/* Both keys of a pair have the same hash, so the private key takes precedence here. */
+	/*
+	 * The type of key material. Both keys of a pair have the same hash, so if both exist, this
+	 * field describes the private key.
+	 */
 	enum material_kind material;
-	/* The index of the item that contains this value. It is valid only in the initial state. */
+	/*
+	 * The index of the item that contains this value. It is set only in the state that is read
+	 * before the command runs.
+	 */
 	size_t item;
 	const char *name; /* The display name of a cluster that has a Name tag, or NULL. */
 	struct known_value *next;
@@ -50,8 +56,8 @@ struct state_item {
 	 */
 	struct bytes properties;
 	/*
-	 * The properties without placeholders, which are used to compare the copies on different
-	 * HSMs.
+	 * The properties with their actual values instead of placeholders. They are used to detect
+	 * differences between HSMs.
 	 */
 	struct bytes exact;
 	/* Describes how the HSMs disagree about the resource. It is empty if they agree. */
@@ -68,13 +74,15 @@ struct state_item {
 	uint64_t reference;
 	int64_t version;
 	/*
-	 * The exact username, even if 'subject' contains a pattern. It is NULL for other resources.
+	 * For a user, this is the actual username, whereas 'subject' may contain a placeholder. It
+	 * is NULL for other resources.
 	 */
 	const char *name;
 	enum drill_resource resource;
 	size_t n_active_hsms; /* The number of active HSMs, if the item is a cluster. */
 	bool is_unusable; /* True for a locked user, or for a KMS key that is pending deletion. */
-	bool is_extra_cluster; /* True for every new cluster after the first one. */
+	/* True if the command created this cluster, and had already created another one. */
+	bool is_extra_cluster;
 };
 
 struct name_list {
@@ -82,7 +90,9 @@ struct name_list {
 	size_t count;
 };
 
-/* Matches a name that varies between runs, by its constant prefix and suffix. */
+/*
+ * A pattern for a name that varies between runs. It consists of the name's fixed prefix and suffix.
+ */
 struct name_pattern {
 	const char *before, *after;
 };
@@ -90,8 +100,8 @@ struct name_pattern {
 struct drill_state {
 	struct pool pool;
 	/*
-	 * The initial state, or NULL if this is the initial state. The initial state's items are
-	 * neither merged nor sorted.
+	 * The state from before the command ran, or NULL if this is that initial state. In the
+	 * initial state, the items aren't sorted, and the copies from different HSMs aren't merged.
 	 */
 	const struct drill_state *start;
 	struct state_item *items;
@@ -101,10 +111,11 @@ struct drill_state {
 	struct name_list names; /* The labels and names that are absent from the initial state. */
 	struct drill_login *logins;
 	size_t n_logins;
-	/* The remaining fields are used only in the initial state. */
-	/* The final state that a run would produce if it changed nothing. */
+	/* The remaining fields are used only in the state that is read before the command runs. */
+	/* The final state that would result if the tested command changed nothing. */
 	struct drill_state *unchanged;
-	struct name_list fixed_names; /* The new names that are identical in all baseline runs. */
+	/* The names that the command creates identically in every fault-free run. */
+	struct name_list fixed_names;
 	struct name_pattern *patterns;
 	size_t n_patterns;
 };

@@ -1,6 +1,6 @@
 /*
- * Reads the clusters, users, keys, backups, and KMS resources of a simulated account in a single
- * transaction.
+ * Reads a simulated account's clusters, users, keys, backups, and KMS resources. All reads happen
+ * in one transaction.
  */
 #include "lab/drill/state/private.h"
 
@@ -49,9 +49,12 @@ static void add_login(struct state_reader *r, const char *cluster, const struct 
 }
 
 /*
- * Adds the password property. Each request uses a new salt, so equal passwords can have different
- * hashes, and we compare the recorded fingerprints instead. Repairing a user reuses the salt,
- * possibly with a different password. In that case, we fall back to the hash.
+ * Adds a property that identifies the user's password. Each password change uses a new salt, so
+ * equal passwords can have different hashes. We therefore use the password's recorded fingerprint,
+ * which we look up by its salt.
+ *
+ * Repairing a user can reuse a salt with a different password. The lookup is then ambiguous, so we
+ * fall back to the hash.
  */
 static void set_password(struct state_reader *r, const struct password_verifier *verifier)
 {
@@ -234,8 +237,8 @@ static int add_cluster_id(struct state_reader *r, const struct cluster_row *row)
 	int rc = store_tag_list(r->store, row->cluster_id, &tags, &count, r->err);
 
 	/*
-	 * The cluster ID is added for the first time here, so it becomes the head of the 'values'
-	 * list.
+	 * This call inserts the cluster ID at the head of the 'values' list, where the loop below
+	 * expects to find it.
 	 */
 	state_add_value(r, row->cluster_id, NO_MATERIAL);
 	for (size_t i = 0; !r->state->pool.failed && row->state != CLUSTER_DELETED && i < count;
@@ -249,8 +252,9 @@ static int add_cluster_id(struct state_reader *r, const struct cluster_row *row)
 }
 
 /*
- * Returns a name that identifies the cluster in every run. A Name tag is used only if it existed,
- * and was unique, before the run. New clusters are numbered instead.
+ * Returns a name that identifies the cluster in every run of the tested command. An existing
+ * cluster is identified by its original Name tag if that is unique, and by its ID otherwise.
+ * Clusters that the command created are numbered.
  */
 static const char *name_cluster(const struct state_reader *r, const char *id, char name[NAME_SIZE])
 {

@@ -1,6 +1,6 @@
 /*
- * Renders the status page's lists of users, keys, and inconsistencies. A served page is paginated,
- * and a saved file contains only the start of each list.
+ * Renders the status page's lists of users, keys, and inconsistencies. The lists are paginated when
+ * the page is served over HTTP, and truncated when it is saved to a file.
  */
 #include "lab/status/page/private.h"
 

@@ -307,7 +307,10 @@ static void put_origin(struct map *map, const struct status_cluster *clone, int 
 	map->y += 7;
 }
 
-/* Draws an arrow from the vertical position 'from_y' down to the clone's name. */
+/*
+ * Draws an arrow that starts at the vertical position 'from_y' and points to a cloned cluster's
+ * name.
+ */
 static void put_arrow(struct map *map, int from_y, struct box clone)
 {
 	bytes_append_format(&map->svg,

@@ -46,7 +46,10 @@ static bool is_out_of_use(const struct luna_appliance *luna)
 	return !luna->is_reachable || !luna->is_initialized;
 }
 
-/* Adds a sentence for each type of resource that needs attention. Returns true if there is any. */
+/*
+ * Adds a sentence to the banner if a KMS key store or a Luna appliance needs attention. Returns
+ * true if it added any text.
+ */
 static bool say_other_problems(struct page *page, const struct status *status)
 {
 	bool has_bad_store = false, has_bad_appliance = false;
@@ -84,8 +87,9 @@ static void say_condition(struct page *page, size_t count, size_t all, const cha
 }
 
 /*
- * Says that 'count' of 'all' clusters are usable but have warnings. These sentences are worded
- * separately, because "1 of 3 clusters is usable" would suggest that the others aren't.
+ * Writes a sentence that says how many clusters are usable but have warnings. The usual sentence
+ * pattern doesn't work here, because "1 of 3 clusters is usable" would suggest that the others
+ * aren't.
  */
 static void say_warnings(struct page *page, size_t count, size_t all)
 {
@@ -101,15 +105,17 @@ static void say_warnings(struct page *page, size_t count, size_t all)
 }
 
 /*
- * Writes a headline about the clusters that are in the worst condition, and returns its tone. The
- * headline also counts the other clusters that have findings, because the banner lists them too.
+ * Writes the banner's headline, which describes the clusters that are in the worst condition. The
+ * headline also counts any other clusters that have problems, because the banner lists them too.
+ * Returns the tone, which determines the banner's color.
  */
 static enum page_tone say_headline(struct page *page, const struct status *status)
 {
 	static const struct {
 		enum page_tone tone;
 		bool is_usable; /* True if the cluster is usable, even if it has warnings. */
-		const char *singular, *plural_form; /* NULL to use say_warnings(). */
+		/* The phrases for the headline, or NULL if say_warnings() writes the headline. */
+		const char *singular, *plural_form;
 	} ranks[] = {{PAGE_BAD, false, "cannot be used", "cannot be used"},
 	    {PAGE_WARNING, false, "needs attention", "need attention"},
 	    {PAGE_NEUTRAL, false, "is not ready", "are not ready"},

@@ -64,8 +64,9 @@ static bool is_same_change(const struct audit_row *a, const struct audit_row *b)
 }
 
 /*
- * Uses one of the cluster's current HSMs to look up the key's label. Also counts that HSM in
- * 'event->missed' if it existed at the time but didn't log the change.
+ * Adds information from one HSM to an event. Looks up the label of the affected key, if it isn't
+ * known yet. Also increments 'event->missed' if the HSM existed at the time of the event but didn't
+ * log it.
  */
 static int add_details_from_hsm(struct store *store, int64_t partition,
     const struct audit_row *rows, size_t count, struct status_event *event, struct error *err)
@@ -207,8 +208,8 @@ static int add_call(struct status *status, const struct api_call_row *row, struc
 	const char *subject;
 
 	/*
-	 * The record was authenticated when it was read, so parsing can fail only if memory runs
-	 * out.
+	 * The stored JSON passed an integrity check when it was read, so parsing can fail only if
+	 * memory runs out.
 	 */
 	if (!record)
 		return error_raise(err, ERR_MEMORY);

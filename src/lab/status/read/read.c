@@ -73,8 +73,8 @@ int status_read(struct estate *estate, const struct status_query *query, struct 
     struct error *err)
 {
 	/*
-	 * The order matters: key stores, events, tasks, and Regions refer to the parts that come
-	 * before them. add_regions() must be last, because it reports allocation failures.
+	 * The order of these functions matters, because later ones use data that earlier ones have
+	 * read. add_regions() must be last, because it reports any allocation failure.
 	 */
 	static int (*const parts[])(struct collector *, struct error *) = {add_clock,
 	    status_add_clusters, status_add_backups, status_add_kms, status_add_appliances,

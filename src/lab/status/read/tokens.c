@@ -14,8 +14,8 @@ static bool is_same(const struct status_token *a, const struct status_token *b)
 }
 
 /*
- * Completes 'token' from the database row, and adds it unless an equivalent token is already
- * listed. The caller sets the cluster and the Client SDK 3 fields.
+ * Adds a quorum token to the status, unless an equivalent token is already listed. The caller sets
+ * the cluster and the Client SDK 3 fields of 'token'. The other fields are filled in from 'row'.
  */
 static void add_token(struct status *status, const struct partition *hsm,
     const struct token_row *row, struct status_token token)
