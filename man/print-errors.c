@@ -5,6 +5,7 @@
 #include "cli/man/text.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static const char *const classes[] = {
     [CLASS_USAGE] = "These errors mean that the command line is invalid. The message is printed on "
@@ -15,11 +16,12 @@ static const char *const classes[] = {
     [CLASS_ANSWER] = "When one of these errors occurs, the command prints a JSON object on "
 		     "standard output and exits with status 1. The 'error_code' field is 1, and "
 		     "the 'data' field contains the message.",
-    [CLASS_API] = "These errors are exceptions from the simulated AWS API. They are printed on "
-		  "standard error in the same format as in the AWS CLI, and the exit status is "
-		  "254. Each exception can have many different messages. The wording of a message "
-		  "is a guess unless it appears in a public record of AWS's output. To see which "
-		  "guessed messages your commands received, run 'localhsm report'.",
+    [CLASS_API] =
+	"These errors are exceptions from the simulated AWS API. They are printed on "
+	"standard error in the same format as in the AWS CLI, and the exit status is "
+	"254. Each exception can have many different messages. localhsm uses AWS's wording where a "
+	"public example is available. The other messages might be worded differently on AWS. To "
+	"see which of those messages appeared during your tests, run 'localhsm report'.",
 };
 
 /* Text for a page: what the text would name is shown as dots. */
@@ -30,9 +32,14 @@ static void put(const char *text, struct bytes *out)
 
 	sentence_begin(&sentence, sizeof(plain));
 	while ((text = sentence_add_template(&sentence, text)) != NULL)
-		sentence_add(&sentence, PLACEHOLDER_VALUE, "...");
+		sentence_add(&sentence, PLACEHOLDER_VALUE, "[...]");
 	sentence_end(&sentence, plain, NULL);
-	man_sentences(plain, out);
+	/* Some messages have no fixed words, because the code that raises the error supplies them.
+	 */
+	if (plain[strspn(plain, "[.]: ")] == '\0')
+		man_sentences("The text of this message depends on the cause of the error.", out);
+	else
+		man_sentences(plain, out);
 }
 
 static void print_class(enum error_class class, const char *title, struct bytes *out)
@@ -48,7 +55,8 @@ static void print_class(enum error_class class, const char *title, struct bytes 
 		bytes_append_format(out, ".It %d %s\n", (int)code, error_name(code));
 		put(error_text(code), out);
 		if (error_is_guess(code))
-			bytes_append_text(out, "(The wording is a guess.)\n");
+			bytes_append_text(
+			    out, ".Pp\nOn AWS, this message might be worded differently.\n");
 		if (*error_hint(code)) {
 			bytes_append_text(out, ".Pp\n");
 			put(error_hint(code), out);
@@ -71,7 +79,8 @@ int main(void)
 	    ".Nm localhsm-errors\n"
 	    ".Nd error messages of cloudhsm-cli, configure-cli, and localhsm\n"
 	    ".Sh DESCRIPTION\n"
-	    "Every error has a number and a name that never change.\n"
+	    "Every error has a number and a name.\nError numbers and names stay the same in every "
+	    "release.\n"
 	    "To use them in a script, set\n"
 	    ".Ev LOCALHSM_ERROR_DETAIL\n"
 	    "to 1.\n"
@@ -80,8 +89,9 @@ int main(void)
 	    "For errors that have no JSON output, these details are printed on standard\n"
 	    "error after the message.\n"
 	    ".Pp\n"
-	    "In the messages below, an ellipsis represents a part that varies.\n"
-	    "A message is marked as a guess if the wording that AWS uses is unknown.\n");
+	    "In the messages below, [...] represents text that varies, such as a file name.\n"
+	    "An estate is a simulated AWS account.\n"
+	    "If AWS's wording of a message is unknown, a note below the message says so.\n");
 	print_class(CLASS_ANSWER, "Command errors", &page);
 	print_class(CLASS_START, "Startup errors", &page);
 	print_class(CLASS_USAGE, "Usage errors", &page);

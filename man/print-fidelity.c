@@ -49,12 +49,13 @@ static void print_guess(enum guess_id id, struct bytes *out)
 	bytes_append_text(out, ".It\n");
 	man_sentences(guess_text(id), out);
 	if (guess_is_standing(id))
-		bytes_append_text(out, "Reports don't list this guess.\n");
+		bytes_append_text(
+		    out, "This assumption isn't listed in the output of 'localhsm report'.\n");
 	if (guess_alternative(id)) {
 		bytes_append_text(out, ".Pp\n");
 		man_sentences(guess_alternative(id), out);
 		bytes_append_format(
-		    out, "To simulate this, use\n.Fl -guess Cm %s .\n", guess_name(id));
+		    out, "To simulate that behavior, use\n.Fl -guess Cm %s .\n", guess_name(id));
 	}
 }
 
@@ -80,25 +81,30 @@ int main(void)
 	    ".Nd what strict mode rejects, and what localhsm guesses about AWS\n.Sh DESCRIPTION\n");
 	man_sentences("This page lists the requests that localhsm accepts but AWS rejects, and the "
 		      "unconfirmed assumptions (guesses) that localhsm makes about AWS. For error "
-		      "messages whose wording is guessed, see localhsm-errors(7).",
+		      "messages that might be worded differently on AWS, see localhsm-errors(7).",
 	    &page);
 	bytes_append_text(&page, ".Sh LENIENCIES\n");
 	man_sentences(
-	    "A leniency is something that localhsm accepts by default, although AWS rejects "
-	    "it or might reject it. The client log and 'localhsm report' name each "
-	    "leniency that you relied on. To reject them all, run 'localhsm set strict "
-	    "on'. A leniency is confirmed if AWS's documentation or a measurement shows "
-	    "that it fails on AWS. Reports also list unconfirmed leniencies as guesses.",
+	    "By default, localhsm accepts some requests that AWS rejects or might reject. These "
+	    "differences are called leniencies. If you make such a request, it is noted in the "
+	    "client log and in the output of 'localhsm report'. To make localhsm reject these "
+	    "requests, run 'localhsm set strict on'. The requests in the first list below are "
+	    "known to fail on AWS, according to AWS's documentation or a test on AWS. The requests "
+	    "in the second list might fail on AWS. For those requests, 'localhsm report' also "
+	    "notes that AWS's behavior is unconfirmed.",
 	    &page);
 	print_leniencies(false, "Confirmed", &page);
 	print_leniencies(true, "Not confirmed", &page);
 	bytes_append_text(&page, ".Sh GUESSES\n");
-	man_sentences("'localhsm report' lists the guesses that your commands, API calls, and "
-		      "applications relied on. It omits guesses that apply all the time, and "
-		      "guesses about details that the command history (the journal) doesn't "
-		      "record. Many guesses have a plausible alternative. To test a script against "
-		      "one alternative, use 'localhsm run --guess'. To test it against every "
-		      "alternative that affects it, use 'localhsm drill'.",
+	man_sentences(
+	    "Where AWS's behavior is unknown, localhsm makes an assumption, which is called a "
+	    "guess. The 'localhsm report' command lists the assumptions that affected your "
+	    "commands, API calls, and applications. The report omits assumptions that are always "
+	    "in effect. It also omits an assumption if the command history (the journal) has too "
+	    "little detail to show whether the assumption mattered. For many assumptions, localhsm "
+	    "can also simulate another way that AWS might behave. To test a script with one of "
+	    "these alternative behaviors, use 'localhsm run --guess'. To test a script with every "
+	    "relevant alternative behavior, use 'localhsm drill'.",
 	    &page);
 	print_guesses(&page);
 	bytes_append_text(&page, ".Sh SEE ALSO\n");

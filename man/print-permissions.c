@@ -7,6 +7,7 @@
 #include "commands/programs.h"
 #include "partition/rules/permission.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,59 +17,135 @@ static const char *const subjects[] = {
     [ABOUT_KEY] = "Key",
 };
 
-static const char *const limits[] = {
-    [READS] = "",
-    [WRITES] = ";\n"
-	       "not allowed in limited\\-write mode",
-    [WRITES_TOKEN_KEYS] = ";\n"
-			  "not allowed for token keys in limited\\-write mode",
+/* Describes the operation that a rule covers, where "run this command" would be too vague. */
+static const char *const actions[PERMISSIONS] = {
+    [PERMIT_KEY_SEE] = "see a key in the list",
+    [PERMIT_KEY_EXTRACT] = "copy a key from the source cluster",
+    [PERMIT_KEY_INSERT] = "copy a key to the destination cluster",
+    [PERMIT_KEY_SET_ATTRIBUTE] = "change a key attribute other than 'trusted'",
+    [PERMIT_KEY_SET_TRUSTED] = "change a key's 'trusted' attribute",
+    [PERMIT_KEY_UNWRAP] = "create a key by unwrapping it",
+    [PERMIT_KEY_UNWRAP_WITH] = "use a key as the unwrapping key",
+    [PERMIT_KEY_WRAP] = "export a key in wrapped form",
+    [PERMIT_KEY_WRAP_UNDER] = "use a key as the wrapping key",
+    [PERMIT_TOKEN_ADMIN] = "generate a token for the 'user', 'quorum', or 'cluster' service",
+    [PERMIT_TOKEN_KEY] = "generate a 'key-usage' or 'key-management' token for a key",
+    [PERMIT_TOKEN_REGISTRATION] = "generate a token for registering a signing key",
+    [PERMIT_USER_EXTRACT] = "copy a user from the source cluster",
+    [PERMIT_USER_INSERT] = "copy a user to the destination cluster",
 };
 
-/* Callers whom the predicate holds for, divided by commas; "nobody else" is left to the reader. */
-static void put_callers(const struct permission_rule *rule, unsigned bits, struct bytes *out)
-{
-	const char *comma = "";
+/* Each of these phrases completes the words "you must be". */
+static const char *const caller_phrases[CALLERS] = {
+    [CALLER_ADMIN] = "an admin",
+    [CALLER_FIRST_ADMIN] = "logged in as the user named admin",
+    [CALLER_CRYPTO_USER] = "a crypto user",
+    [CALLER_SELF] = "the user whose account is being changed",
+    [CALLER_OWNER] = "the key's owner",
+    [CALLER_SHAREE] = "a user with whom the key is shared",
+};
 
-	for (enum caller caller = 0; caller < CALLERS; caller++) {
-		if (!((bits >> caller) & 1U) || !caller_is_about(caller, rule->about))
-			continue;
-		bytes_append_text(out, comma);
-		man_escape(caller_name(caller), out);
-		comma = ", ";
-	}
+static const char *const limits[] = {
+    [READS] = "",
+    [WRITES] =
+	" This operation is blocked while the cluster is being migrated to another HSM type.",
+    [WRITES_TOKEN_KEYS] = " For token keys, this operation is blocked while the cluster is being "
+			  "migrated to another HSM type.",
+};
+
+static bool includes(unsigned callers, enum caller caller)
+{
+	return (callers >> caller) & 1U;
 }
 
-static bool allows_everybody(const struct permission_rule *rule)
+static bool allows_every_user(const struct permission_rule *rule)
 {
-	for (enum caller caller = 0; caller < CALLERS; caller++) {
-		if (caller_is_about(caller, rule->about) && !((rule->who >> caller) & 1U))
+	for (enum caller caller = CALLER_ADMIN; caller < CALLERS; caller++) {
+		if (caller_is_about(caller, rule->about) && !includes(rule->who, caller))
 			return false;
 	}
 	return true;
 }
 
-static void put_rule(const struct permission_rule *rule, struct bytes *out)
+/* Appends the allowed callers as a list of alternatives, such as "an admin or the key's owner". */
+static void put_callers(const struct permission_rule *rule, struct bytes *text)
 {
-	if (rule->what) {
-		bytes_append_text(out, ".Em ");
-		man_argument(rule->what, out);
-		bytes_append_text(out, " :\n");
+	const char *phrases[CALLERS];
+	size_t count = 0;
+
+	for (enum caller caller = 0; caller < CALLERS; caller++) {
+		/* "An admin" already covers the user named admin. */
+		if (caller == CALLER_FIRST_ADMIN && includes(rule->who, CALLER_ADMIN))
+			continue;
+		if (caller_phrases[caller] && includes(rule->who, caller) &&
+		    caller_is_about(caller, rule->about))
+			phrases[count++] = caller_phrases[caller];
 	}
-	if (allows_everybody(rule))
-		bytes_append_text(out, "anyone");
+	for (size_t i = 0; i < count; i++) {
+		if (i > 0)
+			bytes_append_text(text, count > 2 ? ", " : " ");
+		if (i > 0 && i + 1 == count)
+			bytes_append_text(text, "or ");
+		bytes_append_text(text, phrases[i]);
+	}
+}
+
+static void put_who(const struct permission_rule *rule, const char *action, struct bytes *text)
+{
+	if (includes(rule->who, CALLER_NOBODY)) {
+		bytes_append_format(text, "You can %s without logging in.", action);
+	} else if (includes(rule->who, CALLER_UNACTIVATED_ADMIN)) {
+		bytes_append_format(text,
+		    "You can %s only on a cluster that hasn't been activated yet. You don't need "
+		    "to log in.",
+		    action);
+	} else if (allows_every_user(rule)) {
+		bytes_append_format(text, "Any user who is logged in can %s.", action);
+	} else {
+		bytes_append_format(text, "To %s, you must be ", action);
+		put_callers(rule, text);
+		bytes_append_char(text, '.');
+		if (rule->about == ABOUT_KEY && includes(rule->who, CALLER_READER))
+			bytes_append_text(text, " However, any crypto user can perform this "
+						"operation with a public key.");
+	}
+}
+
+static void put_quorum(const struct permission_rule *rule, struct bytes *text)
+{
+	const char *service = quorum_service_name(rule->service);
+	unsigned exempt = rule->who & ~rule->guarded;
+
+	if (rule->about == ABOUT_KEY)
+		bytes_append_format(text,
+		    " This operation requires approval if the key's '%s' quorum value is 2 or "
+		    "more.",
+		    service);
 	else
-		put_callers(rule, rule->who, out);
-	if (rule->guarded) {
-		bytes_append_text(out, ";\n"
-				       "subject to the quorum for ");
-		man_escape(quorum_service_name(rule->service), out);
-		if ((rule->guarded & rule->who) != rule->who) {
-			bytes_append_text(out, " for ");
-			put_callers(rule, rule->guarded, out);
-		}
-	}
-	bytes_append_text(out, limits[rule->writes]);
-	bytes_append_char(out, '\n');
+		bytes_append_format(text,
+		    " This operation requires approval if the '%s' service has a quorum value of 2 "
+		    "or more.",
+		    service);
+	if (includes(exempt, CALLER_SELF))
+		bytes_append_text(
+		    text, " You don't need approval to make this change to your own account.");
+	if (includes(exempt, CALLER_READER))
+		bytes_append_text(
+		    text, " You don't need approval to use another user's public key.");
+}
+
+static void put_rule(enum permission permission, struct bytes *out)
+{
+	const struct permission_rule *rule = permission_rule(permission);
+	struct bytes text = BYTES_INIT;
+
+	assert(!rule->what || actions[permission]);
+	put_who(rule, actions[permission] ? actions[permission] : "run this command", &text);
+	if (rule->guarded)
+		put_quorum(rule, &text);
+	bytes_append_text(&text, limits[rule->writes]);
+	man_sentences(bytes_text(&text), out);
+	bytes_done(&text);
 }
 
 /* Commands that share a rule, such as those of all mechanisms, are told once. */
@@ -99,8 +176,8 @@ static void put_command(const char *path, struct bytes *out)
 	bytes_append_char(out, '\n');
 	for (size_t i = 0; i < count; i++) {
 		if (i > 0)
-			bytes_append_text(out, ".br\n");
-		put_rule(permission_rule(rules[i]), out);
+			bytes_append_text(out, ".Pp\n");
+		put_rule(rules[i], out);
 	}
 }
 
@@ -139,22 +216,20 @@ int main(void)
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "This page lists the callers who can run each command. In the lists, 'nobody' is a "
-	    "caller who isn't logged in, and 'unactivated admin' is such a caller on a cluster "
-	    "that hasn't been activated yet. The term 'admin' means any user with the admin role, "
-	    "while 'the user admin' means the user named admin that is created when the cluster is "
-	    "activated. For user commands, 'the affected user' is the user whose account the "
-	    "command changes. For key commands, a crypto user can be the key's 'owner', a 'shared "
-	    "user' with whom the owner has shared the key, or a 'reader of a public key', because "
-	    "public keys are visible to all crypto users. To any 'other crypto user', the key "
-	    "appears not to exist.",
+	    "This page says who can run each command. An admin is any user who has the admin role. "
+	    "The first admin is named admin, and is created when the cluster is activated. All "
+	    "crypto users can see every public key. A crypto user can see a secret or private key "
+	    "only if the user owns the key or the key is shared with that user. For other crypto "
+	    "users, the HSM behaves as if the key didn't exist.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "If an entry names a quorum service whose quorum value is greater than 1, the command "
-	    "requires approval from that many users. To see the values for the 'user', 'quorum', "
+	    "Some operations can require approval from several users. The number of required "
+	    "approvals is called the quorum value. To see the quorum values for the 'user', "
+	    "'quorum', "
 	    "and 'cluster' services, run 'cloudhsm-cli quorum token-sign list-quorum-values'. To "
-	    "see the values for a key, run 'cloudhsm-cli key list --verbose'. Admin operations are "
+	    "see the quorum values for a key, run 'cloudhsm-cli key list --verbose'. Admin "
+	    "operations are "
 	    "approved by admins, and key operations are approved by the key's owner and shared "
 	    "users. Each approver counts once, and must have registered a signing key.",
 	    &page);

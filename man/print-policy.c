@@ -196,8 +196,9 @@ int main(void)
 	man_sentences(
 	    "The HSM type is either hsm1.medium or hsm2m.medium. Both types support FIPS mode, and "
 	    "hsm2m.medium also supports NON_FIPS mode. The tables on this page show what each "
-	    "combination allows. Dates are inclusive, and are compared with the estate's clock in "
-	    "UTC. An operation that isn't allowed usually fails with error 522 (POLICY).",
+	    "combination allows. A date range in a table includes its first and last days. "
+	    "localhsm compares these dates with the simulated clock, in UTC. An operation that "
+	    "isn't allowed usually fails with error 522 (POLICY).",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences("AWS stopped creating hsm1.medium clusters in April 2025, and retired that "

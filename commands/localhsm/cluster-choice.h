@@ -5,7 +5,7 @@
 #include "localhsm/cluster-name.h"
 
 /* The default value that the help shows for a cluster ID option. */
-#define ONLY_CLUSTER "the only cluster"
+#define ONLY_CLUSTER "the existing cluster, if there is only one"
 
 /*
  * Determines the ID of the cluster to use. On entry, *cluster_id is a cluster ID, a cluster name,

@@ -26,8 +26,8 @@ MUST_CHECK int lab_timeout_read(const char *text, unsigned *seconds, struct erro
 	{                                                                                          \
 		.name = "since", .type = OPTION_STRING, .metavar = "TIME",                         \
 		.flags = OPTION_NOT_EMPTY,                                                         \
-		.help = "Print only " things                                                       \
-			" since this simulated time. Specify a duration such as 10m, or a UTC "    \
+		.help = "Print only the " things " that occurred since this simulated time. "      \
+			"Specify a duration such as 10m, or a UTC "                                \
 			"time such as 2026-12-01 or 2026-12-01T09:30:00Z"                          \
 	}
 /* Parses the value of --since, which is either an absolute time or a duration before 'now'. */

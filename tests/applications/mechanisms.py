@@ -406,7 +406,7 @@ class MechanismTest(unittest.TestCase):
         self.assertEqual((b"\0", b"\1"), (self.session.get(key, ck.EXTRACTABLE), self.session.get(key, ck.DECRYPT)))
         self.refuses(ck.TEMPLATE_INCONSISTENT, self.session.unwrap, zero_pad, wrapping, wrapped,
                      {**wanted, ck.EXTRACTABLE: True})
-        self.logs("Key attributes contradict the unwrap template of the unwrapping key")
+        self.logs("Key attributes conflict with the unwrap template of the unwrapping key")
 
     def test_check_accepts_a_trusted_key_that_has_an_unwrap_template(self):
         template = ck.template({ck.EXTRACTABLE: False})
@@ -509,7 +509,7 @@ class MechanismTest(unittest.TestCase):
             key = self.session.create({**needed, **more})
             self.assertEqual(wanted, self.session.run("Sign", Mechanism(RSA_PKCS["sha256"]), key, MESSAGE))
         self.refuses(ck.FUNCTION_FAILED, self.session.create, {**needed, ck.PRIVATE_EXPONENT: digest})
-        self.logs("Invalid numbers of a key")
+        self.logs("Invalid key components")
         del needed[ck.PRIVATE_EXPONENT]
         self.refuses(ck.TEMPLATE_INCOMPLETE, self.session.create, needed)
 

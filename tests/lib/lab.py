@@ -53,7 +53,7 @@ LOGIN_ADMIN = f"login --username admin --role admin --password {PASSWORD}"
 OPENSSL_OR_NEWER = re.compile(r"OpenSSL ([0-9.]+) or newer")
 # A refusal for the sake of the OpenSSL that the programs are linked with.
 NEEDS_OPENSSL = re.compile(r"(?:ML-DSA|Ed25519ph(?: of a digest)?) needs " + OPENSSL_OR_NEWER.pattern +
-                           r", and this is OpenSSL ([0-9.]+)")
+                           r", but localhsm is using OpenSSL ([0-9.]+)")
 
 
 class Result:

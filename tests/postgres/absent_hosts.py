@@ -125,7 +125,8 @@ class AbsentTest(SharedTest):
         for number, session in enumerate(writers):
             text = "".join(session.watch(""))
             is_there = (f"away{number}", "full") in keys_of(other)
-            self.assertRegex(text, '"error_code": 0|may have been made' if is_there else f"{LOST}|may have been made")
+            self.assertRegex(text, '"error_code": 0|might have been saved' if is_there
+                             else f"{LOST}|might have been saved")
         self.assertIn("Incorrect authentication credentials", "".join(bob.watch(LOGIN_BOB)))
         bob.must(LOGIN_ALICE)
 

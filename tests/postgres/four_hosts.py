@@ -25,7 +25,7 @@ from hosts import Application, Endpoint, Outcome, Team, keys_of, make_key, outco
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, Lab, LiveSession
 
 # Matches the errors that are allowed while the database is unavailable. Any other error fails the test.
-OUTAGE = re.compile("Cannot connect to the database|connection to the database .* was lost|may have been made|"
+OUTAGE = re.compile("Cannot connect to the database|connection to the database .* was lost|might have been saved|"
                     "is busy|[Ll]og ?in|logged in")
 # Average number of seconds between a program's steps. The pause leaves CPU time for other tests.
 PAUSE = 3

@@ -16,7 +16,7 @@ from lab import ALICE, Estate, Lab
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 LOST = "was lost, so any logins and session keys were discarded. Try again. Nothing was changed"
-DOUBT = "The change may have been made anyway"
+DOUBT = "The change might have been saved despite this error"
 NUMBERS = itertools.count(1)
 
 

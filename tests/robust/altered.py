@@ -9,7 +9,7 @@ import re
 import lab
 from lab import ADMIN, ALICE, BOB, LabTest
 
-ALTERED = re.compile(r"^The estate was altered from outside: .*Restore it from a copy$")
+ALTERED = re.compile(r"^The estate was altered from outside localhsm: .*Restore it from a copy$")
 
 
 class AlteredTest(LabTest):

@@ -91,11 +91,11 @@ class BrokenWritesTest(LabTest):
         self.check_all("flush", ADMIN, self.create_user, self.users)
 
     def test_a_disk_that_fails(self):
-        """Where a change cannot be taken back either, the answer says that it may have been made."""
+        """Where a change cannot be taken back either, the answer says that it might have been saved."""
         doubts = 0
         for name, done in self.every_write("dead", ADMIN, self.create_user):
             with self.subTest(write=name):
-                doubtful = "The change may have been made anyway. Check whether it was made" in done.stderr
+                doubtful = "The change might have been saved despite this error. Check the current" in done.stderr
                 doubts += doubtful
                 if name in self.users():
                     self.assertTrue(done.returncode == 0 or doubtful, done)

@@ -23,7 +23,7 @@ from lab import ADMIN, ALICE, PASSWORD, LabTest
 BREAKER = ""
 SAMPLE = 7  # Number of writes to test for each command and failure type.
 PROMISE = "Nothing was changed"
-DOUBT = "may have been made anyway"
+DOUBT = "might have been saved despite this error"
 SNAPSHOT = "lab.snapshot"
 
 USERS = ("alice", "bob")

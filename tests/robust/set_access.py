@@ -43,7 +43,8 @@ class SetAccessTest(lab.LabTest):
         before = self.rights()
         refused = self.run_as(OWNER, command, check=False)
         self.assertRegex(refused.data, f"^Cannot change the permissions of .*/{path}: ")
-        self.assertIn(". You must be its owner and a member of the group, or use sudo -E. Nothing was changed",
+        self.assertIn(". You must own that path and belong to the group that is being given access. "
+                      "Alternatively, run the command with sudo -E. Nothing was changed",
                       refused.data)
         self.assertEqual(self.rights(), before)
         self.run_as(OWNER, USE)

@@ -82,7 +82,7 @@ class LookTest(lab.LabTest):
         result = self.session(CMU, "loginHSM CO admin -hpswd", PASSWORD + "\r", f"createUser CU carol {PASSWORD}",
                               "", " y\r", f"createUser CU dave {PASSWORD}")
         self.assertEqual(result.stdout.count("Invalid option"), 1)
-        self.assertIn("The input ended before the question was answered", result.stderr)
+        self.assertIn("The input ended before the prompt was answered", result.stderr)
         self.assertEqual({"carol", "dave"} & set(self.users()), {"carol"})
         self.estate.run(*KMU, *LOGIN[:-2], "-hpswd", "findKey", stdin=PASSWORD, check=True)
 

@@ -238,7 +238,7 @@ class Namer:
         ("kcv", r'(?<="check-value": ")0x[0-9a-f]{6}'),
         ("num", r"(?<=payload of )12[0-9]{2}\b"),
         ("num", r'(?<="key-length-bytes": )(?:12|17|23)[0-9]{2}\b'),
-        ("version", rf"(?<=this is OpenSSL ){transcript.KINDS['version']}"),
+        ("version", rf"(?<=localhsm is using OpenSSL ){transcript.KINDS['version']}"),
         ("time", transcript.KINDS["time"]),
         ("b64", r'(?<="NextToken": ")[^"]+'),
         ("b64", r'(?<="wrapped[-_]key[-_]data": ")[A-Za-z0-9+/]+={0,2}'),

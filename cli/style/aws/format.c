@@ -46,7 +46,8 @@ static const struct option_spec aws_options[] = {
 	{
 	    .name = "output",
 	    .type = OPTION_ENUM,
-	    .help = "Output format. The default comes from AWS_DEFAULT_OUTPUT or the profile",
+	    .help = "Output format. You can change the default with AWS_DEFAULT_OUTPUT or in your "
+		    "AWS profile",
 	    .choices = aws_outputs,
 	    .n_choices = AWS_OUTPUTS,
 	    .later_choices = aws_later_outputs,

@@ -17,8 +17,8 @@
 
 static const struct option_spec paging_options[] = {AUTOMATIC_PAGING_OPTIONS};
 static const struct option_spec one_page_options[] = {
-    PAGING_NUMBER_OPTION("max-results",
-	"The maximum number of items in a page of results. Only one page is printed"),
+    PAGING_NUMBER_OPTION("max-results", "The maximum number of items in a page of results. If you "
+					"use this option, the command prints only one page"),
     PAGING_TOKEN_OPTION("next-token",
 	"The NextToken value from a previous response. Only the next page is printed"),
 };

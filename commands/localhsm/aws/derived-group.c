@@ -36,9 +36,10 @@ static const struct command_group kms = {
 	"same keys as 'localhsm serve'. For the shorthand syntax, --query, and --output, see the "
 	"AWS CLI section of localhsm(1). To see the values that an operation's options accept, add "
 	"--help after the operation name.\n\n"
-	"Specify a BLOB value as base64 text, as file://PATH for a file that contains base64 text, "
-	"or as fileb://PATH for a binary file. With --cli-binary-format raw-in-base64-out, the "
-	"first two forms are treated as raw bytes instead of base64. Binary values in the output "
+	"Specify a BLOB value as base64 text. To read base64 text from a file, use file://PATH. To "
+	"read a binary file, use fileb://PATH. With --cli-binary-format raw-in-base64-out, inline "
+	"values and file:// values are treated as raw bytes instead of base64. Binary values in "
+	"the output "
 	"are always base64-encoded.\n\n"
 	"Specify a TIME value in ISO 8601 or RFC 822 format, or as seconds since the Unix epoch. A "
 	"time without a time zone is interpreted as UTC. Times in the output are also in UTC.\n\n"
@@ -86,7 +87,7 @@ static const struct derived_service services[] = {
     {&api_cloudhsm, &cloudhsm,
 	"The options correspond to this operation's parameters in the AWS CloudHSM Classic API "
 	"Reference. See also localhsm-cloudhsm(1).",
-	"The Region to use. Each Region has its own HSMs"},
+	"The Region to use. The command applies only to resources in this Region"},
 };
 
 static bool begins_command(const struct program *program, const char *word)

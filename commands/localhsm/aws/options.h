@@ -12,8 +12,8 @@
 	{                                                                                          \
 		.name = "region", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                 \
 		.complete = complete_regions,                                                      \
-		.default_text =                                                                    \
-		    "AWS_REGION, AWS_DEFAULT_REGION, the profile's Region, or us-east-1",          \
+		.default_text = "the first Region found in AWS_REGION, AWS_DEFAULT_REGION, or "    \
+				"your profile, and otherwise us-east-1",                           \
 	}
 #define PROFILE_OPTION                                                                             \
 	{                                                                                          \
@@ -42,8 +42,8 @@
 		.name = "generate-cli-skeleton", .type = OPTION_ENUM, .choices = aws_skeletons,    \
 		.n_choices = AWS_SKELETONS, .later_choices = aws_later_skeletons,                  \
 		.flags = OPTION_SUFFICES | OPTION_BARE,                                            \
-		.help = "Instead of making the call, print a template for --cli-input-json or a "  \
-			"sample response",                                                         \
+		.help = "Instead of making the call, print either a sample response or a "         \
+			"template for --cli-input-json",                                           \
 	}
 
 /* The global options, which go at the end of each command's option table. */

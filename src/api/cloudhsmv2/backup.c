@@ -13,15 +13,15 @@ static const struct api_member describe_backups_members[] = {
     {"MaxResults", &shape_max_results, false},
     {"Filters", &shape_filters, false,
 	"Filter the backups by backupIds, sourceBackupIds, clusterIds, states, or neverExpires. "
-	"For example, specify clusterIds=ID,ID,states=READY or the JSON object {\"states\": "
+	"For example, specify 'clusterIds=ID1,ID2,states=READY' or the JSON object {\"states\": "
 	"[\"READY\"]}",
 	.metavar = "NAME=VALUE,..."},
     {"Shared", &shape_flag, false,
 	"Show backups that other accounts have shared with you. The result is always empty, "
 	"because localhsm simulates a single account",
-	.negation_help = "Show the account's own backups, which is the default"},
+	.negation_help = "Show the account's own backups. This is the default"},
     {"SortAscending", &shape_flag, false, "Show the oldest backup first",
-	.negation_help = "Show the newest backup first, which is the default"},
+	.negation_help = "Show the newest backup first. This is the default"},
 };
 
 static const struct reply_node backup_element = {"", REPLY_OBJECT, 0, backup_fields, BACKUP_FIELDS};
@@ -41,7 +41,7 @@ static const struct api_help describe_backups_help = {
     .summary = "Show backups",
     .description =
 	"Shows backups, starting with the newest. A cluster is backed up when it is activated, and "
-	"then every 24 hours on the estate's clock. It is also backed up whenever an HSM is added "
+	"then every 24 hours of simulated time. It is also backed up whenever an HSM is added "
 	"or deleted, and before each HSM is replaced during a change of HSM type.\n\n"
 	"Backups are deleted at the end of their cluster's retention period. The exceptions are "
 	"each cluster's last backup, backups that are set to never expire, and copies from other "
@@ -159,8 +159,9 @@ static const struct api_member restore_backup_members[] = {
     {"BackupId", &shape_text, true, "The ID of the backup to restore"}};
 static const struct api_member modify_backup_members[] = {
     {"BackupId", &shape_text, true, "The ID of the backup to modify"},
-    {"NeverExpires", &shape_flag, true, "Keep the backup beyond its cluster's retention period",
-	.negation_help = "Keep the backup only for the retention period"},
+    {"NeverExpires", &shape_flag, true,
+	"Exempt the backup from its cluster's retention policy, so that it never expires",
+	.negation_help = "Let the backup expire at the end of its cluster's retention period"},
 };
 
 static const struct reply_node one_backup[] = {
@@ -211,7 +212,7 @@ static int restore_backup(
 }
 
 static const struct api_help modify_backup_help = {
-    .summary = "Choose whether a backup expires",
+    .summary = "Turn a backup's expiration on or off",
     .description = "Sets whether a backup is deleted at the end of its cluster's retention period.",
     .examples = {{"Keep a backup indefinitely",
 	"cloudhsmv2 modify-backup-attributes --backup-id <BACKUP_ID> --never-expires"}},

@@ -29,7 +29,8 @@ static const struct api_member create_cluster_members[] = {
 	"most one subnet in each Availability Zone",
 	.metavar = "SUBNET_ID"},
     {"NetworkType", &shape_network_type, false,
-	"IPV4, or DUALSTACK to also assign an IPv6 address to each HSM. DUALSTACK requires "
+	"The network type, which is IPV4 or DUALSTACK. With DUALSTACK, each HSM also gets an IPv6 "
+	"address. DUALSTACK requires "
 	"hsm2m.medium",
 	.default_text = "IPV4"},
     TAG_LIST_MEMBER(false, "Tags for the cluster"),
@@ -51,7 +52,8 @@ static const struct api_help create_cluster_help = {
 	"Availability Zone that the cluster's other subnets don't use. To declare your real "
 	"subnets, VPC, and security group, use 'localhsm apply'. Strict mode then rejects any "
 	"undeclared subnet in that Region.\n\n"
-	"After you create a cluster, add an HSM, and then initialize and activate the cluster. If "
+	"Before you can use a new cluster, you must add an HSM, initialize the cluster, and "
+	"activate it. If "
 	"you create the cluster from a backup, you only need to add an HSM, because the cluster is "
 	"a clone that has the original's users, keys, and certificate. A clone must have the same "
 	"mode as the backup, and the same or a newer HSM type. A backup that contains 3DES keys "
@@ -147,7 +149,7 @@ static int initialize_cluster(
 static const struct api_member describe_clusters_members[] = {
     {"Filters", &shape_filters, false,
 	"Filter the clusters by clusterIds, vpcIds, or states. For example, specify "
-	"clusterIds=ID,ID,states=ACTIVE or the JSON object {\"states\": [\"ACTIVE\"]}",
+	"'clusterIds=ID1,ID2,states=ACTIVE' or the JSON object {\"states\": [\"ACTIVE\"]}",
 	.metavar = "NAME=VALUE,..."},
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
@@ -228,9 +230,10 @@ static const struct api_help modify_cluster_help = {
 	"hsm2m.medium.\n\n"
 	"To be migrated, a cluster must have at most 27 HSMs, all in the ACTIVE state, and must "
 	"not contain 3DES keys. The cluster is backed up, and then its HSMs are replaced one at a "
-	"time. The new HSMs keep the old IP addresses. After you run 'localhsm set lag realistic', "
-	"each replacement takes 30 minutes. On AWS and in strict mode, every new HSM is a copy of "
-	"the same old HSM. If a user is missing from that HSM, the user and the user's keys are "
+	"time. The new HSMs keep the old IP addresses. If you have run 'localhsm set lag "
+	"realistic', replacing each HSM takes 30 minutes. On AWS and in strict mode, all of the "
+	"new HSMs are copied from just one of the original HSMs. If a user is missing from that "
+	"HSM, the user and the user's keys are "
 	"lost. When strict mode is off, the contents of all old HSMs are merged.\n\n"
 	"During the migration, the cluster is in the MODIFY_IN_PROGRESS state and in limited-write "
 	"mode. You can't add or remove HSMs, or change users, token keys, quorum settings, or "

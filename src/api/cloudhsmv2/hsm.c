@@ -28,8 +28,8 @@ static const struct api_help create_hsm_help = {
 	"backup is used.\n\n"
 	"The new HSM misses any changes that you make between the backup and the time it becomes "
 	"active. Token keys are later copied to it automatically, but users and policies aren't. "
-	"After you run 'localhsm set lag realistic', the backup is taken after 49 seconds, and the "
-	"HSM becomes active after 313 seconds.",
+	"If you have run 'localhsm set lag realistic', the backup is taken 49 seconds after the "
+	"call. The HSM becomes active 313 seconds after the call.",
     .examples = {{"Add an HSM to a cluster",
 	"cloudhsmv2 create-hsm --cluster-id <CLUSTER_ID> --availability-zone us-east-1a"}},
 };

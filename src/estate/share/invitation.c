@@ -154,7 +154,7 @@ int invitation_print(const struct invitation *invitation, struct bytes *text, st
 	const char *database = secret_text(&invitation->address.database);
 
 	if (!utf8_is_text(database))
-		return error_raise(err, ERR_DATABASE_ADDRESS, "is not UTF-8");
+		return error_raise(err, ERR_DATABASE_ADDRESS, "it is not UTF-8");
 	bytes_append_format(
 	    text, "{\n  \"" VERSION_MEMBER "\": %d,\n  \"name\": ", INVITATION_VERSION);
 	json_print_string(invitation->address.name, text);
@@ -167,6 +167,6 @@ int invitation_print(const struct invitation *invitation, struct bytes *text, st
 		return error_raise(err, ERR_MEMORY);
 	if (text->len > INVITATION_MAX)
 		return error_raise(err, ERR_DATABASE_ADDRESS,
-		    "is too long, because an invitation file is limited to 65536 bytes");
+		    "it is too long, because an invitation file is limited to 65536 bytes");
 	return 0;
 }

@@ -135,7 +135,7 @@ int pg_address_complete(const struct store_address *address, struct store_server
 		rc = error_raise(err, ERR_MEMORY);
 	else if (!options.given || is_misread(options.given))
 		rc = error_raise(
-		    err, ERR_DATABASE_ADDRESS, "is not a valid PostgreSQL connection string");
+		    err, ERR_DATABASE_ADDRESS, "it is not a PostgreSQL connection string");
 	else
 		rc = complete(address, &options, server, text, err);
 	pq.freemem(reason);

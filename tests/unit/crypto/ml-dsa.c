@@ -35,7 +35,8 @@ START_TEST(needs_a_library)
 	unsigned char mu[MU_LEN] = {0};
 	struct error err = ERROR_INIT;
 
-	bytes_append_format(&expected, "ML-DSA needs OpenSSL 3.5 or newer, and this is OpenSSL %s",
+	bytes_append_format(&expected,
+	    "ML-DSA needs OpenSSL 3.5 or newer, but localhsm is using OpenSSL %s",
 	    OpenSSL_version(OPENSSL_VERSION_STRING));
 	ck_assert_int_eq(
 	    crypto_generate(ML_DSA_SPEC(MLDSA_44), &private_material, &public_material, &err),

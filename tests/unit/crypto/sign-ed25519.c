@@ -135,8 +135,9 @@ START_TEST(ed25519ph_needs_a_library)
 {
 	const struct sign_parameters raw = {.mechanism = SIGN_ED25519PH, .hash = HASH_SHA512};
 	const struct sign_parameters parameters = _i == 0 ? raw : of_digest(&raw);
-	const char *what = _i == 0 ? "Ed25519ph needs OpenSSL 3.2 or newer, and this is OpenSSL "
-				   : "needs OpenSSL 3.4 or newer, and this is OpenSSL ";
+	const char *what =
+	    _i == 0 ? "Ed25519ph needs OpenSSL 3.2 or newer, but localhsm is using OpenSSL "
+		    : "needs OpenSSL 3.4 or newer, but localhsm is using OpenSSL ";
 	struct secret key = SECRET_INIT;
 	struct bytes spki = BYTES_INIT, signature = BYTES_INIT;
 	struct error err = ERROR_INIT;
