@@ -34,8 +34,7 @@ static void put(const char *text, struct bytes *out)
 	while ((text = sentence_add_template(&sentence, text)) != NULL)
 		sentence_add(&sentence, PLACEHOLDER_VALUE, "[...]");
 	sentence_end(&sentence, plain, NULL);
-	/* Some messages have no fixed words, because the code that raises the error supplies them.
-	 */
+	/* Some messages have no fixed words, because the caller supplies the whole text. */
 	if (plain[strspn(plain, "[.]: ")] == '\0')
 		man_sentences("The text of this message depends on the cause of the error.", out);
 	else

@@ -329,7 +329,7 @@ const struct command command_fault_set = {
 	"but doesn't store them.\n\n"
 	"With the 'slow' fault, the cluster's responses are delayed by the time that you specify "
 	"with --delay. If several HSMs are slow, the longest delay applies.\n\n"
-	"With the 'throttled' fault, the cluster rejects requests without changing anything. A "
+	"With the 'throttled' fault, the cluster rejects requests, so they have no effect. A "
 	"request is any command or library call that reaches the HSMs, except for connecting, "
 	"logging in, and logging out. Each retry counts as another request. By default, a client "
 	"retries three times and fails on the fourth rejection. A client that is configured with "
