@@ -35,12 +35,11 @@ foreach page, not_run : {
     env: test_env, suite: ['runbooks', name in ['concepts', 'tour'] ? [] : 'thorough'], timeout: 120)
 endforeach
 
-test('page-readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
-  env: test_env + own_crypto + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'runbooks', timeout: 120)
-
-unsanitized += [[foreign_host, ['page-applications', 'page-java', 'page-softhsm']]]
+unsanitized += [[foreign_host, ['page-readme', 'page-applications', 'page-java', 'page-softhsm']]]
 # These pages load our libraries into programs that aren't instrumented, so they can't run under a sanitizer.
 if not is_sanitized
+  test('page-readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
+    env: test_env + own_crypto + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'runbooks', timeout: 120)
   test('page-applications', python, args: [files('chain.py'), 'bash', 'docs/applications' + '.md', '5'],
     depends: [tested, openssl_tested], env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 120)
   test('page-softhsm', python, args: [files('chain.py'), 'sh', 'docs/softhsm' + '.md', '1'],

@@ -20,7 +20,8 @@ class Exports(unittest.TestCase):
     def test_only_the_marked_function_is_exported(self):
         listing = subprocess.run(["nm", "--dynamic", "--defined-only", "--format=just-symbols", LIBRARY],
                                  check=True, capture_output=True, encoding="utf-8").stdout
-        self.assertEqual(listing.split(), ["layers_open"])
+        # In a build for fuzzing, the linker also exports the bounds of the coverage counters.
+        self.assertEqual([name for name in listing.split() if "__sancov_" not in name], ["layers_open"])
 
     def test_threads_open_an_estate(self):
         with tempfile.TemporaryDirectory() as home:

@@ -83,7 +83,9 @@ class OutputTest(LabTest):
     def test_a_long_command_takes_no_longer_than_its_lines(self):
         # Once each line was looked at again for every line behind it: 200000 of them took a minute.
         # The limit is one of processor time, which a busy machine does not use up.
-        result = self.estate.run("sh", "-c", "ulimit -t 20 && exec cloudhsm-cli interactive", stdin="a \\\n" * 200000)
+        # A sanitizer checks the whole string in each call, so its own time grows quadratically.
+        lines = 2000 if sanitizers.RUNTIME else 200000
+        result = self.estate.run("sh", "-c", "ulimit -t 20 && exec cloudhsm-cli interactive", stdin="a \\\n" * lines)
         self.assertEqual(result.status, 0)
         self.assertIn("unrecognized subcommand 'a'", result.stderr)
 
