@@ -66,8 +66,8 @@ static void invalidate_all_in_child(void)
 
 /*
  * Registers the fork handlers at load time, before localhsm's libraries register theirs. fork()
- * runs prepare handlers in reverse order, so it locks the descriptor list last. Normal calls also
- * lock the list last, so they can't deadlock with fork().
+ * runs prepare handlers in reverse order, so it locks the descriptor list after the libraries'
+ * mutexes. All other code takes the locks in the same order, which prevents a deadlock.
  */
 __attribute__((constructor)) static void watch_forks(void)
 {
@@ -75,7 +75,8 @@ __attribute__((constructor)) static void watch_forks(void)
 }
 
 /*
- * Checks the process ID as well as the file, because _Fork() and clone() don't run fork handlers.
+ * Returns true if this process opened the descriptor and it still refers to the same file. The
+ * process ID check catches children of _Fork() and clone(), which don't run fork handlers.
  */
 static bool is_valid(const struct descriptor *descriptor)
 {

@@ -57,8 +57,8 @@ bool diagnostic_parse(char *line, struct diagnostic *diagnostic)
 	diagnostic->cause = strsep(&line, "\t");
 	diagnostic->fix = strsep(&line, "\n");
 	/*
-	 * Reject incomplete lines, which a full disk can cause. Extra tabs mean that another line
-	 * was appended to an incomplete one.
+	 * Reject a line that was truncated, for example by a full disk. Such a line either has no
+	 * newline, or has extra tabs because the next line was appended to it.
 	 */
 	if (!line || strchr(diagnostic->fix, '\t'))
 		return false;

@@ -11,8 +11,8 @@ static const unsigned char utf8_bom[] = {0xef, 0xbb, 0xbf};
 
 #define BYTE_ORDER_MARK 0xfeffU
 /*
- * This code point replaces invalid input. Lone surrogates aren't allowed in UTF-8, so validating
- * the converted text reports an error at the right position.
+ * Invalid UTF-16 or UTF-32 input is converted to this code point, which is also invalid in UTF-8. A
+ * later UTF-8 check then finds the error at the right position in the text.
  */
 #define LONE_SURROGATE 0xd800U
 

@@ -30,16 +30,17 @@ static const struct {
 };
 
 /*
- * The number of flags that each thread records. There is one for each assumption about AWS,
- * followed by one for each type of request that localhsm accepts but AWS might reject.
+ * The size of each thread's array of flags. The first flags record which assumptions about AWS the
+ * thread has relied on. The rest record which types of request localhsm has accepted even though
+ * AWS might reject them.
  */
 #define RECORD_SIZE ((size_t)GUESS_COUNT + LENIENCY_COUNT)
 static_assert(RECORD_SIZE <= sizeof(struct guess_set), "a set has room for each");
 
 /*
- * The names of the assumptions about AWS, and of the requests that AWS might reject, as stored in
- * the command history. Fixed-size arrays are used because pointers would need relocation at every
- * program start.
+ * The names under which the command history records two things: assumptions about AWS, and types of
+ * request that AWS might reject. The strings are fixed-size arrays, because pointers would need
+ * relocation at every program start.
  */
 static const char names[RECORD_SIZE][48] = {
 #undef STANDING
@@ -112,9 +113,9 @@ bool guess_is_other(enum guess_id id)
 bool guess_holds(enum guess_id id)
 {
 	/*
-	 * Assumptions that are marked STANDING are recorded only so that 'localhsm drill' can test
-	 * what happens if they are wrong. Don't record them during commands such as 'localhsm up',
-	 * which that test can't affect.
+	 * Record that the caller relies on this assumption about AWS. Assumptions marked STANDING
+	 * matter only to the fault-injection test ('localhsm drill'). Skip them in commands that
+	 * the test can't affect, such as 'localhsm up'.
 	 */
 	if (!guesses[id].is_standing || leniency_has_judge())
 		guess_record(id);

@@ -1,6 +1,6 @@
 /*
- * Decides whether to accept a request that AWS might reject, by calling the thread's strict mode
- * callback.
+ * Decides whether to accept a request that AWS might reject. Each thread can install a callback
+ * that makes this decision. Without a callback, the request is accepted.
  */
 #include "base/leniency.h"
 
@@ -42,8 +42,8 @@ bool leniency_allows(enum leniency_id id)
 	if (!current.allows)
 		return true;
 	/*
-	 * Uninstall the callback while it runs, because reading the configuration could call it
-	 * recursively.
+	 * Uninstall the callback while it runs, to prevent infinite recursion. The callback reads
+	 * the configuration, and that code can call this function again.
 	 */
 	judge = leniency_set_judge(LENIENCY_NO_JUDGE);
 	is_allowed = judge.allows(judge.context, id);

@@ -20,7 +20,10 @@
 
 struct search {
 	struct file_id file;
-	/* If true, match any POSIX lock. Otherwise, match any lock that covers 'byte'. */
+	/*
+	 * If true, search for a POSIX lock on any part of the file. If false, search for a lock of
+	 * any type that covers the offset 'byte'.
+	 */
 	bool is_for_posix;
 	off_t byte;
 	/*

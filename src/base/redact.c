@@ -1,4 +1,7 @@
-/* Decides which command arguments are safe to store, and removes the others from error messages. */
+/*
+ * Keeps passwords out of the command history. Decides which command-line arguments are safe to
+ * store, and redacts the unsafe ones from error messages.
+ */
 #include "base/redact.h"
 
 #include "base/bytes.h"
@@ -13,19 +16,22 @@
 #define EXAMINED_MAX 256
 #define IDENTIFIER_MAX 512
 /*
- * If a message contains at least this many leading bytes of a possible secret, they are always
- * redacted, even inside a longer word.
+ * Minimum length of a partial match between an error message and a possible secret. A match of this
+ * length is redacted even if it is inside a longer word.
  */
 #define DISTINCT_LENGTH 7
 /*
- * An error message may split or escape a value at these characters. To redact the value, we
- * therefore search for each of its parts separately.
+ * An error message may quote a secret in pieces, or with some characters escaped. The secret is
+ * therefore split at these characters, and each piece is redacted separately.
  */
 #define SEPARATORS " =,:\"'\\[]{}"
 
-/* Patterns for values that are clearly identifiers or settings, and so are safe to store. */
+/*
+ * Command-line arguments that match these patterns are identifiers or settings, not passwords, so
+ * they are safe to store in the command history.
+ */
 static const char *const identifiers[] = {
-    "^[0-9]{0,6}$", /* shorter than any password */
+    "^[0-9]{0,6}$", /* a number that is too short to be a password */
     "^0x[0-9a-fA-F]{1,16}$",
     "^[0-9]{1,3}(\\.[0-9]{1,3}){3}$",
     "^(cluster|hsm|backup)-[2-7a-z]{11}$",
@@ -41,14 +47,17 @@ static const char *const identifiers[] = {
     "^[^ ]+\\.(bin|cfg|crt|csr|der|json|pem|snapshot|token|txt)$",
 };
 
-/* What a failed command's error says about a user or resource name in its arguments. */
+/*
+ * Classifies an error by what it reveals about a name that the user typed, such as a username. A
+ * name that doesn't exist might be a password that was typed in the wrong place.
+ */
 enum verdict {
 	NO_VERDICT,
 	NAME_EXISTS,
 	NAME_UNKNOWN,
 	/*
-	 * The name is invalid, and the message quotes it in an altered form that a search for the
-	 * name wouldn't find.
+	 * The error message quotes the user's invalid input in a modified form, so the input can't
+	 * be redacted by searching the message for it.
 	 */
 	QUOTES_INPUT,
 };
@@ -103,8 +112,8 @@ static bool is_short_word(const char *value)
 }
 
 /*
- * Returns the length of the value up to the first separator or the first character that a message
- * would escape.
+ * Returns the length of the first piece of 'value'. A piece ends at one of the SEPARATORS, or at a
+ * character that would be escaped in an error message.
  */
 static size_t part_length(const char *value)
 {
@@ -121,9 +130,9 @@ static size_t part_length(const char *value)
 }
 
 /*
- * Compares the text at offset 'at' with the start of 'value', ignoring case. Returns the number of
- * bytes to redact, or 0 if there is no match. 'part_len' is the length of the value up to its first
- * separator.
+ * Checks whether the possible secret 'value' appears at offset 'at' in the text, ignoring case.
+ * Returns the number of bytes to redact, or 0 if there is no match. 'part_len' is the length of
+ * 'value' up to its first separator character.
  */
 static size_t match_length(const char *text, size_t at, const char *value, size_t part_len)
 {
@@ -138,15 +147,15 @@ static size_t match_length(const char *text, size_t at, const char *value, size_
 	if (n < part_len || isalnum(here[part_len]) || isalnum(before))
 		return 0;
 	/*
-	 * A short word between spaces is probably the message's own wording and not the secret, so
-	 * don't redact it.
+	 * Don't redact a short match that has a space on both sides. It is probably an ordinary
+	 * word in the error message that happens to equal part of the secret.
 	 */
 	return before == ' ' && here[part_len] == ' ' ? 0 : part_len;
 }
 
 /*
- * Searches for the end of the value after each "..." in the text. That finds values whose middle
- * was removed to shorten the message.
+ * Returns true if the text contains "..." followed by the end of 'value'. This finds a secret that
+ * an error message quotes in shortened form, such as "abc...xyz".
  */
 static bool find_shortened_tail(const char *text, const char *value, bool *marks)
 {
@@ -221,7 +230,8 @@ const char *redact_password_at(const char *value)
 }
 
 /*
- * Returns true if a free-text argument of a failed command is unlikely to be a misplaced password.
+ * Returns true if an argument of a failed command is safe to store in the command history. An
+ * argument is unsafe if it might be a password that the user typed in the wrong place.
  */
 static bool is_safe_to_store(struct redaction *redaction, bool is_named, const char *value)
 {

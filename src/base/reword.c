@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 /*
- * Replaces the error's entire message with a generic one, because a script might depend on any part
- * of the original wording.
+ * Replaces an error message with a generic one, to test whether a script depends on its wording.
+ * None of the original text is kept, because the script might match any part of it.
  */
 static void reword(struct error *err)
 {
@@ -36,9 +36,9 @@ void reword_answer(struct error *err)
 }
 
 /*
- * The message is replaced if the user is testing either GUESS_API_MESSAGE or GUESS_REFUSAL_TEXTS,
- * which are both assumptions about AWS's wording. Only the first is recorded, so that 'localhsm
- * drill' doesn't run the same test twice.
+ * Replaces an API error message if the user is testing whether a script depends on AWS's wording.
+ * The user can select that test as either GUESS_API_MESSAGE or GUESS_REFUSAL_TEXTS. This function
+ * records only GUESS_API_MESSAGE as used, so that 'localhsm drill' doesn't run the test twice.
  */
 void reword_exception(struct error *err)
 {

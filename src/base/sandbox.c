@@ -1,5 +1,7 @@
 /*
- * Writes a sandbox's description file, and lets descendant processes find that file through /proc.
+ * A sandbox is the temporary directory that 'localhsm run' or 'localhsm drill' creates for a
+ * command. This file saves the sandbox's settings in a description file, and lets the command's
+ * processes find that file through /proc.
  */
 #include "base/sandbox.h"
 
@@ -20,11 +22,12 @@
 #include <unistd.h>
 
 /*
- * The process that owns a sandbox renames itself to this prefix followed by a number, which is its
- * file descriptor for the sandbox directory. The process name is used because any user can read it.
+ * The process that owns a sandbox directory renames itself to "localhsm:N", where N is its file
+ * descriptor for that directory. Its descendants find the directory through this name, which any
+ * user can read.
  */
 #define KEEPER_NAME "localhsm:"
-/* The file that describes a sandbox. It contains NUL-terminated "name=value" entries. */
+/* Name of the file that stores a sandbox's settings, as NUL-terminated "name=value" entries. */
 #define DESCRIPTION ".localhsm-sandbox"
 #define DESCRIPTION_MAX 65536
 #define ANCESTORS_MAX 1024
@@ -146,7 +149,10 @@ bool sandbox_become_keeper(const char *directory)
 struct ancestor {
 	pid_t process; /* process ID, or 0 for the current process */
 	pid_t parent;
-	/* The process's descriptor for its sandbox directory, or -1 if it doesn't own a sandbox. */
+	/*
+	 * The process's file descriptor for the sandbox directory that it owns, or -1 if it doesn't
+	 * own one.
+	 */
 	long directory_fd;
 	unsigned steps;
 };
@@ -165,8 +171,8 @@ static bool read_status(struct ancestor *at)
 }
 
 /*
- * Advances to the next ancestor that owns a sandbox, and returns false if there is none.
- * Zero-initialize 'at' before the first call.
+ * Walks up the process tree to the next process that owns a sandbox directory. Returns false if
+ * there is none. Zero-initialize 'at' before the first call.
  */
 static bool next_keeper(struct ancestor *at)
 {
@@ -182,8 +188,8 @@ static bool next_keeper(struct ancestor *at)
 			continue;
 		}
 		/*
-		 * The parent process has just exited, or is hidden from this user. Read its child's
-		 * status again, in case the child now has a new parent.
+		 * The parent process has just exited, or is hidden from this user. Go back to the
+		 * child process and check whether it has been reparented.
 		 */
 		at->process = child;
 		if (!read_status(at)) {
@@ -214,9 +220,9 @@ static bool read_description(const char *path, uid_t owner)
 }
 
 /*
- * Reads the sandbox's description file from the parent directory of 'estate'. Anyone can create
- * files in /tmp, so the file is trusted only if it has the same owner as 'estate' and the parent
- * directory.
+ * Reads the sandbox's settings file, which is next to the directory 'estate' (the simulated AWS
+ * account). Anyone can create files in /tmp, so the file is trusted only if it has the same owner
+ * as both that directory and its parent.
  */
 static bool read_description_next_to(const char *estate)
 {
@@ -232,9 +238,11 @@ static bool read_description_next_to(const char *estate)
 }
 
 /*
- * Finds the enclosing sandbox, and caches its description file. The file must come from a trusted
- * source, because it names a process group that this process may kill. Another user's file, as seen
- * under sudo, is trusted only if LOCALHSM_HOME points into that sandbox.
+ * Finds the sandbox that this process is running in, and caches the sandbox's settings file.
+ *
+ * The file must be trustworthy, because it names a process group that this process may kill. Under
+ * sudo, the file belongs to another user. It is then trusted only if LOCALHSM_HOME points into the
+ * sandbox.
  */
 static void find_sandbox(void)
 {
@@ -249,8 +257,8 @@ static void find_sandbox(void)
 		    read_description(path, geteuid()) ? SANDBOX_ACCESSIBLE : SANDBOX_INACCESSIBLE;
 	}
 	/*
-	 * Fall back to finding the sandbox through LOCALHSM_HOME. The process that owns the sandbox
-	 * may be invisible from another PID namespace or to another user.
+	 * Fall back to finding the sandbox directory through LOCALHSM_HOME. The search through
+	 * /proc can fail if this process runs as another user or in another PID namespace.
 	 */
 	if ((cached.state == SANDBOX_INACCESSIBLE ||
 		(cached.state == SANDBOX_NONE && secure_getenv(TRIAL_DIRECTORY))) &&

@@ -12,9 +12,9 @@
 #define FAILED "at '%s' failed to satisfy constraint: Member must "
 #define COUNT_MAX 48 /* buffer size for the "N validation errors detected" prefix */
 /*
- * Values in the message text are delimited with NUL bytes, so that long values can be shortened
- * later. Only the first DELIMITED_MAX violations get delimiters, because no more than that fit in
- * an error message.
+ * Maximum number of constraint violations whose values are enclosed in NUL bytes. These delimiters
+ * allow long values to be shortened later. Further violations don't need them, because they won't
+ * fit in the error message anyway.
  */
 #define DELIMITED_MAX 20
 

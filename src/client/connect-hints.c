@@ -132,9 +132,9 @@ static void list_clusters_with_hsms(struct client *client, struct bytes *ids, st
 }
 
 /*
- * Returns true if the hint for a deleted cluster should suggest 'localhsm join'. When machines
- * share a database, another machine might have created the remaining clusters. This machine would
- * then be missing their CA certificate files.
+ * Returns true if the error hint for a deleted cluster should suggest running 'localhsm join'. That
+ * command is needed when several machines share a database, because this machine might not have the
+ * CA certificates of clusters that other machines created.
  */
 static bool needs_join(struct client *client, const char *deleted_id)
 {
@@ -190,8 +190,8 @@ static void advise_absent(const struct connection *connection, struct error *err
 }
 
 /*
- * Adds a hint that explains how to set the client certificate. If several clusters are configured,
- * the cluster must be added again with the certificate options.
+ * Adds a hint with the command that configures a client certificate. If the configuration has
+ * several clusters, the command may have to remove this cluster and add it again.
  */
 static void advise_client_certificate(
     const struct connection *connection, const char *why, struct error *err)
@@ -291,8 +291,8 @@ static char *find_ca_file(const struct client *client, const char *cluster_id)
 }
 
 /*
- * Adds a hint that explains how to set the CA file. If several clusters are configured, the cluster
- * must be added again with --hsm-ca-cert.
+ * Adds a hint with the command that configures the cluster's CA certificate. If the configuration
+ * has several clusters, the command may have to remove this cluster and add it again.
  */
 static void advise_ca(struct connection *connection, struct error *err)
 {
@@ -417,8 +417,9 @@ static void advise_unlock(const struct connection *connection, const char *name,
 {
 	const struct hsm_ids where = connection_name_hsms(connection, locked);
 	/*
-	 * 'to_replace' is the smallest set of HSMs that must be replaced before this user or an
-	 * admin can log in again. 'unlocked_user' is the name of that user or admin.
+	 * Find the account that can be unlocked by replacing the fewest HSMs. The candidates are
+	 * the locked user and the admins. 'unlocked_user' is the best candidate so far, and
+	 * 'to_replace' is a bit mask of the HSMs to replace.
 	 */
 	const char *unlocked_user = name;
 	uint32_t to_replace = locked;
@@ -471,7 +472,10 @@ static void advise_unlock(const struct connection *connection, const char *name,
 	free(users);
 }
 
-/* The hint depends only on what the HSMs store, and never on the password that was entered. */
+/*
+ * The hint for a failed login is based only on the HSMs' user records. It never depends on the
+ * password that was entered.
+ */
 void client_advise_login(
     struct connection *connection, const char *name, enum user_role role, struct error *err)
 {

@@ -105,8 +105,9 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 	if (!connection->meets_faults)
 		return 0;
 	/*
-	 * If the database update fails, log the error instead of returning it. The user's change is
-	 * already committed, and the error message would wrongly say that nothing was changed.
+	 * Check for an injected failure that drops the response. If the check itself fails, only
+	 * log its error. The user's change is already committed, and that error would wrongly say
+	 * that nothing was changed.
 	 */
 	if (trigger_fault(connection, FAULT_LOST_ANSWER, &is_lost, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
@@ -178,8 +179,8 @@ int connection_send_in_trial(
 	else
 		rc = send_with_fault(connection, fan_out, &change, err);
 	/*
-	 * Tell the fault-injection test whether a persistent change was committed. A request for a
-	 * single HSM doesn't count, because it changes only a session key.
+	 * Tell the fault-injection test whether a persistent change was committed. If the request
+	 * went to only one HSM ('only' is set), it changed a session key, which isn't persistent.
 	 */
 	trial->end(&change, fan_out->committed && !fan_out->only);
 	return rc;
@@ -212,9 +213,9 @@ int connection_trial_read(struct connection *connection, const char *kind, struc
 int connection_trial_login(struct connection *connection, const char *username, struct error *err)
 {
 	/*
-	 * Inject login failures only into the program under test, not into localhsm's own tools or
-	 * the simulated KMS. Our tools are recognized by having no strict mode callback, and KMS by
-	 * having its own trust anchor.
+	 * Inject login failures only into the program under test. Skip localhsm's own tools, for
+	 * which leniency_has_judge() is false. Also skip the simulated KMS, which is the only
+	 * client that sets 'anchor'.
 	 */
 	return connection->client->ports->trial && leniency_has_judge() &&
 		       !connection->client->anchor

@@ -89,8 +89,8 @@ struct connection {
 	 */
 	uint64_t minimum_hsms;
 	/*
-	 * Counter that generates handles for session keys when their creation isn't recorded in the
-	 * audit log. It is 0 until the first such key is created.
+	 * A counter for assigning handles to session keys that aren't recorded in the audit log. It
+	 * is 0 until the first such key is created.
 	 */
 	uint32_t handles;
 	char username[USERNAME_MAX + 1];
@@ -103,22 +103,23 @@ struct connection {
 	/* The login used MFA, so the client can't log in to new HSMs automatically. */
 	bool second_factor;
 	/*
-	 * True if the client has already waited for a slow HSM since the last call to
+	 * True if the current request has already been delayed to simulate a slow HSM. Reset by
 	 * client_connect().
 	 */
 	bool has_answered;
 	/* True if injected failures can affect this connection. Set by connection_request(). */
 	bool meets_faults;
 	/*
-	 * The request into which the test command 'localhsm drill' is currently injecting a
-	 * failure, or NULL. 'missed_hsm' is true if that failure made an HSM unreachable.
+	 * 'trial_change' is the request that the fault-injection test ('localhsm drill') is
+	 * currently disrupting, or NULL. 'missed_hsm' is true if the injected failure made an HSM
+	 * unreachable.
 	 */
 	const struct trial_change *trial_change;
 	bool missed_hsm;
 	char *warning; /* The warning that connection_take_warning() will return next, or NULL. */
 	/*
-	 * True if the warning reports a temporary problem: the login missed an HSM, but the client
-	 * will log in to that HSM automatically.
+	 * True if the pending warning is about a temporary problem: an HSM was unavailable during
+	 * login, but the client will retry that login automatically.
 	 */
 	bool warning_is_transient;
 	char *last_warning; /* The previous warning, kept to suppress duplicates. Can be NULL. */
@@ -228,8 +229,8 @@ void connection_end_read(struct connection *connection);
 /* The advice to give the user when a request didn't reach every HSM. */
 enum remedy {
 	/*
-	 * Selects the advice automatically: REMEDY_AGAIN (run the command again) for a persistent
-	 * change, or REMEDY_NONE for a change that lasts only until logout.
+	 * The default. Advise running the command again if the change is persistent. Don't warn if
+	 * the change lasts only until logout.
 	 */
 	REMEDY_BY_DURABILITY,
 	REMEDY_NONE, /* No warning is needed. */
@@ -237,7 +238,7 @@ enum remedy {
 	REMEDY_APPROVE_AGAIN, /* Repeat the command with a new quorum token. */
 	REMEDY_KEYS_FOLLOW,
 	REMEDY_REPLACE, /* The affected HSMs must be replaced. */
-	REMEDY_LOGIN,   /* Give the advice for a login that didn't reach every HSM. */
+	REMEDY_LOGIN,   /* A login, rather than a change, didn't reach every HSM. */
 };
 
 /*
@@ -265,9 +266,9 @@ struct fan_out {
 	int (*each)(struct hsm_link *link, void *context, struct error *err);
 	void *context;
 	/*
-	 * The error that an HSM returns if it has nothing to do, such as ERR_USER_UNKNOWN when
-	 * deleting a user. This error is ignored if another HSM accepts the request. Use ERR_OK if
-	 * no error should be ignored.
+	 * The error that an HSM returns if the item to change doesn't exist, such as
+	 * ERR_USER_UNKNOWN when deleting a user. This error is ignored if another HSM accepts the
+	 * request. Use ERR_OK if no error should be ignored.
 	 */
 	enum error_code absent;
 	/*
@@ -284,9 +285,9 @@ struct fan_out {
 	/* If true, the request is always rolled back on every HSM when one HSM rejects it. */
 	bool all_or_none;
 	/*
-	 * The error to return if an injected failure makes some HSMs reject the request. The
-	 * default is ERR_HSM_REFUSED. The error's message takes two arguments: how many HSMs
-	 * rejected the request, and how many received it.
+	 * The error to return if some HSMs reject the request because of an injected failure. The
+	 * default is ERR_HSM_REFUSED. The error's format string takes two arguments: the number of
+	 * HSMs that rejected the request, and the number that received it.
 	 */
 	enum error_code failed_on_some;
 	/*
@@ -295,8 +296,9 @@ struct fan_out {
 	 */
 	enum store_durability durability;
 	/*
-	 * True if the request might need no database write when logging is reduced. The request is
-	 * then tried without a write transaction first, so the callbacks must be safe to run twice.
+	 * True if the request might not need to write to the database. For example, creating a
+	 * session key may need no write if audit logging is reduced. Such a request is first tried
+	 * without a write transaction, so its callbacks must be safe to run twice.
 	 */
 	bool may_skip_write;
 	/* The 'before' callback can set this to send the request to only one HSM. */
@@ -310,8 +312,8 @@ struct fan_out {
 	enum remedy remedy;
 	const char *meanwhile; /* An additional sentence for the warning, or NULL. */
 	/*
-	 * True if the request changes a user. The error in the 'absent' field then means that an
-	 * HSM doesn't have that user.
+	 * True if the request changes a user, so that a warning can name the HSMs that don't have
+	 * that user.
 	 */
 	bool changes_user;
 	/* Output: the number of HSMs that received the request, and the number that accepted it. */
@@ -336,8 +338,8 @@ struct hsm_ids {
 };
 #define LINK_BIT(index) (UINT32_C(1) << (index))
 /*
- * Returns the word that precedes "admin" in hints such as "Ask an admin to reset the password". An
- * admin who can't log in must ask another admin.
+ * Chooses between "an admin" and "another admin" in hints such as "Ask an admin to reset the
+ * password". 'role' is the role of the user who needs help.
  */
 #define ADMIN_FOR(role) ((role) == ROLE_ADMIN ? "another" : "an")
 /*
@@ -357,8 +359,8 @@ void connection_report_login(struct connection *connection);
 void connection_warn(struct connection *connection, struct bytes *text);
 
 /*
- * Records that a client has connected, which is a prerequisite for an in-place migration. Must be
- * called outside a transaction.
+ * Records that a client has connected to the cluster, because migration to a new HSM type requires
+ * a recent client connection. Must be called outside a transaction.
  */
 void connection_record_use(const struct connection *connection);
 
@@ -371,14 +373,14 @@ void connection_record_use(const struct connection *connection);
 MUST_CHECK int connection_receive_answer(struct connection *connection, struct error *err);
 
 /*
- * Records that an injected failure has rejected a change, by decrementing the number of times that
- * the failure will still occur. Must be called outside a transaction.
+ * An injected failure can be limited to a number of requests. This function decrements that number
+ * after the failure has caused an HSM to reject a change. Must be called outside a transaction.
  */
 void connection_count_refusal(struct connection *connection);
 
 /*
- * While the test command 'localhsm drill' is injecting a failure, applies that failure to the
- * newest reachable HSM in 'cluster'. Otherwise, does nothing.
+ * If the fault-injection test ('localhsm drill') has chosen a failure for the current request,
+ * applies that failure to the newest reachable HSM in 'cluster'.
  */
 void connection_add_trial_fault(
     const struct connection *connection, struct topology_cluster *cluster);
@@ -396,14 +398,14 @@ MUST_CHECK int connection_send_in_trial(
 MUST_CHECK int connection_trial_read(
     struct connection *connection, const char *kind, struct error *err);
 /*
- * Gives the fault-injection test ('localhsm drill') a chance to fail a login. Unlike
- * connection_trial_read(), this function works before the first call to connection_request().
+ * Lets the fault-injection test ('localhsm drill') inject a failure into a login. Unlike
+ * connection_trial_read(), this function doesn't require an earlier call to connection_request().
  */
 MUST_CHECK int connection_trial_login(
     struct connection *connection, const char *username, struct error *err);
 /*
- * Begins a read transaction for a list request. If a fault-injection test is running, the test can
- * make the request fail first.
+ * Begins a read transaction for a request that lists items such as users or keys. Can fail with an
+ * injected error during a fault-injection test ('localhsm drill').
  */
 MUST_CHECK int connection_begin_list(
     struct connection *connection, const char *kind, struct error *err);
@@ -416,8 +418,9 @@ MUST_CHECK int connection_begin_list(
  */
 bool connection_has_lag(const struct connection *connection);
 /*
- * Returns true if an HSM has been made slow with 'localhsm fault', and the slowest HSM uses the
- * default delay. The default delay applies to every access, even one that a cache could serve.
+ * Returns true if the user has slowed down an HSM with 'localhsm fault' without specifying a delay.
+ * A default delay then applies to every access, including cached reads. If several HSMs are slow,
+ * only the slowest one is considered.
  */
 bool connection_is_slow(const struct connection *connection);
 /*
@@ -433,8 +436,8 @@ MUST_CHECK int connection_delay(
 /* If any HSMs have been made slow with 'localhsm fault', waits for the longest of their delays. */
 void connection_wait_for_slow(struct connection *connection);
 /*
- * Simulates the delay of a slow HSM after a transaction. One request can consist of several
- * transactions, so only the first call after client_connect() waits.
+ * Waits after a transaction to simulate a slow HSM. A request can consist of several transactions
+ * but must be delayed only once, so further calls do nothing until the next client_connect().
  */
 void connection_answered(struct connection *connection);
 /*
@@ -530,9 +533,9 @@ void absences_free(struct absences *absences);
 MUST_CHECK int make_handle(
     struct connection *connection, const struct key_view *key, uint64_t *handle, struct error *err);
 /*
- * Releases the unused HSM capacity that was reserved for session keys, if full logging has been
- * turned back on. Capacity is reserved only while logging is reduced. Must be called outside a
- * transaction.
+ * While audit logging is reduced, a session reserves HSM capacity for session keys in advance. If
+ * full logging has since been turned on, this function releases the unused capacity. Must be called
+ * outside a transaction.
  */
 void connection_release_room(struct connection *connection);
 /*
@@ -650,8 +653,9 @@ MUST_CHECK int key_use_open(struct connection *connection, const struct key_want
 /* coverage.c */
 
 /*
- * Sets the cluster coverage that is displayed for a key and its users. 'is_everywhere' is true if
- * every HSM has the key. All copies of the key must be identical.
+ * Sets the "cluster-coverage" values that are displayed for a key, its owner, and its shared users.
+ * 'is_everywhere' is true if every HSM has the key. Use this function only if the key is identical
+ * on all HSMs that have it.
  */
 void set_coverage(struct key_view *view, bool is_everywhere);
 /*

@@ -26,7 +26,8 @@ static_assert(CLUSTER_HSMS_MAX <= 32, "LINK_BIT() needs one bit for each HSM");
 
 struct report {
 	struct bytes hsms;
-	unsigned misses; /* Mask of the 'enum miss' values that occurred. */
+	/* The reasons why the request didn't reach some HSMs, as a mask of 'enum miss' bits. */
+	unsigned misses;
 };
 
 struct hsm_ids connection_name_hsms(const struct connection *connection, uint32_t mask)
@@ -103,7 +104,10 @@ static void advise_steps(
 		    uses_mfa ? " with 'login mfa-token-sign'" : "", again ? ", and " : "");
 	if (again)
 		bytes_append_text(text, "run the command again");
-	/* The original quorum token was consumed on all HSMs. */
+	/*
+	 * Rerunning the command requires a new quorum token, because the first attempt consumed the
+	 * token on all HSMs.
+	 */
 	if (remedy == REMEDY_APPROVE_AGAIN)
 		bytes_append_text(text, " with a new approved quorum token");
 	bytes_append_text(text, ".");

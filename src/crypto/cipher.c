@@ -22,8 +22,9 @@
 enum family { FAMILY_BLOCKS, FAMILY_GCM, FAMILY_RSA, FAMILY_MAC };
 
 static const struct {
-	const char *name; /* OpenSSL's algorithm name; for AES, only the mode */
-	size_t block;     /* block size in bytes, or 1 if the length isn't restricted */
+	/* OpenSSL's name for the algorithm, or only the mode (such as "CBC") for AES */
+	const char *name;
+	size_t block; /* block size in bytes, or 1 if the length isn't restricted */
 	enum family family;
 	bool pads;
 } mechanisms[CIPHER_MECHANISMS] = {

@@ -46,7 +46,7 @@ static void restore_entries(void)
 	is_saved = false;
 }
 
-#else /* OpenSSL 4 hides ERR_STATE, and doesn't preserve ERR_set_mark() marks in copies. */
+#else /* In OpenSSL 4, ERR_STATE is opaque, and saving it drops ERR_set_mark() marks. */
 
 /*
  * The application's saved OpenSSL error queue. It is split into segments at each ERR_set_mark()

@@ -1,7 +1,7 @@
 /*
- * Stores cached password hashes as symbolic links in a private directory, so that each one is
- * written or read with a single system call. A link's name is a fast hash of scrypt's input, and
- * its target is scrypt's output in hex.
+ * Caches scrypt password hashes in a private directory. Each hash is stored as a symbolic link, so
+ * that it can be written or read with a single system call. The link's name is a fast hash of the
+ * scrypt input, and its target is the scrypt output in hex.
  */
 #include "crypto/known-hashes.h"
 

@@ -1,7 +1,7 @@
 /*
- * Prevents a statically linked OpenSSL from loading the system's configuration. That configuration
- * lists engines and providers for the system's OpenSSL, and one of them may be the library that is
- * being loaded. packaging/meson.build adds this file to the targets that link OpenSSL statically.
+ * Prevents a statically linked OpenSSL from loading the system's openssl.cnf. That file lists
+ * engines and providers that were built for the system's OpenSSL, and it may even list this library
+ * itself. packaging/meson.build adds this source file to the targets that link OpenSSL statically.
  */
 #include <openssl/crypto.h>
 

@@ -17,8 +17,9 @@ int estate_account(struct estate *estate, char account[ACCOUNT_SIZE], struct err
 }
 
 /*
- * Sets *found if any KMS resource or backup exists, because their ARNs contain the account ID.
- * CloudHSM Classic resources are ignored, because their ARNs are stored in full and keep working.
+ * Sets *found to true if changing the account ID would change the ARN of an existing resource. This
+ * applies to backups and KMS resources. CloudHSM Classic resources are unaffected, because their
+ * complete ARNs are stored.
  */
 static int has_arns(struct store *store, bool *found, struct error *err)
 {

@@ -52,7 +52,10 @@ static int delete_in_cluster(
 
 	if (rc != 0 || !found)
 		return rc;
-	/* The HSMs are about to change, so the next backup can't reuse the cached copy. */
+	/*
+	 * Invalidate the cached copy of the HSMs' data, so that the next backup doesn't include the
+	 * deleted key.
+	 */
 	estate->whole->frozen = (struct frozen){0};
 	for (size_t i = 0; rc == 0 && i < cluster.n_hsms; i++) {
 		if (cluster.hsms[i].reachable && !cluster.hsms[i].loses_writes)

@@ -1,7 +1,7 @@
 /*
- * This file detects whether a log is incomplete because the 'logs' setting reduced logging. Every
- * log query extends to the current time, so only the end of the last period of reduced logging is
- * stored.
+ * This file detects whether a log might be missing entries because the user reduced logging with
+ * the 'logs' setting. Only the time when reduced logging last ended is stored. That is enough,
+ * because every log query runs from a start time to the present.
  */
 #include "localhsm/logs.h"
 
@@ -46,8 +46,8 @@ int estate_log_gap(struct estate *estate, int64_t since, struct log_gap *gap, st
 	if (!gap->exists)
 		rc = store_setting_get(estate->store, until_setting, &text, err);
 	/*
-	 * 'until' is the time when reduced logging ended. It uses the monotonic clock, so setting
-	 * the simulated clock back can't make an incomplete log look complete.
+	 * 'until' is the time when full logging was last turned back on. It is a monotonic time, so
+	 * that changing the simulated clock can't hide a gap in the log.
 	 */
 	until = text ? strtoll(text, NULL, 10) : INT64_MIN;
 	if (text && until >= since)

@@ -64,13 +64,20 @@ struct estate {
 	struct store *store;
 	char region[REGION_MAX + 1];
 	/*
-	 * Each Region has its own struct estate. 'whole' points to the one that estate_open()
-	 * returned, which stores the state that all Regions share.
+	 * There is one struct estate (simulated AWS account) for each Region. The field 'whole'
+	 * points to the primary struct, which estate_open() returned. That struct stores the state
+	 * that all Regions share.
 	 */
 	struct estate *whole;
-	/* The struct for the next Region, in a linked list that starts at 'whole'. */
+	/*
+	 * The next Region's struct in a linked list. The field 'whole' points to the head of the
+	 * list.
+	 */
 	struct estate *next;
-	/* The remaining fields are shared by all Regions. Access them only through 'whole'. */
+	/*
+	 * The remaining fields are shared by all Regions, and are valid only in the primary struct.
+	 * Access them as estate->whole->field.
+	 */
 	bool skips_lag;
 	/*
 	 * Whether commands were being recorded as of the last transaction. See
@@ -82,7 +89,10 @@ struct estate {
 	 * transaction.
 	 */
 	bool logs_only_changes;
-	/* Scheduled tasks that are due by this monotonic time are run in the current pass. */
+	/*
+	 * The monotonic time at which the scheduler last started running tasks. It runs all tasks
+	 * that are due by this time.
+	 */
 	int64_t settles_by;
 	struct frozen frozen;
 	struct copy_logger copy_logger; /* All fields are NULL if no logger is set. */
@@ -132,8 +142,8 @@ struct change_note {
 	const char *cluster_id; /* NULL if the change isn't specific to a cluster. */
 	const char *name;       /* ID of the resource that was changed. */
 	/*
-	 * For a migration, the number of HSMs that it replaces. For a new local replica of a real
-	 * cluster, the number of HSMs in the replica.
+	 * A number of HSMs. For a migration, this is the number of HSMs replaced. For the creation
+	 * of a local replica of a real cluster, it is the number of HSMs created.
 	 */
 	size_t hsms;
 };
@@ -155,8 +165,9 @@ void estate_journal_look(struct estate *estate);
 extern const char journal_setting[], journal_before_setting[];
 
 /*
- * Records the current time as the end of a period of reduced logging. Call this function just
- * before changing the 'logs' setting to "full", in the same transaction.
+ * Records the time at which full logging is turned back on, so that log queries can warn about
+ * missing entries. Call this function just before changing the 'logs' setting to "full", in the
+ * same transaction.
  */
 MUST_CHECK int estate_end_log_gap(struct estate *estate, struct error *err);
 
@@ -484,8 +495,8 @@ MUST_CHECK int estate_begin_rollback(
 /* Creating a cluster from a backup (backup/restore.c) */
 
 /*
- * Marks a backup's contents as assumed rather than known. This is used when localhsm builds a local
- * replica of a real cluster, because it can't see what the real backups contain.
+ * Marks a backup as a placeholder for a real AWS backup whose contents are unknown. Such backups
+ * are created when localhsm builds a local replica of a real cluster.
  */
 MUST_CHECK int estate_presume_backup(
     struct estate *estate, const char *backup_id, struct error *err);

@@ -44,13 +44,13 @@ struct partition {
 
 /* The capacity that a session has reserved for session keys. See key/room.c. */
 struct reservation {
-	/* The number of keys that capacity is reserved for, including the existing session keys. */
+	/* The number of key slots reserved on the HSM, including those already in use. */
 	struct key_counts room;
-	/* The maximum reserved capacity that the session can leave unused. */
+	/* The maximum number of reserved key slots that the session can leave unused. */
 	struct key_counts block;
 	/*
-	 * The value of the rollback counter, store_undos(), when this reservation was saved. If the
-	 * counter has changed since then, the reservation might have been rolled back.
+	 * The number of database rollbacks, from store_undos(), when this reservation was saved. If
+	 * that number has changed, the reservation might have been rolled back.
 	 */
 	int64_t undos;
 };
@@ -124,10 +124,9 @@ MUST_CHECK int partition_audit_restore(const struct partition *partition, struct
  * Merges the contents of a cluster's HSMs into 'into', which must be a copy of the first HSM. Each
  * user and key is copied from the HSM that changed it last, and deleted items are removed.
  *
- * If changes to admins or trust anchors require quorum approval, the merge instead uses the version
- * that most HSMs have. If there is no majority, it uses the first HSM's version. The newest version
- * is unsafe, because a single admin could have created it on an HSM where the quorum was never
- * enabled.
+ * Admins and trust anchors are treated differently if a quorum protects them, because a single
+ * admin could have changed them on an HSM where the quorum was never enabled. For these, the merge
+ * uses the version that most HSMs have, or the first HSM's version if there is no majority.
  *
  * If 'left_out' isn't NULL, it receives the names of the users whose changes were dropped. That
  * happens if a change has no majority, or if the HSM is full.
@@ -222,7 +221,8 @@ struct mfa_request {
 	const struct password_verifier *verifier;
 	const void *public_key; /* A SubjectPublicKeyInfo, or NULL to disable MFA. */
 	size_t public_key_len;
-	const struct bytes *signature; /* The challenge, signed with the matching private key. */
+	/* The HSM's MFA challenge, signed with the user's private key. */
+	const struct bytes *signature;
 	bool change_quorum;
 };
 /*
@@ -378,9 +378,9 @@ MUST_CHECK int partition_write_refusals(struct store *store, struct error *err);
 MUST_CHECK int partition_admit(
     const struct partition *partition, const char *chain, bool *mtls, struct error *err);
 /*
- * Sets *still to true if an open connection can continue even though partition_admit() now rejects
- * its certificate chain. This is allowed if the only problem is an expired certificate and the HSM
- * doesn't enforce mutual TLS.
+ * Call this function when partition_admit() rejects the certificate chain of a connection that is
+ * already open. Sets *still to true if the connection can stay open anyway. That is the case if the
+ * certificate has merely expired and the HSM doesn't enforce mutual TLS.
  */
 MUST_CHECK int partition_admits_still(
     const struct partition *partition, const char *chain, bool *still, struct error *err);
@@ -443,8 +443,8 @@ MUST_CHECK int partition_login(struct partition *partition, const char *name, en
 MUST_CHECK int partition_logout(
     struct partition *partition, struct partition_session *session, struct error *err);
 /*
- * Closes the sessions that were never logged out, either because their process exited or because
- * this process discarded them. Call this function before a login.
+ * Closes abandoned sessions. A session is abandoned if its process exited without logging out, or
+ * if this process discarded it without logging out. Call this function before a login.
  */
 MUST_CHECK int partition_close_abandoned(const struct partition *partition, struct error *err);
 
@@ -485,9 +485,9 @@ MUST_CHECK int partition_key_load_public(const struct partition *partition,
 void partition_expect_key(
     const struct partition *partition, const struct partition_session *session, uint64_t handle);
 /*
- * Fetches and caches the results of the queries that partition_expect_key() queued. Call this
- * function before inserting the key into any HSM, because a write invalidates the results that
- * haven't been fetched.
+ * Runs the database queries that partition_expect_key() queued, and caches their results. Call this
+ * function before inserting the key into any HSM, because a database write invalidates any queries
+ * that are still queued.
  */
 MUST_CHECK int partition_read_ahead(const struct partition *partition, struct error *err);
 /*
@@ -554,9 +554,9 @@ MUST_CHECK int partition_check_id(const struct partition *partition,
 /* Tells the audit log whether a key was created on this HSM or copied from another one. */
 enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
 /*
- * Stores a new key, as either a token key or a session key according to its 'token' attribute. Now
- * that the key material is known, checks the HSM's policy, the key's size and users, and the free
- * capacity again. Returns ERR_KEY_EXISTS if the handle is in use.
+ * Stores a new key as a token key or a session key, according to its 'token' attribute. Rechecks
+ * the HSM's policy, the key's size and users, and the HSM's capacity, because the earlier checks
+ * ran before the key material was known. Returns ERR_KEY_EXISTS if the handle is in use.
  */
 MUST_CHECK int partition_key_insert(struct partition *partition, struct partition_session *session,
     const struct key_object *key, enum key_arrival arrival, struct error *err);
@@ -639,7 +639,10 @@ MUST_CHECK int partition_wrap_at_once(struct partition *partition,
 MUST_CHECK int partition_wrapped(struct partition *partition,
     const struct partition_session *session, enum wrap_mechanism mechanism, uint64_t payload,
     uint64_t wrapping, const struct wrap_approvals *approvals, struct error *err);
-/* Implements key_extract() for one HSM. Must be called inside a write transaction. */
+/*
+ * Exports a key in plaintext from one HSM, as described for key_extract(). Must be called inside a
+ * write transaction.
+ */
 MUST_CHECK int partition_extract(struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct secret *material,
     struct error *err);
@@ -698,8 +701,8 @@ MUST_CHECK int partition_count_keys(const struct partition *partition,
     const struct partition_session *session, struct key_counts *counts, struct error *err);
 /*
  * Changes an attribute of 'key' in memory only, with the same validation as
- * partition_key_set_attribute(). Assumes that an admin sets the 'trusted' attribute, and that the
- * key's owner sets any other attribute.
+ * partition_key_set_attribute(). The caller is treated as an admin for the 'trusted' attribute, and
+ * as the key's owner for all other attributes.
  */
 MUST_CHECK int partition_apply_attribute(const struct partition *partition, struct key_object *key,
     const struct attribute_value *value, struct error *err);
@@ -749,23 +752,20 @@ bool partition_user_approves_key(const struct user_row *user, const struct key_o
 /* Checks that partition_key_delete() could delete the key. */
 MUST_CHECK int partition_check_deletable(const struct key_object *key, struct error *err);
 /*
- * The state that an HSM is expected to have when a key is later replicated to it.
- * partition_check_insertable() uses this state to predict whether the replication will succeed.
- * That function doesn't check the key's users, because they might be created in the meantime.
+ * The expected state of an HSM at the time of a planned key replication.
+ * partition_check_insertable() uses this state to predict whether the HSM will accept the key. It
+ * doesn't check that the key's owner and shared users exist, because they can be created later.
  */
 struct partition_outlook {
 	struct key_counts keys; /* The number of keys that the HSM will have. */
-	/*
-	 * True if the key reference will be free, because any key that uses it now will have been
-	 * deleted.
-	 */
+	/* True if the key's reference will be unused on the HSM at the time of the replication. */
 	bool is_free;
 };
 MUST_CHECK int partition_check_insertable(const struct partition *partition,
     const struct key_object *key, const struct partition_outlook *outlook, struct error *err);
 /*
- * Returns ERR_USER_LIMIT if the HSM has no capacity for another user. 'more' is a pending change in
- * the number of users, which can be negative. It is added to the current count first.
+ * Returns ERR_USER_LIMIT if the HSM has no capacity for another user. 'more' is the number of users
+ * that will be added first, and is negative if users will be deleted.
  */
 MUST_CHECK int partition_check_user_room(
     const struct partition *partition, int64_t more, struct error *err);
@@ -777,12 +777,13 @@ MUST_CHECK int partition_check_user_insertable(const struct partition *partition
     const struct user_copy *copy, int64_t more, struct error *err);
 
 /*
- * The next two functions copy a key between cloned clusters as a masked object. Only an admin or
- * the key's owner can extract the key.
- *
- * To insert the key, the clusters must be clones, the HSM's policy must allow the key, and the
- * key's users must exist. The key's handle must either be free or refer to an identical key. If the
- * handle is free, the HSM must also support the key's attributes and have capacity for it.
+ * These two functions copy a key between cloned clusters as a masked object. Only an admin or the
+ * key's owner can extract the key. Inserting the key requires all of the following:
+ * - The clusters are clones.
+ * - The HSM's policy allows the key.
+ * - The key's owner and shared users exist.
+ * - The key's handle is unused, or refers to an identical key.
+ * - If the handle is unused, the HSM supports the key's attributes and has capacity for the key.
  */
 MUST_CHECK int partition_extract_masked(struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct key_object *key,
@@ -847,8 +848,9 @@ MUST_CHECK int partition_verify(const struct partition *partition,
     struct error *err);
 
 /*
- * The following functions store application certificates. Only partition_certificate_list() checks
- * that the HSM type supports certificates, and returns ERR_POLICY if it doesn't.
+ * The following functions manage the application certificates in an HSM.
+ * partition_certificate_list() returns ERR_POLICY if the HSM type can't store certificates. The
+ * other functions don't check the HSM type.
  */
 MUST_CHECK int partition_certificate_list(const struct partition *partition,
     struct certificate **certificates, size_t *count, struct error *err);

@@ -21,8 +21,8 @@
 #define WRITER_WAIT_MS 5000
 #define DEVICE_MAX ((size_t)1 << 30)
 /*
- * If memory runs out after this many bytes, the error says that the file is too large. Below this
- * size, it says that memory ran out.
+ * If memory runs out while reading a file, and at least this many bytes have been read, the error
+ * is reported as "File is too large".
  */
 #define LARGE_FILE ((size_t)1 << 20)
 

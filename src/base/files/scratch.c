@@ -28,8 +28,8 @@
 static int remove_contents(int parent, const char *name, const char *skipped_name);
 
 /*
- * Removes a file or directory tree, and returns 0 or an errno value. It never descends into a mount
- * point, because it stops when removing the mount point fails with EBUSY.
+ * Removes a file or directory tree, and returns 0 or an errno value. Files under a mount point are
+ * never removed, because the function first tries to remove the mount point itself and gets EBUSY.
  */
 static int remove_entry(int parent, const char *name)
 {
@@ -95,8 +95,8 @@ static int remove_tree(int parent, const char *name)
 }
 
 /*
- * Returns the name of a file that must exist in the directory to prove that localhsm created it.
- * Returns NULL if the directory's name doesn't match our patterns.
+ * Returns the name of the file that identifies the directory 'name' as one of localhsm's temporary
+ * directories. Returns NULL if localhsm doesn't use such a directory name.
  */
 static const char *required_file_of(const struct scratch_kind *kind, const char *name)
 {

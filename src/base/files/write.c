@@ -86,7 +86,10 @@ static int open_unnamed(const char *target, mode_t mode)
 		close(fd);
 		return -1;
 	}
-	/* Lock the file before it has a name, so that no other process removes it as abandoned. */
+	/*
+	 * Lock the file now, before it gets a temporary name. Other processes treat unlocked
+	 * temporary files as abandoned, and delete them.
+	 */
 	if (fd >= 0)
 		(void)flock(fd, LOCK_EX | LOCK_NB);
 	return fd;
@@ -297,7 +300,10 @@ static int commit(struct file_draft *draft, bool replacing)
 		}
 		return rc;
 	}
-	/* If the target doesn't exist yet, an unnamed file can be linked to it directly. */
+	/*
+	 * An unnamed (O_TMPFILE) file can be linked directly to the target path. If the target
+	 * already exists, the link fails, and replace() is used if overwriting is allowed.
+	 */
 	if (!draft->name)
 		rc = link_as(draft->fd, draft->target);
 	else

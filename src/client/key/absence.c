@@ -121,8 +121,8 @@ static void list_hsms(struct connection *connection)
 }
 
 /*
- * Looks for a token key on the HSM that matches the query, and returns true if there is one. Only
- * the keys that the logged-in user could see with the given role are considered.
+ * Returns true if the HSM has a token key that matches the query. The search uses the current
+ * username, but with the permissions of 'role'.
  */
 static bool find_matching_key(const struct failed_search *query, const struct searched_hsm *hsm,
     enum user_role role, struct found_key *found_key)
@@ -165,11 +165,10 @@ static const struct hsm_link *link_to(
 }
 
 /*
- * Looks for the missing key on one HSM of the connected cluster, and writes to 'cause' why the
- * user's search didn't find it.
+ * Explains a failed key search by looking for the key on one HSM of the user's cluster. If the key
+ * is there but the user can't access it, writes the reason to 'cause'.
  *
- * Returns false if no explanation is needed, because the user can see a matching key. Otherwise,
- * returns true.
+ * Returns false if the user can access a matching key after all, and true otherwise.
  */
 static bool search_own_cluster(
     const struct failed_search *query, const struct searched_hsm *hsm, char cause[CAUSE_SIZE])

@@ -83,8 +83,8 @@ static void show_packed(struct bytes *packed, size_t count,
 }
 
 /*
- * Tells the store which keys will be read next, so that it can fetch them in one query. They are
- * fetched from the HSM that has the first key.
+ * Tells the database layer which keys will be read next, so that it can fetch them in one query.
+ * All keys are fetched from a single HSM: one that has the first key in the list.
  */
 static void expect_keys(
     struct connection *connection, const struct selected_key *keys, size_t count)

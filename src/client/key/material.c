@@ -49,7 +49,7 @@ static int read_spec(const struct bytes *spki, struct key_spec *spec, struct err
 		return rc;
 	*spec =
 	    (struct key_spec){.type = info.type, .size = info.modulus_bits, .curve = info.curve};
-	/* crypto_check_material() has rejected exponents of more than 64 bits. */
+	/* The exponent fits in 64 bits, because crypto_check_material() rejects larger ones. */
 	for (size_t i = 0; i < info.public_exponent.len; i++)
 		spec->public_exponent = spec->public_exponent << 8 | info.public_exponent.data[i];
 	crypto_public_info_done(&info);
@@ -78,7 +78,10 @@ static bool is_material_of(const struct key_object *key, const struct key_materi
 
 	if (key->view.class == KEY_CLASS_SECRET)
 		return secret_equal(&key->material, &material->secret);
-	/* A private key has several valid encodings, so compare the public keys. */
+	/*
+	 * Compare private keys by their public keys, because the same private key can be encoded in
+	 * several ways.
+	 */
 	return spki->len == material->spki.len &&
 	       secret_bytes_equal(spki->data, material->spki.data, spki->len);
 }

@@ -14,7 +14,7 @@
  * or Ed25519 message.
  */
 #define SHORT_MAX ED25519_MESSAGE_MAX
-/* Maximum size of a file that can't be hashed while it is read. */
+/* Maximum file size for signature mechanisms that need the whole message in memory. */
 #define UNHASHED_MAX ((size_t)1 << 30)
 
 struct message {
@@ -44,9 +44,9 @@ static bool can_hash(const struct sign_parameters *parameters)
 }
 
 /*
- * Handles a message that has just grown beyond SHORT_MAX, by switching to incremental hashing if
- * the mechanism allows that. A message that is too long for the mechanism is only flagged here,
- * because any error about the key must be reported first.
+ * Called when the data to sign or verify first exceeds SHORT_MAX bytes. Switches to incremental
+ * hashing if the mechanism supports it. If the data is too long for the mechanism, sets a flag
+ * instead of failing, because errors about the key must be reported first.
  */
 static int begin_long(struct message *message, struct error *err)
 {

@@ -1,6 +1,6 @@
 /*
- * This file explains an empty search result by finding a key with a similar label or with different
- * attributes.
+ * When a key search finds nothing, this file looks for a key that almost matches, and describes the
+ * difference to the user.
  */
 #include "client/key/near-miss.h"
 
@@ -12,9 +12,9 @@
 #include <string.h>
 
 /*
- * Limits the total number of keys that are examined to suggest a similar label. Each such lookup
- * scans every key. Without a limit, an application that searches for each key before creating it
- * would take quadratic time.
+ * Maximum total number of keys to examine when suggesting alternatives after failed key searches.
+ * Finding a similar label requires a scan of all keys. Without this limit, an application that
+ * searches for each key before creating it would take quadratic time.
  */
 #define KEYS_EXAMINED_MAX 20000
 
@@ -32,7 +32,10 @@ struct closest {
 	uint64_t reference;
 	char label[KEY_LABEL_SIZE];
 	enum key_class class;
-	/* Number of filter conditions that the key fails, not counting its label or ID. */
+	/*
+	 * Number of search conditions that the key doesn't meet. The label or ID that was searched
+	 * for isn't counted.
+	 */
 	size_t n_differences;
 	/*
 	 * The mismatch to show to the user. This is the key class if the class differs, and

@@ -9,8 +9,9 @@ struct connection;
 struct key_filter;
 
 /*
- * If the logged-in user can see a key that almost matches the filter, appends a description of the
- * mismatch to 'explanation'. A key almost matches in either of these cases:
+ * Explains why a key search found nothing. Looks for a key that almost matches the filter and is
+ * visible to the logged-in user, and appends a description of the difference to 'explanation'. A
+ * key almost matches in either of these cases:
  * - It has the requested label or ID, but another attribute differs.
  * - Its label differs only in case or whitespace.
  *

@@ -64,8 +64,9 @@ void kept_key_find(const char *home, const struct user_row *user, struct secret 
 }
 
 /*
- * Loads the user's stored signing key. Leaves 'key' empty unless it matches the registered public
- * key, because using the wrong key would count as a failed login.
+ * Loads the user's signing key from its local file. Leaves 'key' empty if the file doesn't match
+ * the public key that is registered on the HSM, because signing with the wrong key would count as a
+ * failed login.
  */
 static int find_key(struct connection *connection, const char *home, const char *username,
     bool only_mfa, struct secret *key, struct error *err)
@@ -103,8 +104,8 @@ static unsigned count_earlier(const char *path)
 }
 
 /*
- * Saves the existing key under a numbered name before 'pem' replaces it. A snapshot or a backup
- * might still need the old key.
+ * Keeps a numbered copy of a signing key file before the new key 'pem' overwrites it. The user
+ * might need the old key again after restoring a snapshot or a backup.
  */
 static int save_earlier(
     const char *path, const struct secret *pem, const struct file_owner *owner, struct error *err)

@@ -1,6 +1,7 @@
 /*
- * This header reads and writes token files in format 2.0. A token file contains the data that the
- * HSMs want signed, and the signatures that users add.
+ * This header declares functions that read and write quorum and MFA token files (format version
+ * 2.0). A token file contains the data to sign, which comes from the HSMs, and the users'
+ * signatures.
  *
  * The functions return ERR_FILE_READ or ERR_FILE_WRITE for I/O errors, and ERR_TOKEN_FILE for an
  * invalid file.

@@ -102,9 +102,9 @@ int hsm_get_status(struct connection *connection, struct hsm_status *status, str
 	if (rc != 0)
 		return rc;
 	/*
-	 * Make sure that the simulated delay of a slow HSM also applies to this request.
-	 * client_connect() normally resets this flag, but it isn't called for a connection to a
-	 * single HSM.
+	 * Clear 'has_answered', so that this request is delayed if the HSM is simulated as slow.
+	 * client_connect() does this for cluster connections, but not for a connection to a single
+	 * HSM.
 	 */
 	if (connection->single.address)
 		connection->has_answered = false;

@@ -190,8 +190,9 @@ static void advise(struct key_file *file, enum wanted wanted)
 }
 
 /*
- * Returns false and sets 'file->reason' if strict mode rejects the file's format. 'found' is the
- * number of items that the caller will use.
+ * In strict mode, rejects key files in formats that AWS's tools might not accept. Returns false and
+ * sets 'file->reason' if the file is rejected. 'found' is the number of keys or certificates that
+ * the caller will use.
  */
 static bool passes_strict_mode(struct key_file *file, size_t found)
 {

@@ -139,8 +139,8 @@ enum piece piece_of_der(const unsigned char *data, size_t len)
 		return piece_of_ber(data);
 	if (!read_children(data, len, &children)) {
 		/*
-		 * The data may still be a certificate, because 'openssl x509 -trustout' appends
-		 * trust settings to it.
+		 * The data isn't exactly one DER structure, but it may still be a certificate.
+		 * 'openssl x509 -trustout' writes extra data after the certificate.
 		 */
 		return len > 0 && len <= INT_MAX && data[0] == 0x30 ? piece_of_signed(data, len)
 								    : PIECE_UNKNOWN;

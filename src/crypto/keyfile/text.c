@@ -50,7 +50,7 @@ static char to_ascii(uint32_t c)
 		return ' ';
 	case 0xad:
 	case 0x2060:
-	case 0xfeff: /* byte-order mark, which concatenated files can have in the middle */
+	case 0xfeff: /* byte-order mark, which can occur mid-text if files were concatenated */
 		return 0;
 	default:
 		if (c >= 0x2000 && c <= 0x200a)

@@ -30,7 +30,7 @@ bool key_text_is_plain(const void *data, size_t len);
 #define PEM_LABEL_MAX 64
 
 struct pem_block {
-	char label[PEM_LABEL_MAX]; /* such as "PUBLIC KEY" */
+	char label[PEM_LABEL_MAX]; /* the label in the BEGIN line, such as "PUBLIC KEY" */
 	/* Points to the base64 body in the input text, after any RFC 1421 header lines. */
 	const char *body;
 	size_t body_len;

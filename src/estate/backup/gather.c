@@ -14,9 +14,9 @@
 #include <string.h>
 
 /*
- * Opens the partitions of all active HSMs in the cluster, and stores them in 'members'. The HSM
- * that estate_find_active_hsm() chooses comes first. If 'partition' doesn't belong to an active
- * HSM, only that partition is opened.
+ * Opens the HSM partitions to back up, and stores them in 'members'. These are normally the
+ * partitions of all active HSMs, starting with the HSM that estate_find_active_hsm() chooses. If
+ * the 'partition' argument doesn't belong to an active HSM, only that partition is opened.
  */
 static int open_members(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
     struct partition *members, size_t *count, struct error *err)
@@ -34,8 +34,8 @@ static int open_members(struct estate *estate, const struct cluster_row *cluster
 		is_member =
 		    is_member || (hsms[i].state == HSM_ACTIVE && hsms[i].partition == partition);
 	/*
-	 * While a migration is being rolled back, use only the given partition. The other HSMs
-	 * might not have been rolled back yet.
+	 * While a migration to a new HSM type is being rolled back, back up only the requested HSM.
+	 * The other HSMs might not have been rolled back yet.
 	 */
 	is_member = is_member && cluster->state != CLUSTER_PENDING_ROLLBACK &&
 		    cluster->state != CLUSTER_ROLLBACK_IN_PROGRESS;
@@ -119,11 +119,11 @@ static int copy_one(struct estate *estate, const struct partition *source,
 }
 
 /*
- * Creates the contents of a backup. By default, inconsistent HSMs are merged. In strict mode, which
- * follows AWS more closely, only one HSM is copied.
+ * Creates the contents of a backup. If the HSMs are inconsistent, their data is merged by default.
+ * In strict mode, which follows AWS more closely, only one HSM is copied.
  *
- * A backup can run in the background during any command, so this function reads the 'strict'
- * setting directly instead of calling leniency_allows().
+ * Strict mode is read from the database setting, not from the current program's configuration,
+ * because a background backup can run inside any program.
  */
 static int copy_members(struct estate *estate, const char *cluster_id, struct partition *members,
     size_t count, struct frozen *frozen, struct error *err)
@@ -142,8 +142,8 @@ static int copy_members(struct estate *estate, const char *cluster_id, struct pa
 			    &(struct backup_origin){.hsm_id = ""}, err);
 	} else if (disagree && !is_for_hsm && !guess_holds_for_service(GUESS_BACKUP_OF_ONE)) {
 		/*
-		 * The user chose to simulate the possibility that AWS also merges inconsistent
-		 * HSMs. The merge therefore isn't reported as a difference from AWS.
+		 * The user is testing the possibility that AWS merges the data of inconsistent HSMs
+		 * in a backup. Merge the data, but don't report that as a difference from AWS.
 		 */
 		rc = merge(estate, cluster_id, members, count, frozen, err);
 	} else if (rc == 0) {

@@ -3,8 +3,8 @@
  * stored as text. Its first line is the ID of the HSM that was copied. Each further line describes
  * an item that the HSM was missing, in the form "<kind> <reference> <length> <name>".
  *
- * Most backups run in the background, so no command can report them. Therefore, the transaction
- * that copies the data also adds a note to the command history.
+ * Each such backup is also recorded in the command history. Most backups run in the background, so
+ * they wouldn't otherwise appear there.
  */
 #include "estate/backup/origin.h"
 
@@ -171,8 +171,8 @@ static enum copy_kind kind_of(const struct cluster_row *cluster, const struct ba
 }
 
 /*
- * Removes from the list of missing items ('lacks') the keys that background synchronization will
- * copy from the HSM 'from' to the HSM 'to'.
+ * 'lacks' lists the items that the HSM 'to' is missing. Removes from that list the keys that
+ * background synchronization will copy from the HSM 'from'.
  */
 static int remove_keys_synced_from(const struct partition *from, const struct partition *to,
     struct lacks *lacks, struct error *err)
@@ -200,9 +200,9 @@ static int remove_keys_synced_from(const struct partition *from, const struct pa
 }
 
 /*
- * Removes from the list of missing items ('lacks') the keys that background synchronization will
- * copy to the new HSM. While a migration is being rolled back, keys aren't copied from the HSMs
- * that are about to be replaced.
+ * 'lacks' lists the items that a new HSM is missing. Removes from that list the keys that
+ * background synchronization will copy from the other HSMs. During the rollback of a migration,
+ * only HSMs of the same type as the new HSM are considered.
  */
 static int remove_keys_synced_later(struct estate *estate, const char *cluster_id,
     enum copy_kind kind, const struct partition *made, struct lacks *lacks, struct error *err)

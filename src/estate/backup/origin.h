@@ -1,7 +1,7 @@
 /*
- * If a cluster's HSMs are inconsistent, a backup either merges them or copies one of them. A struct
- * backup_origin records which of these happened. It is stored with the backup, so that each restore
- * can report it in the log and in the command history.
+ * If a cluster's HSMs are inconsistent, a backup contains either their merged data or the data of
+ * one HSM. A struct backup_origin records which method was used. It is stored with the backup, so
+ * that localhsm can tell the user when the backup is restored.
  */
 #ifndef LOCALHSM_ESTATE_BACKUP_ORIGIN_H
 #define LOCALHSM_ESTATE_BACKUP_ORIGIN_H
@@ -21,8 +21,8 @@ struct backup_origin {
 MUST_CHECK int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
     enum copy_kind kind, const struct backup_origin *origin, struct error *err);
 /*
- * If the backup was made from inconsistent HSMs, reports in the log and in the command history that
- * a new HSM was restored from it. 'made' is the new HSM's partition.
+ * Reports that a new HSM was restored from a backup of inconsistent HSMs. The report goes to the
+ * log and the command history. Does nothing for other backups. 'made' is the new HSM's partition.
  */
 MUST_CHECK int origin_record_restore(struct estate *estate, const struct cluster_row *cluster,
     const struct backup_row *backup, const struct partition *made, struct error *err);

@@ -1,7 +1,7 @@
 /*
- * This file stores the networks that the user has declared. The 'networks' setting has one line for
- * each subnet, in the order of declaration. A line contains the subnet ID, the Availability Zone,
- * the VPC ID, and optionally a security group.
+ * This file stores the subnets and VPCs that the user has defined with 'localhsm apply'. The
+ * 'networks' setting has one line for each subnet, oldest first. A line contains the subnet ID, the
+ * Availability Zone, the VPC ID, and optionally a security group.
  */
 #include "estate/cluster/declared.h"
 

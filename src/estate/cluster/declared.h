@@ -1,4 +1,7 @@
-/* This header gives the control plane access to the subnets that the user has declared. */
+/*
+ * This header declares functions that look up the subnets that the user has defined with 'localhsm
+ * apply'.
+ */
 #ifndef LOCALHSM_ESTATE_CLUSTER_DECLARED_H
 #define LOCALHSM_ESTATE_CLUSTER_DECLARED_H
 
@@ -20,15 +23,15 @@ struct declared_subnets {
 };
 
 /*
- * Reads the declared subnets of all Regions. Must be called inside a transaction. The caller frees
- * list->items, even on failure.
+ * Reads the user-defined subnets of all Regions. Must be called inside a transaction. The caller
+ * frees list->items, even on failure.
  */
 MUST_CHECK int declared_subnets_read(
     struct estate *estate, struct declared_subnets *list, struct error *err);
-/* Returns the declared subnet with this ID, or NULL if there is none. */
+/* Returns the user-defined subnet with this ID, or NULL if there is none. */
 const struct declared_subnet *declared_subnet_find(
     const struct declared_subnets *list, const char *subnet_id);
-/* Returns the ID of the Region's most recently declared VPC, or NULL if there is none. */
+/* Returns the ID of the newest user-defined VPC in the Region, or NULL if there is none. */
 const char *declared_last_vpc(const struct declared_subnets *list, const char *region);
 
 #endif

@@ -105,8 +105,8 @@ int estate_network_make(struct estate *estate, struct error *err)
 }
 
 /*
- * Finds a subnet among the stored rows or the standard subnets. A standard subnet is found even if
- * it hasn't been stored yet.
+ * Looks up a subnet by ID, first in 'rows' and then among the predefined subnets of all Regions.
+ * Returns false if the subnet is unknown.
  */
 static bool find_known(
     const struct subnet_row *rows, size_t count, const char *subnet_id, struct subnet_row *known)

@@ -72,9 +72,9 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		const struct journal_event *event = &events[i];
 
 		/*
-		 * Update the number of HSMs from the running total of all control plane changes.
-		 * That total also includes the changes of programs that were killed before their
-		 * command was recorded.
+		 * Take the current number of HSMs from the event's running total. Adding up each
+		 * command's changes would miss HSMs from commands that were killed before they
+		 * could be recorded.
 		 */
 		if (event->group == JOURNAL_GROUP_NOTE && event->order >= meter->order) {
 			meter->order = event->order;
@@ -86,8 +86,8 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		    meter->hsms - (event->hsms < 0 ? event->hsms : 0));
 	}
 	/*
-	 * Add the duration of one request, unless the command already includes the duration of a
-	 * longer operation such as CreateHsm.
+	 * If the command has no slow operation such as CreateHsm, estimate its duration as the time
+	 * for one request.
 	 */
 	if (command->duration == 0 && is_call(command))
 		add_time(report, command, meter->call_duration, meter->hsms);

@@ -47,9 +47,9 @@ static struct journal_event *add(struct journal_events *events)
 /* Audit logs */
 
 /*
- * Returns the group that is used to match an audit event with those of other HSMs. All opcodes that
- * add a key share one group. One HSM creates a key and the others copy it, but the report shows
- * this as a single change.
+ * Maps an audit opcode to a type of change, so that events from different HSMs can be matched. All
+ * opcodes that add a key map to the same type. This is because one HSM logs a new key as created,
+ * while the other HSMs log it as copied.
  */
 static int group_of(int opcode)
 {
@@ -75,8 +75,8 @@ static char *name_key(uint64_t handle)
 }
 
 /*
- * An iterator over the saved key labels. Each label belongs to one audit event, and the labels are
- * in the same order as the events.
+ * An iterator over the key labels that were saved for audit events. The labels are in the same
+ * order as their events.
  */
 struct labels {
 	const struct note_row *next, *end;

@@ -16,7 +16,7 @@
 /* Describes each type of change. The names are those of the AWS API operations. */
 static const struct {
 	const char *name;
-	int lag;  /* An 'enum lag' value, or NO_LAG. */
+	int lag;  /* The operation's simulated delay, as an 'enum lag' value or NO_LAG. */
 	int hsms; /* Change in the number of HSMs. */
 } changes[CHANGES] = {
     [CHANGE_CREATE_CLUSTER] = {"CreateCluster", LAG_CLUSTER_CREATE, 0},
@@ -40,8 +40,8 @@ static const struct {
 };
 
 /*
- * This function can rely on the cached 'journal' setting, because each transaction refreshes it
- * with estate_journal_look().
+ * Does nothing unless the command history is enabled. The cached setting is up to date, because
+ * estate_journal_look() refreshes it at the start of the transaction.
  */
 int estate_note_change(struct estate *estate, const struct change_note *note, struct error *err)
 {

@@ -22,8 +22,8 @@ struct note_row;
 
 struct census_item {
 	/*
-	 * Identifies the resources, and stores their count in 'tally.after'. 'tally.before' is
-	 * unused.
+	 * The cluster, the user, and the kind of resource. The count is in 'tally.after', and
+	 * 'tally.before' is unused.
 	 */
 	struct journal_difference tally;
 	/* A checksum of the resources, which detects changes that don't affect their count. */
@@ -50,8 +50,8 @@ uint64_t census_count_hsms(const struct census *census);
 /* Reading changes from the HSMs' audit logs and from the control plane's records (events.c) */
 
 /*
- * The value of journal_event.group for a control plane change. Unlike the audit events of several
- * HSMs, these events are never combined.
+ * The value of journal_event.group for a control plane change, such as CreateHsm. Each such change
+ * is recorded only once, so these events don't need to be deduplicated across HSMs.
  */
 #define JOURNAL_GROUP_NOTE (-1)
 
@@ -76,7 +76,10 @@ struct journal_event {
 	 */
 	int64_t duration;
 	int hsms; /* Number of HSMs added. Negative if HSMs were deleted. */
-	/* For a control plane event, the net number of HSMs added since recording began. */
+	/*
+	 * For a control plane event, the net number of HSMs added from the start of the command
+	 * history through this event.
+	 */
 	int64_t hsms_since;
 };
 struct journal_events {
@@ -97,7 +100,7 @@ void journal_change_done(struct journal_change *change);
 struct journal_meter {
 	int64_t call_duration;
 	int64_t initial_hsms, hsms;
-	size_t order; /* The position of the newest control plane event that has been processed. */
+	size_t order; /* The 'order' field of the newest control plane event processed so far. */
 };
 /*
  * Adds the estimated duration and HSM hours of the next command to the report. 'events' are that

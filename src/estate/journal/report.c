@@ -95,11 +95,11 @@ static bool are_all_standing(const char *lines)
 }
 
 /*
- * Filters out the history rows that aren't commands. A library writes such a row only to record
- * assumptions about AWS that reports don't list (see guess_is_standing()).
+ * Removes the history rows that don't represent a command. Libraries write such rows only to record
+ * which assumptions about AWS they relied on.
  *
- * Saves those assumptions in report->other_guesses, moves the rows to the end of the array, and
- * sets *count to the number of remaining rows.
+ * The assumptions are saved in report->other_guesses. The removed rows are moved to the end of the
+ * array, and *count is set to the number of remaining rows.
  */
 static int set_aside_standing(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)
@@ -213,8 +213,8 @@ static int assign_changes(struct journal_report *report, const struct journal_ro
 }
 
 /*
- * Adds to the report that localhsm merged the data of inconsistent HSMs, which AWS might not do. If
- * the merge happened during a command, it is listed under that command.
+ * Adds a note to the report that localhsm merged the data of inconsistent HSMs, which AWS might not
+ * do. If the merge happened during a command, the note is listed under that command.
  */
 static int add_merge(struct journal_report *report, const struct journal_row *rows,
     const struct note_row *note, struct error *err)

@@ -40,7 +40,10 @@ int share_describe(const char *home, struct share_view *view, struct error *err)
 	int rc = store_address_read(home, &is_shared, &address, err);
 
 	*view = (struct share_view){.is_shared = false};
-	/* Ignore errors, so that a machine without libpq can still run 'localhsm leave'. */
+	/*
+	 * Ignore errors, so that a machine without libpq can still disconnect from the shared
+	 * database with 'localhsm leave'.
+	 */
 	if (rc == 0 && is_shared)
 		(void)!share_view_fill(&address, view, &ignored);
 	store_address_done(&address);
@@ -64,8 +67,8 @@ static enum share_change change_to(const char *home, const struct store_address 
 }
 
 /*
- * Rewords the errors that occur while joining a shared database, so that they refer to the
- * connection file (the invitation). The original messages assume that this machine has already
+ * Rewords errors for a user who is trying to join a shared database, so that they suggest asking
+ * for a new invitation (connection file). The usual messages assume that this machine has already
  * joined.
  */
 static int explain_join_error(const struct share_view *view, struct error *err)

@@ -85,7 +85,10 @@ static int find_address(struct sharing *sharing, struct share_view *view, struct
 
 /* Local estate */
 
-/* Returns true if the database hasn't changed since the previous call to this function. */
+/*
+ * Returns true if the newly created local database is still empty. The first call only records the
+ * database's version, and later calls check that it hasn't changed.
+ */
 static bool is_still_empty(struct sharing *sharing)
 {
 	struct store *store = sharing->estate->store;
@@ -169,9 +172,9 @@ static int move(struct sharing *sharing, struct error *err)
 }
 
 /*
- * Cleans up after a failed move to PostgreSQL. Removes the snapshot file. Also removes the local
- * database if it was created for the move and is still empty, because it would block a later
- * 'localhsm join'.
+ * Cleans up after a failed attempt to move the simulated account to PostgreSQL. Removes the
+ * snapshot file. If this command created an empty local database, removes that too, because it
+ * would block a later 'localhsm join'.
  */
 static void undo_sharing(struct sharing *sharing)
 {
@@ -251,9 +254,8 @@ int share_estate(const struct share_request *request, struct share_view *view, c
 	if (rc == 0 && !sharing.was_shared)
 		rc = move(&sharing, err);
 	/*
-	 * After ERR_ESTATE_DOUBT, it is unknown whether PostgreSQL committed the data. Keep the
-	 * local database in that case. It is needed to retry the move and overwrite the copy on the
-	 * server.
+	 * ERR_ESTATE_DOUBT means that PostgreSQL may or may not have committed the data. In that
+	 * case, keep the local database, so that the user can try again to move it to the server.
 	 */
 	if (rc == 0)
 		rc = commit_invitation(&sharing, err);

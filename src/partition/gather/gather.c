@@ -1,6 +1,6 @@
 /*
- * This file merges the HSMs of a cluster. It chooses the HSM to copy first, and then adds the
- * changes that only the other HSMs have.
+ * This file merges the users, keys, and settings of a cluster's HSMs. The merge starts from a copy
+ * of one HSM, and then applies the changes that only the other HSMs have.
  */
 #include "partition/gather/gather.h"
 

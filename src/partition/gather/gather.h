@@ -21,7 +21,10 @@
 	    AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT))
 
 struct gathering {
-	/* The HSMs to merge. 'into' starts as a copy of the first one. */
+	/*
+	 * 'members' are the HSMs whose data is merged. The result goes to 'into', which starts as a
+	 * copy of the first HSM.
+	 */
 	const struct partition *members;
 	size_t count;
 	struct partition *into;
@@ -39,8 +42,8 @@ struct gathering {
 
 /*
  * Returns the sequence number of the last audit event about a user or a key, or 0 if there is none.
- * To search for the key 'handle', pass NULL as 'username'. To search the logs of all HSMs, pass 0
- * as 'partition'. If 'opcode' isn't NULL, it receives the event's opcode.
+ * If 'username' is NULL, searches for the key 'handle' instead of a user. If 'partition' is 0,
+ * searches the logs of all HSMs. If 'opcode' isn't NULL, it receives the event's opcode.
  */
 int64_t gathering_last_event(const struct audit_words *events, const char *username,
     uint64_t handle, int64_t partition, int *opcode);
@@ -64,8 +67,8 @@ bool gathering_has_anchor(const struct anchor_row *anchors, size_t count, const 
 /* Merges the users of all HSMs into gathering->into. */
 MUST_CHECK int gather_users(struct gathering *gathering, struct error *err);
 /*
- * Removes the keys that were deleted on another HSM. Call this function before gather_users(),
- * because a user who still owns keys can't be removed.
+ * Removes from the merged result the keys that were deleted on another HSM. Call this function
+ * before gather_users(), which can't remove a user who still owns keys.
  */
 MUST_CHECK int gather_deleted_keys(
     struct gathering *gathering, const struct audit_words *events, struct error *err);

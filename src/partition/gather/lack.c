@@ -34,8 +34,8 @@ static int add(const struct survey *survey, size_t member, enum lack_kind kind, 
 }
 
 /*
- * Returns the index of the HSM that most recently changed a user, or the key 'handle' if 'name' is
- * NULL. Only the HSMs for which has[i] is true are considered.
+ * Returns the index of the HSM with the most recent change to the user 'name'. If 'name' is NULL,
+ * checks the key 'handle' instead. HSMs for which has[i] is false are skipped.
  */
 static size_t find_last_updated(const struct survey *survey, const struct audit_words *events,
     const bool *has, const char *name, uint64_t handle)
@@ -183,7 +183,7 @@ static int survey_keys(const struct survey *survey, struct error *err)
 	return rc;
 }
 
-/* Policies and certificates. These lists are short, so linear searches are fine. */
+/* Comparing the policies and certificates of the HSMs */
 
 /*
  * Records that an HSM is missing an item, unless that is already recorded. Duplicates can occur
@@ -323,9 +323,9 @@ static bool is_worse(const struct lacks *a, const struct lacks *b)
 }
 
 /*
- * Returns the index of the HSM that is missing the least data, excluding the HSM 'worst'. This is
- * used to simulate the possibility that AWS backs up the most complete HSM. 'count' must be at
- * least 2.
+ * Returns the index of the HSM that is missing the least data, other than the HSM at index 'worst'.
+ * 'count' must be at least 2. This simulates the possibility that AWS backs up the most complete
+ * HSM.
  */
 static size_t best_other(const struct lacks *lacks, size_t count, size_t worst)
 {

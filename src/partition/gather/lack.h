@@ -1,6 +1,6 @@
 /*
- * This header declares functions that find the data that each HSM of a cluster is missing. They
- * also choose which HSM to back up when the HSMs aren't merged.
+ * This header declares functions that find out which data each HSM of a cluster is missing, and
+ * that choose one of the HSMs to back up.
  */
 #ifndef LOCALHSM_PARTITION_GATHER_LACK_H
 #define LOCALHSM_PARTITION_GATHER_LACK_H
@@ -17,9 +17,9 @@ MUST_CHECK int partition_find_lacks(
     const struct partition *members, size_t count, struct lacks *lacks, struct error *err);
 
 /*
- * Returns the index of the HSM to copy. AWS doesn't document which HSM it uses, so we assume the
- * worst case: the HSM that is missing the most items of the most severe kind. In a tie, the first
- * HSM is chosen.
+ * Returns the index of the HSM to back up when a cluster's HSMs are inconsistent. AWS doesn't
+ * document its choice, so we assume the worst case: the HSM that is missing the most important
+ * data. In a tie, the first HSM is chosen.
  */
 size_t partition_choose_source(const struct lacks *lacks, size_t count);
 

@@ -75,9 +75,9 @@ static int add_anchor(const struct partition *into, const struct anchor_row *anc
 }
 
 /*
- * Adds the trust anchors of the HSM 'from' that the merged result is missing. Adds nothing if any
- * HSM has deregistered an anchor since 'from' last registered one, because 'from' might have missed
- * that deregistration.
+ * Copies missing trust anchors from the HSM 'from' to the merged result. Copies nothing if the
+ * cluster's last anchor deregistration is newer than the last registration on 'from'. In that case,
+ * 'from' might still have an anchor that was removed.
  */
 static int add_anchors(
     const struct gathering *gathering, const struct partition *from, struct error *err)
@@ -242,9 +242,9 @@ static int has_same_anchors(
 }
 
 /*
- * If changing trust anchors requires quorum approval, an anchor is kept or removed according to the
- * majority of the HSMs. Using the newest change would be unsafe, because a single admin could have
- * made it on an HSM where the quorum was never enabled.
+ * Merges the quorum values and mutual TLS settings of a cluster's HSMs. If trust anchors are
+ * protected by a quorum, the version on the majority of HSMs wins instead of the newest one.
+ * Otherwise, a single admin could change them through an HSM where the quorum was never enabled.
  */
 int gather_policies(struct gathering *gathering, struct error *err)
 {

@@ -22,10 +22,7 @@ struct users {
 	struct audit_words events;
 	bool has_events;
 	bool needs_quorum; /* True if user management requires quorum approval. */
-	/*
-	 * When the merge is only simulated, the number of users that it would add, minus the number
-	 * that it would remove.
-	 */
+	/* In a dry run, the net number of users that the merge would have added so far. */
 	int64_t added;
 };
 
@@ -109,7 +106,7 @@ static int leave_out(const struct users *users, const char *name, struct error *
 	return bytes_failed(names) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* Removes a user from the merged HSM, unless the user still owns keys. */
+/* Removes a user from the merged result, unless the user still owns keys. */
 static int drop(struct users *users, const char *name, struct error *err)
 {
 	struct partition *into = users->gathering->into;
@@ -179,9 +176,9 @@ static int read_events(struct users *users, struct error *err)
 }
 
 /*
- * Merges a user whose record differs between the first HSM and the HSM at index 'member'. Does
- * nothing if the record also differs on an HSM with a lower index, because the user has then
- * already been merged.
+ * Merges the conflicting records that the HSMs have for one user. 'member' is the index of an HSM
+ * whose record differs from the first HSM's. To avoid merging the user twice, does nothing unless
+ * 'member' is the lowest such index.
  */
 static int merge_once(struct users *users, size_t member, const char *name, struct error *err)
 {
@@ -203,9 +200,10 @@ static int merge_once(struct users *users, size_t member, const char *name, stru
 }
 
 /*
- * Compares the users of the first HSM with those of the HSM at index 'member', and merges the
- * differences. If 'missing' is true, handles the users that only the first HSM has. Otherwise,
- * handles the users that the first HSM doesn't have or stores differently.
+ * Merges the users that differ between the first HSM and another HSM, whose index is 'member'. The
+ * 'missing' flag selects which users to merge:
+ * - If true, the users that the other HSM is missing.
+ * - If false, the users that are new or different on the other HSM.
  */
 static int merge_differing(struct users *users, size_t member, bool missing, struct error *err)
 {

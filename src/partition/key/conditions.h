@@ -1,7 +1,7 @@
 /*
- * This header handles the wrap and unwrap templates of a wrapping key. The wrap template restricts
- * which keys can be wrapped. The unwrap template sets the attributes of unwrapped keys. Both are
- * stored in the key in serialized form.
+ * This header declares functions for the wrap and unwrap templates of a wrapping key. The wrap
+ * template restricts which keys can be wrapped. The unwrap template sets the attributes of
+ * unwrapped keys. Both are stored in the wrapping key in serialized form.
  */
 #ifndef LOCALHSM_PARTITION_KEY_CONDITIONS_H
 #define LOCALHSM_PARTITION_KEY_CONDITIONS_H

@@ -114,8 +114,9 @@ static uint64_t block_size(uint64_t present, uint64_t limit)
 }
 
 /*
- * Chooses how much spare key capacity a session can reserve. 'keys' contains the session's key
- * counts. If the session has no asymmetric keys, no capacity is reserved for asymmetric keys.
+ * Computes how many extra key slots a session can reserve on the HSM, and stores the result in
+ * 'block'. 'keys' contains the session's current key counts. Slots for asymmetric keys are reserved
+ * only if the session already has such a key.
  */
 static int choose_block(const struct partition *partition, const struct partition_session *session,
     const struct key_counts *keys, struct key_counts *block, struct error *err)
@@ -137,8 +138,8 @@ static int choose_block(const struct partition *partition, const struct partitio
 }
 
 /*
- * Reserves HSM capacity for the session's keys, plus half of the spare capacity that 'block'
- * allows. The session can then create or delete many keys without writing to the database.
+ * Reserves key slots on the HSM for the session's current keys, plus half the number in 'block' as
+ * a margin. The session can then create or delete many keys without writing to the database.
  */
 static int reserve(const struct partition *partition, struct partition_session *session,
     const struct key_counts *keys, const struct key_counts *block, struct error *err)

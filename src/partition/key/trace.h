@@ -14,8 +14,8 @@
 /* These values are stored in the database, so don't renumber them. */
 enum trace_event {
 	/*
-	 * The key already existed when recording began, or was created as part of a local replica
-	 * of a real cluster.
+	 * The key already existed when localhsm started tracking keys. Also used for the initial
+	 * keys of a local replica of a real cluster.
 	 */
 	TRACE_HELD,
 	TRACE_ADDED,

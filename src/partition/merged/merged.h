@@ -1,6 +1,6 @@
 /*
- * This header combines the users and the keys of several HSMs into single lists, and marks the
- * entries that differ between HSMs.
+ * This header declares functions that list the users and keys of several HSMs together, and that
+ * mark the entries that differ between HSMs.
  */
 #ifndef LOCALHSM_PARTITION_MERGED_MERGED_H
 #define LOCALHSM_PARTITION_MERGED_MERGED_H
@@ -14,7 +14,7 @@ struct merged_user {
 	size_t holders;
 	/* A conflicting role on another HSM, or ROLE_NONE if all roles match. */
 	enum user_role other_role;
-	bool differs; /* True if the HSMs that have the user differ in any way. */
+	bool differs; /* True if the user's record differs between the HSMs that have it. */
 	bool lock_differs, registration_differs;
 };
 

@@ -89,8 +89,8 @@ int partition_held_delete(struct partition *partition, const struct partition_se
 }
 
 /*
- * Finds the logged-in user's quorum token that the approval refers to. If the approval refers to
- * more than one token on this HSM, sets *found to false, because one signature must not approve two
+ * Finds the logged-in user's quorum token that was signed in 'approval'. Sets *found to false if
+ * the approval covers several tokens on this HSM, because one signature must not approve two
  * requests.
  */
 static int find(const struct partition *partition, const struct partition_session *session,
@@ -222,8 +222,9 @@ int partition_held_spend(struct partition *partition, const struct partition_ses
 }
 
 /*
- * The value of the 'quorum' service can't be lower than that of the 'user' service. Otherwise, a
- * smaller group of admins could lower the quorum for user management.
+ * The quorum value for the 'quorum' service can't be lower than the value for the 'user' service.
+ * Otherwise, a smaller group of admins could lower the number of approvals that user management
+ * requires.
  */
 int partition_held_set_value(struct partition *partition, const struct partition_session *session,
     enum quorum_service service, unsigned value, const struct quorum_approval *approval,

@@ -1,7 +1,7 @@
 /*
- * This header implements the quorum tokens of Client SDK 3 for one HSM. They are called held tokens
- * because the HSM stores each token and its approvers. See localhsm/held-token.h for the client's
- * operations.
+ * This header declares the HSM's side of quorum authentication in Client SDK 3. Its quorum tokens
+ * are called held tokens, because the HSM stores each token and its approvers. See
+ * localhsm/held-token.h for the client's side.
  */
 #ifndef LOCALHSM_PARTITION_QUORUM_HELD_TOKEN_H
 #define LOCALHSM_PARTITION_QUORUM_HELD_TOKEN_H

@@ -90,8 +90,8 @@ enum permission_write { READS, WRITES, WRITES_TOKEN_KEYS };
 
 struct permission_rule {
 	/*
-	 * The command that this rule applies to, or a prefix of that command. If the prefixes of
-	 * several rules match a command, the longest one is used.
+	 * The command that this rule applies to. A prefix can be used to cover a group of commands.
+	 * If several prefixes match a command, the longest one wins.
 	 */
 	const char *command;
 	/*
@@ -101,8 +101,9 @@ struct permission_rule {
 	const char *what;
 	enum permission_subject about;
 	enum permission_write writes;
-	unsigned who;     /* The allowed callers, as a mask of (1 << enum caller). */
-	unsigned guarded; /* The callers that also need quorum approval for 'service'. */
+	unsigned who; /* The allowed callers, as a mask of (1 << enum caller). */
+	/* Mask of the callers who need quorum approval if a quorum is set for 'service'. */
+	unsigned guarded;
 	enum quorum_service service;
 	/*
 	 * The errors to return when permission is denied:
