@@ -10,8 +10,8 @@
 const char *compare_reason(const struct error *refusal)
 {
 	/*
-	 * Don't use the standard hints for these errors. They advise deleting keys or users, which
-	 * could destroy the last copy of a key.
+	 * The standard hints for these two errors advise deleting keys or users. That could destroy
+	 * the last copy of a key, so return a different message.
 	 */
 	if (refusal->code == ERR_KEY_LIMIT)
 		return "The key can't be copied, because the cluster has reached its maximum "
@@ -23,8 +23,8 @@ const char *compare_reason(const struct error *refusal)
 }
 
 /*
- * Checks that the key's owner and shared users will exist on cluster 'to' after the suggested user
- * commands have run. Sets 'refusal' if one of those users will be missing.
+ * Sets 'refusal' if the key's owner, or a user that the key is shared with, is missing from cluster
+ * 'to'. A user doesn't count as missing if an earlier suggested command creates that user.
  */
 static void check_users_exist(const struct compare *compare, enum side to,
     const struct key_object *key, struct error *refusal)
@@ -50,8 +50,9 @@ static struct partition_outlook predict_key_counts(
 {
 	const struct compared_cluster *side = &compare->sides[to];
 	/*
-	 * Replacing a key means deleting it and then replicating it again. In between, other
-	 * missing keys could be replicated and fill the HSM, so count those keys too.
+	 * If 'is_free' is true, an existing key will be deleted and then replicated again. Other
+	 * keys could be replicated between those two steps and fill the HSM, so count every key
+	 * that the cluster is missing.
 	 */
 	const struct key_counts *more = is_free ? &compare->missing_keys : &side->new_keys;
 	struct partition_outlook outlook = {
@@ -91,8 +92,8 @@ int compare_check_replication(struct compare *compare, enum side to, const struc
 		}
 	}
 	/*
-	 * Check for missing users last. That error then means that the key can be replicated as
-	 * soon as the user is created.
+	 * Check for missing users last, so that a missing user is reported only if nothing else
+	 * prevents the key from being replicated.
 	 */
 	if (!refusal->code)
 		check_users_exist(compare, to, key, refusal);

@@ -56,11 +56,11 @@ static void refuse_copy(uint64_t reference, struct error *refusal)
 }
 
 /*
- * Checks whether it is safe to delete one HSM's copy of a key from the destination cluster, and
- * sets 'refusal' if not. 'source' is the key that would replace it, or NULL.
+ * Sets 'refusal' if it is unsafe to delete a key from one of the destination cluster's HSMs.
+ * 'source' is the key that would replace the deleted key, or NULL.
  *
- * Deletion is also rejected if the source cluster has the same key material under another key
- * reference. In that case, someone copied the key deliberately, and applications may use it.
+ * One unsafe case is a key whose material also exists on the source cluster under a different key
+ * reference. Someone created that copy deliberately, so applications may depend on it.
  */
 static int check_hsm_deletion(struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal, struct error *err)
@@ -87,7 +87,8 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 }
 
 /*
- * Sets 'refusal' unless 'key delete' would succeed on the destination without losing key material.
+ * Checks whether a key can be safely deleted from the destination cluster. Sets 'refusal' if 'key
+ * delete' would fail or would destroy the last copy of the key material.
  */
 static int check_deletion(const struct merged_pair *pair, const struct key_object *source,
     struct error *refusal, struct error *err)
@@ -248,9 +249,9 @@ static int report_surplus(const struct merged_pair *pair, const char *name,
 }
 
 /*
- * Reports a key that is inconsistent across one cluster's HSMs. Replication is suggested only if
- * the other cluster has the same key on every HSM. Replication can't repair a key whose attributes
- * differ between HSMs.
+ * Reports a key that is missing from some of a cluster's HSMs, or that differs between them. For a
+ * missing key, suggests replicating it from the other cluster, provided that all of that cluster's
+ * HSMs have identical copies.
  */
 static int report_coverage(const struct merged_pair *pair, const char *name, enum side side,
     const struct key_object *other, struct error *err)

@@ -72,7 +72,7 @@ struct compare {
 	 */
 	bool has_other_keys;
 	bool by_material; /* True if keys are matched by key material, not by reference. */
-	/* True if either cluster is a twin (a local replica) that represents a real cluster. */
+	/* True if at least one of the two clusters is a local replica of a real AWS cluster. */
 	bool by_lists;
 	bool has_passwords; /* True if password hashes are compared. */
 
@@ -84,8 +84,9 @@ struct compare {
 	struct key_pairs pairs;
 
 	/*
-	 * compare_users() sets the next four fields. They describe the users as they will be after
-	 * the suggested fix commands have run.
+	 * The comparison suggests commands that fix the differences between users. The next four
+	 * fields predict the state of the users after those commands run. compare_users() sets
+	 * them.
 	 */
 	struct key_holder *holders; /* Sorted by name. */
 	size_t n_holders;
@@ -95,9 +96,9 @@ struct compare {
 	bool has_more;
 
 	/*
-	 * Numbers of keys and users that are missing from the destination and will need capacity
-	 * there. The keys are counted only if some key might have to be deleted and replicated
-	 * again.
+	 * Numbers of keys and users that must still be copied to the destination cluster. They are
+	 * used to check its capacity. The keys are counted only if a destination key might need to
+	 * be replaced.
 	 */
 	struct key_counts missing_keys;
 	size_t missing_users;
@@ -123,8 +124,8 @@ void compare_add(struct compare *compare, const struct difference *difference);
  */
 
 /*
- * Sets 'by_lists' if either cluster is a local replica of a real cluster, and then loads the data
- * that was collected from the real cluster.
+ * Checks whether either cluster is a local replica of a real cluster. If so, sets 'by_lists' and
+ * loads the data that was collected from the real cluster.
  */
 MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
 /*
@@ -135,9 +136,9 @@ void compare_tell_gaps(struct compare *compare);
 /* Returns true if the saved listing of the real cluster might be missing some users or keys. */
 bool compare_has_gaps(const struct compare *compare, enum side side);
 /*
- * Returns true if the two clusters' values for a setting can be compared. Normally, both values
- * must be known. An assumed value is sufficient if the other cluster is a simulated clone that
- * inherited it.
+ * Returns true if a setting can be compared between the two clusters. This normally requires both
+ * values to be known. The exception is a local replica and its simulated clone, which share the
+ * same assumed value.
  */
 bool compare_knows(const struct compare *compare, enum shown_fact setting);
 /*
@@ -146,13 +147,13 @@ bool compare_knows(const struct compare *compare, enum shown_fact setting);
  */
 bool compare_has_rehearsed_clone(const struct compare *compare);
 /*
- * Checks whether a command is safe to suggest, given that the data collected from a real cluster
- * may be incomplete. Returns NULL if the command is safe, or an explanation if it isn't.
+ * Returns NULL if it is safe to suggest this type of command. If the command is unsafe because too
+ * little data was collected from the real cluster, returns an explanation.
  */
 const char *compare_doubt_fix(const struct compare *compare, enum fix fix);
 /*
- * Checks whether the data collected from the real cluster about a user is reliable, including
- * whether the user exists. Returns NULL if the data is reliable, or an explanation if it isn't.
+ * Returns NULL if the data that was collected from the real cluster reliably describes this user,
+ * or proves that the user doesn't exist. Otherwise, returns an explanation of the problem.
  */
 const char *compare_doubt_user(const struct compare *compare, enum side side, const char *name);
 
@@ -173,8 +174,8 @@ struct key_doubt {
 	/* True if the real value of an attribute or quorum is unknown for either key. */
 	bool is_partial;
 	/*
-	 * The keys as they exist on the real clusters, with their real key check values and public
-	 * keys.
+	 * The two keys as they exist on the real clusters, rather than the dummy keys that
+	 * represent them in the simulator.
 	 */
 	const struct key_record *real[SIDES];
 };
@@ -211,8 +212,8 @@ MUST_CHECK int compare_mtls(struct compare *compare, struct error *err);
 void compare_count_missing_users(struct compare *compare);
 
 /*
- * A user on the source and on the destination. One entry of 'merged' is NULL if only one cluster
- * has the user.
+ * Pairs a user on the source cluster with the same user on the destination cluster. If a cluster
+ * doesn't have the user, its entry in 'merged' is NULL.
  */
 struct user_pair {
 	struct compare *compare;
@@ -242,7 +243,8 @@ struct user_step {
 	/* True if the user will still differ between the clusters after this command has run. */
 	bool has_more;
 	/*
-	 * Why no command is suggested, or NULL to use the default explanation for the difference.
+	 * Explains why no command can be suggested to fix the user. If NULL, a default explanation
+	 * is shown.
 	 */
 	const char *reason;
 	struct error refusal; /* Provides the storage that 'reason' may point to. */
@@ -272,8 +274,9 @@ MUST_CHECK int compare_keys(struct compare *compare, struct error *err);
 MUST_CHECK int compare_pair_by_material(
     struct compare *compare, struct key_pairs *pairs, struct error *err);
 /*
- * Looks for a destination key's material on the source. Fills in *record for the destination key,
- * and sets *found to the matching source key or to NULL.
+ * Searches the source cluster for a key with the same key material as 'key', which is on the
+ * destination cluster. Sets *found to the match, or to NULL. Also stores a description of 'key' in
+ * *record.
  */
 MUST_CHECK int compare_find_in_source(struct compare *compare, const struct key_object *key,
     struct key_record *record, const struct key_record **found, struct error *err);
@@ -291,7 +294,8 @@ const struct key_record *compare_record_of(const struct merged_pair *pair, enum 
 MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
 /*
  * Increments 'missing_keys' if the key is missing from the destination cluster and could be
- * replicated there. A key that is blocked only by a full HSM or a missing user is counted too.
+ * replicated there. For this count, full HSMs and missing users aren't treated as obstacles to
+ * replication.
  */
 MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct error *err);
 
@@ -302,7 +306,7 @@ MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct erro
  */
 MUST_CHECK int compare_check_replication(struct compare *compare, enum side to,
     const struct key_object *key, bool is_free, struct error *refusal, struct error *err);
-/* Returns the explanation to display for a command that would be rejected. */
+/* Returns the message that tells the user why a cluster would reject a suggested command. */
 const char *compare_reason(const struct error *refusal);
 
 /*
@@ -316,7 +320,10 @@ struct key_exchange {
 	 * again.
 	 */
 	bool is_due;
-	/* True if the key must not be modified, so the only possible fix is to replace it. */
+	/*
+	 * True if it is unsafe or impossible to change the key's attributes, so a difference can be
+	 * fixed only by replacing the key.
+	 */
 	bool is_held;
 	struct key_doubt doubt;
 };

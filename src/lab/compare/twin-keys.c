@@ -8,8 +8,8 @@
 #include "localhsm/key-difference.h"
 
 /*
- * Checks whether the data collected from the real cluster about a key is reliable. Returns NULL if
- * the data is reliable, or an explanation if it isn't.
+ * Returns an explanation if the data that was collected about a real key is contradictory or
+ * differs between HSMs. Otherwise, returns NULL.
  */
 static const char *explain_unreliable_key(const struct key_record *key)
 {
@@ -37,9 +37,9 @@ static uint64_t presumed_of(const struct key_record *key)
 }
 
 /*
- * A key that was copied in the simulator inherits its original's attributes, even those whose real
- * values are unknown. Report such an attribute as unknown only if it now differs between the two
- * keys.
+ * When a key is copied in the simulator, the copy inherits any attribute values that localhsm had
+ * to assume for the original. Don't report those attributes as unknown if both keys still have the
+ * same value.
  */
 static void forget_inherited(struct key_doubt *doubt, const struct key_object *const keys[SIDES])
 {
@@ -177,7 +177,10 @@ bool compare_may_exist_on_both(const struct merged_pair *pair, struct error *rea
 	    !key_index_find(&compare->sides[lacks].index, key, MATCH_SAME, NULL) &&
 	    find_possible_copy(compare, lacks, key, reason))
 		return true;
-	/* The real cluster can't have a key that was generated in the simulator. */
+	/*
+	 * A key that was generated in the simulator can't exist on a real cluster, even if that
+	 * cluster's saved key list is incomplete.
+	 */
 	if (!compare_has_gaps(compare, lacks) ||
 	    (key->provenance == PROVENANCE_OWN && key->is_generated))
 		return false;

@@ -15,9 +15,9 @@ int compare_open_twins(struct compare *compare, struct error *err)
 	int rc;
 
 	/*
-	 * Two clusters have the same ID only if a local replica is compared with its own snapshot,
-	 * or with the simulated cluster that it was built from. No real cluster is involved then,
-	 * so compare the simulated state directly.
+	 * If both clusters have the same ID, a local replica is being compared with its own
+	 * snapshot or with the simulated cluster that it was built from. No real cluster is
+	 * involved, so compare the simulated contents directly.
 	 */
 	compare->by_lists = (source->is_twin || destination->is_twin) &&
 			    strcmp(source->cluster_id, destination->cluster_id) != 0;
@@ -35,8 +35,8 @@ int compare_open_twins(struct compare *compare, struct error *err)
 }
 
 /*
- * If the cluster on this side of the comparison represents a real cluster, returns the data that
- * was collected from the real cluster. Otherwise, returns NULL.
+ * If the cluster is a local replica of a real cluster, returns the data that was collected from the
+ * real cluster. Otherwise, returns NULL.
  */
 static const struct twin_record *record_of(const struct compare *compare, enum side side)
 {
@@ -151,9 +151,9 @@ static void report_unknown_property(
 }
 
 /*
- * Reports a setting that wasn't collected from the real cluster. Local replicas that older versions
- * of localhsm created are skipped, because compare_tell_gaps() reports one general warning for each
- * of them.
+ * Reports that a setting can't be compared, because it wasn't collected from the real cluster.
+ * Skips local replicas from older versions of localhsm, which get one general warning from
+ * compare_tell_gaps() instead.
  */
 static void report_unknown_setting(
     struct compare *compare, enum shown_fact setting, enum difference_kind kind, const char *reason)

@@ -22,11 +22,14 @@ struct user_tally {
 	size_t visible; /* Number of non-public keys in the cluster that the user can see. */
 	size_t on_page; /* Number of non-public keys on the current page that the user can see. */
 	/*
-	 * Number of saved key lists that might be this user's. Only the last page of each list is
-	 * counted.
+	 * Number of saved key lists that don't name their user, but could belong to this user. A
+	 * list with several pages counts once.
 	 */
 	size_t candidate_pages;
-	/* Largest number of users that any one of those key lists could belong to. */
+	/*
+	 * A saved key list that doesn't name its user can fit several users. Among the lists that
+	 * fit this user, this is the highest number of such users.
+	 */
 	size_t candidate_users;
 	bool is_listed;
 	/*
@@ -44,8 +47,8 @@ struct census {
 	size_t public_keys;
 	bool has_admin_list;
 	/*
-	 * For each key, true if the key appears in an admin's key list that has the expected total
-	 * count.
+	 * For each key, true if it appears in an admin's key list. An admin's list is ignored if
+	 * its reported total differs from the number of known keys.
 	 */
 	bool *admin_saw;
 	bool is_admin_list_complete;
@@ -185,9 +188,9 @@ static bool has_admin_list(const struct listed_cluster *cluster)
 }
 
 /*
- * Returns the key counters of the user who produced this page of 'key list' output, according to
- * the login command or the file path. Returns NULL if the user is unknown or couldn't have produced
- * the page.
+ * Returns the key counters of the user who ran 'key list' to produce this page of output. The user
+ * is identified from the login command or the file path. Returns NULL if the user is unknown, or if
+ * the page has keys that the user can't see.
  */
 static struct user_tally *named_lister(struct census *census, const struct lists_page *page)
 {
@@ -235,8 +238,8 @@ static bool is_admin_list_complete(const struct census *census)
 }
 
 /*
- * Checks a page of 'key list' output that doesn't come from a single crypto user. Such a page comes
- * from an admin, or combines the output of several users.
+ * Checks a page of 'key list' output that either comes from an admin or combines the output of
+ * several users.
  */
 static void check_common_page(struct census *census, const struct lists_page *page)
 {
@@ -246,8 +249,8 @@ static void check_common_page(struct census *census, const struct lists_page *pa
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
 	/*
-	 * Only the owner can see an unshared secret or private key. If the page has such a key, it
-	 * must include the owner's key list.
+	 * Only its owner can list an unshared secret or private key. If this complete 'key list'
+	 * output has such a key, the owner's keys must all be included.
 	 */
 	for (size_t i = 0; i < page->count; i++) {
 		const struct key_view *key = find_key(census->cluster, page->references[i]);
@@ -302,9 +305,9 @@ static void check_unnamed_page(struct census *census, const struct lists_page *p
 }
 
 /*
- * Reports a problem if a user's complete key list omits keys that appear in other files. This means
- * that the files were saved at different times, so merging them could make deleted keys appear to
- * exist.
+ * Reports a problem if another file shows a key that should be in a user's complete key list but
+ * isn't. The two files must have been saved at different times, so merging them could bring back
+ * deleted keys.
  */
 static void check_listers(const struct census *census, const struct lists_page *page)
 {

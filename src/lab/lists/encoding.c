@@ -92,8 +92,8 @@ static size_t decode_wide(
 	if (len < encoding->size)
 		return len;
 	/*
-	 * JSON output may not end with a newline, so the encoding can also change after a closing
-	 * brace.
+	 * Stop at a newline or a closing brace, because the file may continue in another encoding
+	 * after either one. JSON output doesn't always end with a newline.
 	 */
 	for (int c = 0; c != '\n' && c != '}' && len - end >= encoding->size; end += encoding->size)
 		c = ascii_at(encoding, at + end);

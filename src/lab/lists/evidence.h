@@ -11,7 +11,7 @@ struct lists_evidence {
 	bool is_described; /* True if the cluster appears in describe-clusters output. */
 	/* The cluster's state, according to describe-clusters. */
 	bool is_active, is_migrating, is_degraded;
-	const char *state_message; /* May be NULL. */
+	const char *state_message; /* The cluster's StateMessage field, or NULL. */
 	/* True if the cluster's files were saved by scripts/collect rather than manually. */
 	bool is_collected;
 	/*
@@ -37,7 +37,8 @@ struct lists_evidence {
 	const char **listed_by; /* Names of the users whose key lists are known to be complete. */
 	size_t n_listed_by;
 	/*
-	 * True if a crypto user's key list is missing, and the admin's key list was used instead.
+	 * True if an admin's key list was used as a substitute for a crypto user's missing key
+	 * list.
 	 */
 	bool relies_on_admin;
 	bool has_admin_list;  /* True if an admin's key list was saved. */
@@ -62,7 +63,10 @@ struct lists_evidence {
 	char only_unlisted_user[USERNAME_MAX + 1];
 	struct sdk3_response *responses;
 	size_t n_responses;
-	/* The path of a file whose name was interpreted as a key handle or user ID, or NULL. */
+	/*
+	 * Client SDK 3 output doesn't say which key or user it describes. If that had to be
+	 * inferred from a number in a file name, this is the file's path. Otherwise NULL.
+	 */
 	const char *numbered_file;
 	uint64_t sdk3_users;   /* Number of users in the most recent listUsers output. */
 	uint64_t sdk3_servers; /* Bit mask of the HSMs that have complete listUsers output. */

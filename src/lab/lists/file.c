@@ -81,8 +81,8 @@ void lists_report(struct lists_source *source, enum lists_finding finding, size_
 	if (finding == FINDING_NO_MEMORY)
 		source->lists->pool.failed = true;
 	/*
-	 * Keep the line number only at the top level, because nested output has its own line
-	 * numbering.
+	 * Record the line of the first problem of each type. Skip this for output that was embedded
+	 * in a JSON string, because its line numbers don't match the file's.
 	 */
 	if (source->findings[finding].count++ == 0 && source->layer == 0)
 		source->findings[finding].line = line;

@@ -54,9 +54,9 @@ void lists_record_folder(struct lists_source *source, const char *cluster_id)
 }
 
 /*
- * Returns true if another directory already has files for the cluster. A directory that is merely
- * named after the cluster doesn't count if it is in the same output directory as 'path', because it
- * may be outdated.
+ * Returns true if another directory already has saved output for the cluster. Ignores a sibling
+ * directory that matches only by having the cluster ID in its name, because it may be left over
+ * from an earlier run of scripts/collect.
  */
 static bool has_files_elsewhere(
     const struct lists_reader *reader, const char *cluster_id, const char *path, size_t run_len)
@@ -75,9 +75,9 @@ static bool has_files_elsewhere(
 }
 
 /*
- * Identifies a directory's cluster by elimination. The candidates are the clusters in the
- * accompanying describe-clusters output that have no files in other directories. Returns the only
- * candidate, or NULL if there isn't exactly one.
+ * Determines by elimination which cluster a directory of saved output belongs to. Starts with the
+ * clusters in the accompanying describe-clusters output, and rules out those whose files are in
+ * other directories. Returns NULL unless exactly one cluster remains.
  */
 static const struct listed_cluster *find_remaining(
     const struct lists_reader *reader, const char *path)

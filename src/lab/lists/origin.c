@@ -94,8 +94,8 @@ const struct listed_user *lists_user_of_path(const struct listed_cluster *cluste
 	const struct listed_user *found = NULL;
 
 	/*
-	 * Prefer the longer match, such as "app_2" over "app". If two unrelated usernames match,
-	 * the path is ambiguous.
+	 * Search the path for each username. If one matching name contains another, prefer the
+	 * longer one, such as "app_2" over "app". If two unrelated names match, return NULL.
 	 */
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct listed_user *user = &cluster->users[i];
@@ -156,7 +156,8 @@ struct listed_cluster *lists_source_cluster(struct lists_source *source)
 	cluster = id[0] == '\0' && lists->n_clusters == 1 ? lists->clusters
 							  : lists_find_cluster(lists, id);
 	/*
-	 * If there is no describe-clusters output, add each cluster when its files are first seen.
+	 * Clusters normally come from the saved describe-clusters output. If that output is
+	 * missing, add a cluster when the first file that belongs to it is read.
 	 */
 	if (!cluster &&
 	    (!lists->clusters || (id[0] != '\0' && !lists->clusters->evidence->is_described)))

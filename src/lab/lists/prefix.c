@@ -134,7 +134,9 @@ static void strip_repeated(struct lists_lines *lines)
 
 bool lists_strip_prefixes(struct lists_lines *lines, const regex_t *known)
 {
-	/* When glibc's regexec() runs out of memory, it returns REG_NOMATCH and only errno differs.
+	/*
+	 * If glibc's regexec() runs out of memory, it returns REG_NOMATCH, so check errno to detect
+	 * the failure.
 	 */
 	errno = 0;
 	strip_known(lines, known);

@@ -168,8 +168,8 @@ static void find_shown(struct listed_cluster *cluster)
 	const struct lists_evidence *evidence = cluster->evidence;
 	const bool is_hsm1 = evidence->has_type && cluster->type == HSM_TYPE_HSM1_MEDIUM;
 	/*
-	 * A cluster with no trust anchors can't be enforcing mutual TLS. Otherwise, no client could
-	 * have connected to it to collect this data.
+	 * Enforcing mutual TLS without a trust anchor would lock out every client. A client did
+	 * collect this data, so a cluster with no trust anchors can't be enforcing mutual TLS.
 	 */
 	const bool lacks_anchors = evidence->has_anchors && cluster->n_anchors == 0;
 	const struct {

@@ -25,15 +25,16 @@ struct lists_page {
 	uint64_t *references;
 	size_t count;
 	bool is_last, is_verbose, is_filtered;
-	bool is_merged; /* True if the collect script merged several users' lists into this page. */
+	/* True if scripts/collect merged several users' 'key list' output into this page. */
+	bool is_merged;
 	/*
 	 * True if scripts/collect confirmed that an admin's key list also contains all of these
 	 * keys.
 	 */
 	bool is_verified_by_admin;
 	/*
-	 * The users whose key lists were merged into this page, as a range of indexes into
-	 * evidence->listed_by.
+	 * Identifies the users whose 'key list' output was merged into this page. Their names are
+	 * the 'n_listers' entries of evidence->listed_by that start at 'first_lister'.
 	 */
 	size_t first_lister, n_listers;
 };
@@ -45,8 +46,8 @@ struct lists_paging {
 };
 
 /*
- * Records which cluster a directory of saved output belongs to, if the directory is simply named
- * "cluster".
+ * Maps a directory of saved output to its cluster. This is needed if the directory is named
+ * "cluster" instead of being named after the cluster ID.
  */
 struct lists_folder {
 	const char *path;                     /* Path of any file in the directory. */
@@ -76,7 +77,11 @@ struct lists_source {
 	 * contained it.
 	 */
 	struct bytes wrapped;
-	unsigned layer; /* Nesting depth of the current text, which is 0 for the file itself. */
+	/*
+	 * Nesting level of the text that is being parsed. The file itself is level 0, and command
+	 * output inside one of its JSON strings is level 1.
+	 */
+	unsigned layer;
 	struct {
 		size_t count, line;
 	} findings[FINDING_COUNT];
@@ -139,7 +144,7 @@ const struct listed_user *lists_user_of_path(
 
 /* Records that the current file's directory contains a description of the cluster. */
 void lists_record_description(struct lists_source *source, const struct listed_cluster *cluster);
-/* Records that the current file's directory belongs to the cluster with this ID. */
+/* Records that the files in the current file's directory were collected from the given cluster. */
 void lists_record_folder(struct lists_source *source, const char *cluster_id);
 /*
  * Returns true if a directory contains a description of the cluster. The directory is the first
@@ -147,8 +152,8 @@ void lists_record_folder(struct lists_source *source, const char *cluster_id);
  */
 bool lists_is_described_in(const struct listed_cluster *cluster, const char *path, size_t len);
 /*
- * For a file in a directory named "cluster", returns the cluster that the directory belongs to.
- * Returns NULL if the cluster is unknown.
+ * Determines which cluster a file was collected from, or returns NULL if that is unknown. This
+ * applies only to files in a directory named "cluster", whose path has no cluster ID.
  */
 struct listed_cluster *lists_cluster_of_folder(struct lists_reader *reader, const char *path);
 /*

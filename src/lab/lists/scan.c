@@ -18,7 +18,10 @@ static const char no_break_space[] = "\xc2\xa0";
 
 enum expected { EXPECT_VALUE, EXPECT_NAME, EXPECT_COLON, EXPECT_COMMA };
 
-/* The scanner's position in the JSON grammar. Restoring a saved copy undoes the last line. */
+/*
+ * The state of the JSON scanner. It is saved before each line, and restored if the line turns out
+ * not to be JSON.
+ */
 struct state {
 	char closers[DEPTH_MAX];
 	size_t depth; /* Nesting depth, or 0 outside a JSON document. */
@@ -30,7 +33,8 @@ struct state {
 	size_t array_depth; /* Depth of the outermost open array, or 0 if no array is open. */
 	size_t array_start; /* Text offset of the first element of the outermost open array. */
 	/*
-	 * Text offset and nesting depth at the end of the outermost array's last complete element.
+	 * The text offset and nesting depth just after the last complete element of the outermost
+	 * array.
 	 */
 	size_t complete_len, complete_depth;
 };
@@ -41,8 +45,9 @@ struct scanner {
 	struct bytes text;
 	size_t line, first_line;
 	/*
-	 * Widths in characters of the document's widest line, and of its narrowest line that ends
-	 * inside a string. They are used to detect uneven line wrapping.
+	 * 'widest' is the width of the JSON document's longest line, in characters.
+	 * 'narrowest_wrapped' is the width of the shortest line that a terminal wrapped inside a
+	 * string. If they differ, the wrapping is uneven and characters may have been lost.
 	 */
 	size_t widest, narrowest_wrapped;
 };
@@ -172,8 +177,8 @@ static void deliver(const struct scanner *scanner, const void *text, size_t len)
 	bool is_used = json && scanner->sink->value(scanner->sink->context, json);
 
 	/*
-	 * Don't report text that has no object fields. Text such as "[1]" is probably not meant as
-	 * JSON.
+	 * Report unusable JSON only if it has at least one object field. Text such as "[1]" is
+	 * probably ordinary terminal output.
 	 */
 	if (!is_used && scanner->state.has_member)
 		report(scanner, json ? FINDING_UNKNOWN_JSON : FINDING_DAMAGED, scanner->first_line);
@@ -181,8 +186,8 @@ static void deliver(const struct scanner *scanner, const void *text, size_t len)
 }
 
 /*
- * Parses and discards the complete keys at the start of a long key list. A JSON tree needs ten
- * times as much memory as its text, so a long list is never parsed in one piece.
+ * Parses the keys that have been read so far from a long key list, and removes their text from the
+ * buffer. Parsing in chunks saves memory, because a JSON tree is ten times the size of its text.
  */
 static void deliver_part(struct scanner *scanner)
 {
@@ -203,7 +208,10 @@ static void deliver_part(struct scanner *scanner)
 	bytes_done(&part);
 	if (text->failed)
 		report(scanner, FINDING_NO_MEMORY, 0);
-	/* Replace the parsed keys with a 0, so that the array is still valid if a comma follows. */
+	/*
+	 * Replace the text of the parsed keys with the placeholder element 0. The buffer then
+	 * remains valid JSON when the next comma and key are appended.
+	 */
 	text->data[start] = '0';
 	state->complete_len = start + 1;
 	memmove(text->data + start + 1, text->data + end, text->len - end);
@@ -240,7 +248,10 @@ static void end_text(struct scanner *scanner)
 	scanner->narrowest_wrapped = SIZE_MAX;
 }
 
-/* Updates the line widths that are used to detect uneven line wrapping. */
+/*
+ * Tracks the longest line, and the shortest line that ends inside a JSON string. A terminal wraps
+ * every line at the same width, so a difference suggests that the text was altered.
+ */
 
 static void measure(struct scanner *scanner, const char *line)
 {

@@ -66,9 +66,9 @@ static void each_group(struct lists *lists, struct listed_cluster *cluster,
 }
 
 /*
- * Returns the key handle or user ID that an output file describes, or 0 if it is unknown. The
- * number is taken from the commands that wrote the file. If there are none, and the file name
- * contains exactly one number, that number is used.
+ * Returns the key handle or user ID that an output file describes, or 0 if it is unknown. Uses the
+ * argument of the command that wrote the file. If that command wasn't saved, uses the number in the
+ * file name, provided that the name has exactly one.
  */
 static uint64_t subject_of_file(
     const struct sdk3_response *responses, size_t count, bool *is_by_name)
@@ -124,9 +124,9 @@ static void expand_list(
 	    list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
 
 	/*
-	 * Record whose key list this is. If the list marks the user's own keys with "(o)", wait and
-	 * identify the user as the owner of those keys. That is more reliable than using the file
-	 * name.
+	 * Record that this user's key list is complete. Skip this if the list marks the user's own
+	 * keys with "(o)". The user is then identified later as the owner of those keys, which is
+	 * more reliable than using the file name.
 	 */
 	if (is_complete && !strstr(at, "(o"))
 		mark_listed(lists, cluster, list.subject.number);

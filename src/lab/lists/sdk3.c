@@ -256,8 +256,8 @@ static void read_command_at(
 			*subject = shown;
 	}
 	/*
-	 * Skip a command name that is followed by a word, as in the status message "findAllKeys
-	 * success on server 0".
+	 * If a word follows the command name, the line is a status message rather than a command.
+	 * An example is "findAllKeys success on server 0".
 	 */
 	for (size_t i = 0; i < ARRAY_LENGTH(commands) && !isalpha((unsigned char)next[0]); i++) {
 		if (strcasecmp(words->items[at], commands[i].name) != 0)
@@ -358,8 +358,9 @@ static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
 }
 
 /*
- * Appends the lines that the terminal wrapped to the current attribute value. This is done only if
- * another attribute of the same key follows. Otherwise, the lines might be a prompt or a heading.
+ * Rejoins an attribute value that the terminal wrapped across several lines. The extra lines are
+ * appended only if another attribute of the same key follows them. Otherwise, they might be a
+ * prompt or a heading.
  */
 static void join_overflow(struct lists_source *source, const char *next_attribute, size_t line)
 {

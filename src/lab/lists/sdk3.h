@@ -20,7 +20,7 @@ struct sdk3_subject {
 
 enum sdk3_kind {
 	SDK3_NONE,
-	SDK3_USERS,      /* Output of listUsers, which is processed immediately. */
+	SDK3_USERS,      /* Output of listUsers. */
 	SDK3_FOUND_KEYS, /* Output of findKey. */
 	SDK3_USER_KEYS,  /* Output of findAllKeys. */
 	SDK3_OUTPUT,     /* A command that wrote its response to a file. */
@@ -58,15 +58,16 @@ struct sdk3_parser {
 	size_t line;                   /* Line number at which the response began. */
 	size_t users;                  /* Number of listUsers rows that have been read. */
 	/*
-	 * The HSMs that the next and the current listUsers responses come from. Each HSM is
-	 * represented by one bit, and 0 means that the HSM is unknown.
+	 * 'server' identifies the HSM that sent the current listUsers response, and 'next_server'
+	 * the HSM that sends the next one. Each is a mask with one bit set, or 0 if the HSM is
+	 * unknown.
 	 */
 	uint64_t next_server, server;
 	const char *attribute; /* Name of the attribute whose value is being read, or NULL. */
 	size_t value_lines;
 	/*
-	 * True if the line with the attribute's name was padded with trailing spaces. Trailing
-	 * spaces in the value are then treated as padding too.
+	 * True if the line that names the attribute has trailing spaces. The output is then assumed
+	 * to be padded, so trailing spaces are removed from the attribute's value.
 	 */
 	bool is_padded;
 	/* The current attribute value, or the first part of a wrapped listUsers row. */

@@ -12,7 +12,7 @@
 #define INSERT_MODE 4
 
 struct replayed_screen {
-	struct bytes *out; /* The text before the cursor. Each line ends with a NUL. */
+	struct bytes *out; /* The terminal text before the cursor, as NUL-terminated lines. */
 	/* The text after the cursor on the current line, in reverse byte order. */
 	struct bytes ahead;
 	/*
@@ -75,8 +75,8 @@ static void end_line(struct replayed_screen *screen)
 }
 
 /*
- * Handles a pending carriage return. Text that it would overwrite, such as a pager's prompt, is
- * kept as a separate line.
+ * Handles a pending carriage return by starting a new line. A terminal would overwrite the current
+ * line, such as a pager's prompt, but this function keeps it.
  */
 static void finish_return(struct replayed_screen *screen)
 {

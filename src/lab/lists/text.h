@@ -44,7 +44,9 @@ enum lists_finding {
  */
 #define LISTS_KEYS_MEMBER "matched_keys"
 #define LISTS_PART_MEMBER "more_keys_follow"
-/* The scanner adds this field next to an array that was truncated. */
+/*
+ * If a JSON array is truncated, the scanner adds this field to the object that contains the array.
+ */
 #define LISTS_TRUNCATED_MEMBER "array_is_cut_off"
 
 /*
@@ -54,7 +56,7 @@ enum lists_finding {
 struct lists_sink {
 	/* Receives a parsed JSON value. Returns true if the value was recognized. */
 	bool (*value)(void *context, const struct json *value);
-	/* Receives each line that doesn't continue a JSON document. */
+	/* Receives each line of input, except for the second and later lines of a JSON document. */
 	void (*line)(void *context, const char *text, size_t line);
 	void (*finding)(void *context, enum lists_finding finding, size_t line);
 	void *context;

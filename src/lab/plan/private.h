@@ -34,8 +34,8 @@ struct name_list {
 	}
 
 /*
- * The current state of the source or destination cluster. A cluster that doesn't exist yet is
- * represented by one empty HSM, 'new_hsm', which is not stored in the database.
+ * The current state of a migration's source or destination cluster. If the destination hasn't been
+ * created yet, 'new_hsm' represents it as one empty in-memory HSM.
  */
 struct plan_side {
 	struct inventory cluster;
@@ -60,19 +60,22 @@ struct plan_tally {
 	size_t recreated, unlabeled;
 	/* These counters apply only to keys that are migrated to KMS. */
 	size_t symmetric, decrypting, limited_usage, assumed_hash, assumed_usage;
-	/* Number of selected keys that wouldn't be migrated even by cloning the cluster. */
+	/*
+	 * Number of keys that the user wants to migrate, but that even a clone of the source
+	 * cluster might not receive.
+	 */
 	size_t omitted_by_clone;
 	/* Number of keys that a clone of the source cluster would reject, such as 3DES keys. */
 	size_t rejected_by_clone;
 	/*
-	 * Number of keys that prevent cloning. A clone would reject these keys, and they can't be
-	 * moved out of the source cluster first.
+	 * Number of keys that make it impossible to clone the source cluster. The clone would
+	 * reject these keys, and they can't be moved to another cluster beforehand.
 	 */
 	size_t unremovable;
 	size_t dropped_tags, present;
 	/*
-	 * Numbers of migrated keys that have a quorum or use Ed25519. Both features need a newer
-	 * Client SDK version.
+	 * Number of migrated keys that require quorum approval, and number of migrated Ed25519
+	 * keys. Both kinds of key need a newer Client SDK version.
 	 */
 	size_t with_quorum, ed25519;
 };
@@ -221,8 +224,8 @@ bool plan_has_admin(const struct plan_side *side);
 MUST_CHECK int plan_keys(struct planner *planner, struct error *err);
 
 /*
- * Describes how well a key on the destination matches a source key, from worst to best. A copy has
- * the same owner, label, and key material as the original.
+ * How closely a key on the destination cluster matches a source key, from worst to best. A key
+ * counts as a copy if it has the same owner, label, and key material as the source key.
  */
 enum copy_state { COPY_NONE, COPY_POSSIBLE, COPY_DIFFERENT, COPY_UNFINISHED, COPY_EQUAL };
 
@@ -235,13 +238,12 @@ struct candidate {
 	bool is_selected, is_decided;
 	enum copy_state copy;
 	/*
-	 * Explains why it is unknown whether the destination's copy has the same key material. May
-	 * be NULL.
+	 * The reason that localhsm can't compare the key material of the key and its copy, or NULL.
 	 */
 	const char *doubt;
 	/*
-	 * Earlier steps set these flags if the key needs a trusted wrapping key, or if the key is
-	 * already on the destination.
+	 * 'needs_trust' is true if the key can be exported only with a trusted wrapping key.
+	 * 'is_present' is true if the destination cluster already has the key.
 	 */
 	bool needs_trust, is_present;
 };
@@ -268,13 +270,19 @@ MUST_CHECK int plan_run_steps(
 MUST_CHECK int plan_exclude_users(struct planner *planner, struct error *err);
 /* Finds the keys that --leave-key excludes. Returns ERR_PLAN if a specified key doesn't exist. */
 MUST_CHECK int plan_find_excluded_keys(struct planner *planner, struct error *err);
-/* Returns whether --filter or --leave-key excludes the key. */
+/*
+ * Returns the reason that the key is excluded from the migration (--filter or --leave-key), or
+ * WAIVER_NONE if it isn't excluded.
+ */
 enum waiver plan_find_waiver(const struct candidate *candidate);
 void plan_note_exclusions(struct planner *planner);
 
 /* Pairs the source's keys with their existing copies on the destination. */
 void plan_pair_keys(struct planner *planner);
-/* Records the key's existing copy, if any, in the candidate. Call plan_pair_keys() first. */
+/*
+ * Checks whether the destination cluster already has a copy of the key, and stores the result in
+ * 'candidate'. Call plan_pair_keys() first.
+ */
 void plan_find_copy(struct candidate *candidate);
 /* Lists the destination's keys that are not confirmed copies of source keys. */
 void plan_list_destination_keys(struct planner *planner);
@@ -300,12 +308,15 @@ int plan_check_wrap(const struct candidate *candidate, bool is_trusted, struct e
 int plan_check_capacity(
     const struct plan_side *side, const struct key_counts *more, struct error *refusal);
 
-/* These steps always make a decision, unless an internal failure occurs. */
+/*
+ * These functions choose how to migrate a key to a cluster and to AWS KMS, respectively. They
+ * always record a decision, unless an internal failure occurs.
+ */
 plan_step_fn plan_to_cluster, plan_to_kms;
 /*
- * Updates the counters that determine whether cloning the cluster would migrate more keys than this
- * plan does. Call this function even for keys that --filter excludes, because a clone contains
- * every key.
+ * Counts the key in the totals that show whether cloning the source cluster would be a better
+ * migration method. A clone receives every key, so call this function even for keys that --filter
+ * excludes.
  */
 MUST_CHECK int plan_count_clone_alternative(const struct candidate *candidate, struct error *err);
 /*

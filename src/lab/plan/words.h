@@ -7,7 +7,10 @@
 /* Selects the singular or plural format string. The compiler can still check both formats. */
 #define BY_COUNT(count, one, many) ((count) == 1 ? (one) : (many))
 
-/* Returns true if the migration method (a backup or an in-place migration) can't omit any keys. */
+/*
+ * Returns true if the plan restores a backup or migrates in place. Both methods always migrate
+ * every key.
+ */
 bool plan_carries_all_keys(const struct plan *plan);
 bool plan_filter_matches_nothing(const struct plan *plan);
 /*

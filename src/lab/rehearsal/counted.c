@@ -11,8 +11,8 @@
 /* The localhsm subcommands that emulate the AWS CLI. */
 static const char *const services[] = {"cloudhsmv2", "cloudhsm", "kms"};
 /*
- * The report always includes these commands. They modify the simulation even if the command history
- * shows no changes for them.
+ * These localhsm commands modify the simulation, but the command history may not record their
+ * changes. The report therefore always includes them.
  */
 static const char *const actions[] = {"up", "down", "twin", "fault set", "fault clear", "clock set",
     "clock advance", "clock reset", "snapshot load", "share", "join", "leave", "upgrade"};

@@ -1,7 +1,8 @@
 /*
- * Parses the guesses (unconfirmed assumptions about AWS) and leniencies (requests that AWS may
- * reject) that were recorded for a command. The current format stores their names. Older versions
- * stored whole sentences, which are displayed unchanged.
+ * Parses the warnings that the command history stores with each command. A warning describes either
+ * an unconfirmed assumption about AWS, or a request that localhsm accepted but AWS may reject.
+ *
+ * Warnings are stored by name. Older versions stored the full text, which is displayed unchanged.
  */
 #include "lab/rehearsal/private.h"
 
@@ -13,8 +14,8 @@
 #include <string.h>
 
 /*
- * A leniency is a request that localhsm accepts but AWS is expected to reject. If that rejection is
- * unconfirmed, the report also lists it as an assumption about AWS, using the text in this table.
+ * localhsm accepts some requests that AWS probably rejects. Where AWS's behavior is unconfirmed,
+ * this table has a description for the report's list of assumptions. The other entries are NULL.
  */
 static const char *const doubts[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) NULL,
@@ -23,9 +24,9 @@ static const char *const doubts[LENIENCY_COUNT] = {
 };
 
 /*
- * When localhsm accepts a request that AWS rejects, it records a warning by name. Older versions
- * recorded the warning's text instead. This table has the hashes of those old texts, so don't
- * update it when a warning is reworded.
+ * Older versions stored the full text of each warning in the command history, instead of its name.
+ * These hashes identify the warnings by their old text, so don't update them when a warning is
+ * reworded.
  */
 static const uint32_t released[] = {
     [LENIENCY_DES3_IN_FIPS] = 0xd6864bce,
@@ -96,9 +97,9 @@ static const struct leniency *find_released(const char *sentence, size_t len)
 }
 
 /*
- * Looks up the text of a command history entry by its ID. If 'of_leniencies' is true, the caller
- * wants only warnings about requests that AWS may reject. Otherwise, it wants only assumptions
- * about AWS. For any other entry, the result's 'text' is NULL.
+ * Looks up a warning by its ID. 'of_leniencies' selects the category: true for requests that
+ * localhsm accepts but AWS may reject, and false for unconfirmed assumptions about AWS. If the
+ * warning isn't in that category, the result's 'text' is NULL.
  */
 
 static struct journal_line read_name(int id, bool of_leniencies)
@@ -119,8 +120,8 @@ static struct journal_line read_name(int id, bool of_leniencies)
 }
 
 /*
- * Parses a command history entry that isn't a known name. Such an entry is either a full sentence
- * that an older version recorded, or a name that was added in a newer version.
+ * Parses a stored warning that this version doesn't recognize by name. Either an older version
+ * stored the warning's full text, or a newer version introduced the name.
  */
 static struct journal_line read_sentence(const char *text, size_t len, bool of_leniencies)
 {

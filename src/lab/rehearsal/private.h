@@ -17,7 +17,7 @@
 const char *rehearsal_format_time(int64_t time, char text[TIME_TEXT_SIZE]);
 
 struct words {
-	const char *name; /* The enumerated value in JSON output, which must not change. */
+	const char *name; /* The name in JSON output. Scripts depend on it, so don't change it. */
 	const char *text;
 };
 extern const struct words outcome_words[OUTCOMES], route_words[MOVEMENT_ROUTES],
@@ -50,8 +50,8 @@ enum recovery_method {
 enum recovery_method movement_recovery_method(const struct movement_site *site);
 
 /*
- * Returns the number of rows in the migration diagram. It has one row for each source cluster, and
- * one for each arrow that shows where keys went.
+ * Returns the number of rows in the diagram that shows where keys were migrated. The diagram has
+ * one row for each source cluster and one for each arrow.
  */
 size_t rehearsal_flow_rows(const struct movement *movement);
 
@@ -77,23 +77,23 @@ bool rehearsal_counts(const struct journal_command *command);
 bool rehearsal_is_library_call(const struct journal_command *command);
 
 /*
- * One guess (an unconfirmed assumption about AWS) or leniency (a request that AWS may reject) that
- * was recorded for a command.
+ * A warning that the command history stores with a command. It describes either an unconfirmed
+ * assumption about AWS, or a request that localhsm accepted but AWS may reject.
  */
 struct journal_line {
 	const char *text;
 	size_t len;
 	/*
-	 * Set if the entry describes a request that AWS may reject, and this version recognizes it.
-	 * Otherwise NULL.
+	 * If the warning is about a request that AWS may reject, points to the warning's
+	 * definition. NULL for any other or unrecognized warning.
 	 */
 	const struct leniency *leniency;
 	bool is_guessed_message; /* True if AWS may word the command's error message differently. */
 };
 /*
- * Reads the next entry from a command's recorded warnings, and advances *at. If 'of_leniencies' is
- * true, reads only warnings about requests that AWS may reject. Otherwise, reads only unconfirmed
- * assumptions about AWS. Returns false if no entries remain.
+ * Reads the next warning that was stored with a command, and advances *at. Returns false if none
+ * remain. 'of_leniencies' selects the category: true for requests that localhsm accepted but AWS
+ * may reject, and false for unconfirmed assumptions about AWS.
  */
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line);
 

@@ -13,8 +13,8 @@
 #include <string.h>
 
 /*
- * Returns true if two entries describe the same warning. Compares their definitions rather than
- * their text where possible, because an older version may have used different wording.
+ * Returns true if 'usage' and 'line' describe the same warning. Compares the text only as a
+ * fallback, because older versions of localhsm may have worded the warning differently.
  */
 static bool is_same_entry(const struct guess_usage *usage, const struct journal_line *line)
 {
@@ -44,9 +44,9 @@ static void add_leniencies(struct pool *pool, struct guess_usages *list, const c
 }
 
 /*
- * Adds the warnings about requests that AWS may reject, for requests that weren't part of any
- * recorded command. This sets every entry's command count to 0, so call it before adding any
- * commands.
+ * Adds the warnings about requests that background tasks and client libraries made, and that AWS
+ * may reject. No command caused these warnings, so their command counts are set to 0. 'list' must
+ * be empty on entry.
  */
 static void add_others(struct pool *pool, struct guess_usages *list, const char *at)
 {
@@ -56,8 +56,8 @@ static void add_others(struct pool *pool, struct guess_usages *list, const char 
 }
 
 /*
- * Counts the unconfirmed assumptions about AWS that a command relied on. If AWS might word the
- * command's error message differently, that message is counted as an assumption too.
+ * Adds to 'list' each unconfirmed assumption about AWS that a command relied on. The wording of the
+ * command's error message counts as an assumption if it hasn't been confirmed on AWS.
  */
 static void add_guesses(
     struct pool *pool, struct guess_usages *list, const struct journal_command *command)

@@ -47,8 +47,8 @@ static int add_entry(struct twin_passwords *passwords, enum user_role role, cons
 	const struct twin_password *known;
 
 	/*
-	 * Ignore a line with an invalid username, just like any other line for a user who doesn't
-	 * exist.
+	 * Ignore an invalid username. No such user can exist, and the credentials file is allowed
+	 * to name users who don't exist.
 	 */
 	if (user_name_normalise(name, entry.username, &(struct error)ERROR_INIT) != 0)
 		return 0;
@@ -166,8 +166,9 @@ static const struct secret *find_password(
 }
 
 /*
- * Returns true if the password has surrounding blanks, surrounding quotes, or a trailing comment.
- * Many file formats strip those, so the user may not have meant them as part of the password.
+ * Returns true if the password starts or ends with a blank, is enclosed in quotes, or ends with a
+ * '#' comment. Many file formats strip those characters, so the user may not have meant them as
+ * part of the password.
  */
 static bool has_suspicious_characters(const struct secret *password)
 {

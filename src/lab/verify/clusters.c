@@ -177,7 +177,10 @@ static void check_hsm_count(struct verification *verification)
 		    "The destination has only one HSM. By default, clients can use a key only if "
 		    "it exists on at least two HSMs. The migrated keys therefore can't pass "
 		    "verification yet. Add an HSM, and then run the 'collect' script again.");
-	/* Only warn, because the user can choose fewer HSMs with 'migrate.sh --hsms'. */
+	/*
+	 * Having fewer HSMs than planned is only a warning, because the user may have chosen that
+	 * with 'migrate.sh --hsms'.
+	 */
 	else if (count < planned)
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "The destination has %zu %s, but the plan specifies %zu.",
@@ -211,8 +214,8 @@ static void check_destination(struct verification *verification)
 }
 
 /*
- * After an in-place migration, the data collected under the source's ID describes the migrated
- * cluster, so treat it as the destination. Only the plan describes the cluster as it was before.
+ * An in-place migration keeps the cluster ID, so the data that was collected under the source's ID
+ * describes the migrated cluster. This function moves that data to 'destination'.
  */
 static void take_source_as_destination(struct verification *verification)
 {

@@ -15,8 +15,9 @@ static void add_row(struct junit *junit, const struct row *row)
 }
 
 /*
- * Names a key's test case. The name includes the key reference, because labels aren't unique. A key
- * that exists only on the destination uses its reference there.
+ * Builds the name of a key's JUnit test case from the key's label and reference, because labels
+ * aren't unique. Uses the reference on the source cluster, or on the destination if the key exists
+ * only there.
  */
 static void name_key(struct junit *junit, const struct row *row)
 {

@@ -63,8 +63,8 @@ static void decide_if_required(const struct migration_plan *plan, struct planned
 }
 
 /*
- * Returns true if the plan doesn't migrate this key, and a different source key now has the same
- * key reference.
+ * Returns true if the migration plan skips this key, and the source cluster has since reused its
+ * key reference for a different key.
  */
 static bool is_superseded(const struct migration_plan *plan, const struct planned_key *key)
 {
@@ -175,8 +175,8 @@ static void compare_source(
 }
 
 /*
- * Returns true if the saved key lists would show any key that this user owns. The keys of a KMS
- * custom key store appear only in an admin's key list.
+ * Returns true if the key lists that were saved from the cluster cover all of this user's keys. For
+ * kmsuser, which owns the keys of a KMS custom key store, an admin's key list is sufficient.
  */
 static bool would_list_keys(const struct verify_side *side, const char *owner)
 {
@@ -260,8 +260,9 @@ static void judge_copy(struct verification *verification, const struct planned_k
 }
 
 /*
- * Returns true if migrate.sh compared the key material. A key can be marked as failed even after
- * that comparison, for example if its approvers haven't registered yet.
+ * Returns true if migrate.sh compared the key material of a key and its copy. This can be true even
+ * for a key that the script marked as failed, for example because its quorum approvers had no
+ * signing keys.
  */
 static bool has_compared(const struct runbook_result *runbook_result)
 {
@@ -271,7 +272,8 @@ static bool has_compared(const struct runbook_result *runbook_result)
 
 /*
  * Returns true if 'localhsm plan' already confirmed that the key and its copy have the same key
- * material. It can't do that for a local replica of a real cluster, which has only dummy keys.
+ * material. A plan that was created from a local replica can't confirm this, because a replica has
+ * only dummy keys.
  */
 static bool plan_has_compared(
     const struct verification *verification, const struct planned_key *key)
@@ -281,9 +283,9 @@ static bool plan_has_compared(
 }
 
 /*
- * Returns the verification result for a key that was migrated by backup, by replication, or in
- * place. With these methods, migrate.sh can compare the key material only if the key has a key
- * check value or a public key.
+ * Returns the verification result for a key that was restored from a backup, replicated, or
+ * migrated in place. For these methods, migrate.sh can compare only key check values and public
+ * keys.
  */
 static enum final_state judge_exact_copy(
     const struct verification *verification, const struct planned_key *key, struct tally *tally)
@@ -297,9 +299,10 @@ static enum final_state judge_exact_copy(
 		return STATE_UNVERIFIABLE;
 	}
 	/*
-	 * A practice migration uses dummy keys, which can't be compared with the plan. Rely on
-	 * migrate.sh instead, which compared the keys before and after the in-place migration. If
-	 * the script was resumed, it couldn't compare them, and 'detail' is not empty.
+	 * In a practice migration, the clusters have dummy keys, which never match the real keys in
+	 * the plan. For an in-place migration, accept the before-and-after comparison that
+	 * migrate.sh performed instead. A nonempty 'detail' means that the script was resumed and
+	 * couldn't compare the keys.
 	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
 		       key_evidence(key->copy).digits &&
@@ -350,9 +353,9 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 }
 
 /*
- * For a key that the plan doesn't migrate, checks whether the destination has a copy anyway. The
- * copy may come from a backup or an earlier migration. A key that the plan lists only as a possible
- * copy is ignored.
+ * Checks whether the destination has a copy of a key that the plan doesn't migrate. Such a copy may
+ * come from a backup or an earlier migration. Unconfirmed copies are ignored, unless they have the
+ * original's key reference.
  */
 static void find_other_copy(
     const struct verification *verification, const struct planned_key *key, struct row *row)
@@ -411,8 +414,8 @@ void verify_waive_key(struct verification *verification, struct row *row, enum w
 		return;
 	row->result = RESULT_UNPROVED;
 	/*
-	 * Clear this flag so that the report doesn't list the key twice. The key was already added
-	 * to the list of unmigrated keys.
+	 * The key was already added to the report's list of unmigrated keys. Clear this flag so
+	 * that it isn't listed there a second time.
 	 */
 	row->is_only_on_source = false;
 	row->detail = "The plan doesn't migrate this key.";
@@ -459,9 +462,9 @@ static void judge_undecided_key(struct verification *verification, const struct 
 }
 
 /*
- * Reports a key that was excluded or can't be migrated. The destination doesn't need to have such a
- * key. However, if the destination has a copy of a key that can't be migrated, any difference in
- * that copy is a failure.
+ * Reports a key that the user excluded or that can't be migrated. The key may be absent from the
+ * destination. However, if a key that can't be migrated already has a copy there, the copy must
+ * match the original.
  */
 static void judge_waived_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
@@ -584,8 +587,9 @@ static void report_uncompared_keys(struct verification *verification, const stru
 }
 
 /*
- * Returns true if the plan includes keys for which only the reference and label are known. An
- * admin's key list shows the keys of a KMS custom key store in that form.
+ * Returns true if the migration plan appears to include the keys of a KMS custom key store. Such
+ * keys are recognized by having only a key reference and a label, which is all that an admin's key
+ * list shows.
  */
 static bool knows_key_store(const struct migration_plan *plan)
 {
@@ -597,8 +601,8 @@ static bool knows_key_store(const struct migration_plan *plan)
 }
 
 /*
- * Makes the verification of an in-place migration fail if the plan doesn't list some user's keys.
- * Without that list, it is impossible to detect whether the migration lost any of them.
+ * Fails the verification of an in-place migration if the plan is missing a user's key list. Without
+ * that list, there is no way to detect whether the user's keys were lost.
  */
 static void report_unlisted_users(struct verification *verification)
 {

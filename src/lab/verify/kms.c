@@ -108,9 +108,9 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 }
 
 /*
- * Returns true if the KMS key is eligible to be matched with a key in the migration plan. This
- * includes keys that can no longer be migrated, because an earlier migration may have imported
- * them.
+ * Returns true if the KMS key 'candidate' may be matched with 'key' from the migration plan. A key
+ * that can no longer be exported may still have a match, because an earlier migration may have
+ * imported it into KMS.
  */
 static bool may_have(const struct planned_key *key, const struct kms_key *candidate)
 {
@@ -164,7 +164,10 @@ void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row)
 {
 	const struct migration_plan *plan = &verification->plan;
-	/* A public key is verified against the KMS key that was imported from its private key. */
+	/*
+	 * A public key has no KMS key of its own, so compare it with the KMS key that holds its
+	 * private key.
+	 */
 	const struct planned_key *holder =
 	    key->private_key != 0 ? FIND_REFERENCE(plan->keys, plan->n_keys, key->private_key)
 				  : key;
@@ -191,8 +194,8 @@ void verify_judge_kms_key(
 		    "KEY_MATERIAL_EXPIRES");
 	verify_add_differences(verification, row, ALL_FACTS, &key->wanted, &copy->facts);
 	/*
-	 * A KMS key contains both the public and the private key, so give it the expected class
-	 * before comparing.
+	 * A KMS key has no 'class' attribute, because it contains both the public and the private
+	 * key. Copy the class from the CloudHSM key so that the two can be compared.
 	 */
 	held = copy->facts;
 	key_record_fill_unknown(&held, &key->wanted, FACT(ATTR_CLASS));

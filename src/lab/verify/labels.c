@@ -10,7 +10,7 @@
 /* This value replaces the username for public keys, which every user can see. */
 #define EVERYBODY ""
 
-/* Records that a user finds a key when searching for its label and class. */
+/* One key that a user would find by searching for a given label and class. */
 struct search_hit {
 	const char *label, *user;
 	enum key_class class;
@@ -80,9 +80,9 @@ static void add_key(
 }
 
 /*
- * Adds the keys that a label search should find on the source cluster. These include keys that have
- * been deleted since the plan was created. An unlabeled key is added under the label that the
- * migration assigns to it.
+ * Builds the expected results of searching by label, from the keys on the source cluster. Includes
+ * keys that were deleted after the migration plan was created. For an unlabeled key, uses the label
+ * that the migration assigns.
  */
 static void add_source(
     const struct verification *verification, struct pool *pool, struct search_hits *search_hits)
@@ -124,8 +124,9 @@ static void check_key(
 			     actual = count_found(after, &search, &first);
 
 		/*
-		 * If the search finds nothing on the source cluster, the key was relabeled there,
-		 * which is reported separately.
+		 * Report a duplicate label if the search finds more keys on the destination than on
+		 * the source. If it finds none on the source, the key was relabeled, which is
+		 * reported separately.
 		 */
 		if (expected > 0 && actual > expected)
 			key->clash =
@@ -142,8 +143,8 @@ void verify_find_label_clashes(struct verification *verification)
 	struct pool scratch = {0};
 
 	/*
-	 * Skip KMS, which has no labels. Also skip in-place migrations, which leave no source to
-	 * compare with.
+	 * Skip migrations to KMS, because KMS keys have no labels. Also skip in-place migrations,
+	 * because there is no separate source cluster to compare with.
 	 */
 	if (plan->kind == DESTINATION_KMS || is_in_place(plan))
 		return;

@@ -181,8 +181,9 @@ static bool is_about_ownerless_keys(const struct lists_note *note, const struct 
 }
 
 /*
- * Returns true if keys with unknown owners are acceptable. That is the case if some users' key
- * lists are missing, and none of those lists is required. The keys must then belong to those users.
+ * Returns true if verification can pass although some keys have unknown owners. This requires that
+ * some users' key lists are missing, and that verification doesn't need any of those lists. The
+ * keys are then assumed to belong to those users.
  */
 static bool are_owners_excused(const struct migration_plan *plan, const struct verify_side *side)
 {
@@ -244,12 +245,12 @@ static void report_gaps(struct verification *verification)
 }
 
 /*
- * Returns the time when the cluster data in the plan was collected. If the plan doesn't record that
- * time, returns the plan's creation date, or 0 if that is unknown too.
+ * Returns the time when the plan's cluster data was collected. Falls back to the plan's creation
+ * date, and then to 0.
  *
- * A creation date that is later than the plan file's modification time is ignored, because the
- * simulator's clock may have been advanced. The modification time itself isn't used, because
- * copying the file changes it.
+ * The creation date comes from the simulator's clock, which the user can advance. It is therefore
+ * ignored if it is later than the plan file's modification time. That time isn't a usable fallback
+ * itself, because copying the file changes it.
  */
 static int64_t time_of_plan(const struct verification *verification, const struct verify_side *side)
 {

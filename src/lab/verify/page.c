@@ -21,7 +21,10 @@ static void begin_sentence(struct page *page)
 	page_say(page, page->block.len > 0 ? " " : "");
 }
 
-/* Adds sentences that may contain usernames or another program's messages. */
+/*
+ * Adds text to the report, and escapes control characters. Use this function for untrusted text,
+ * such as usernames or another program's messages.
+ */
 static void say_sentences(struct page *page, const char *text)
 {
 	begin_sentence(page);
@@ -196,8 +199,8 @@ static void put_more(struct page *page, size_t count, size_t shown)
 }
 
 /*
- * Lists keys that exist only on the source but don't cause a failure. Returns 'count' plus the
- * number of such keys.
+ * Lists the keys that remain only on the source cluster, except those that make verification fail.
+ * Returns the running total, which is 'count' plus the number of such keys in 'rows'.
  */
 static size_t put_unmigrated_rows(struct page *page, const struct rows *rows, size_t count)
 {

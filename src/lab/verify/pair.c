@@ -6,7 +6,8 @@
 
 enum purpose {
 	ANY_KEY,
-	KEY_IN_RESULTS, /* Match a key with the copy that the results file names. */
+	/* Match a key only with the copy that migrate.sh recorded in its results file. */
+	KEY_IN_RESULTS,
 	/* Match only keys for which nothing but the label and key reference is known. */
 	LABEL_ONLY_KEY,
 };
@@ -28,8 +29,8 @@ static const struct key_round rounds[] = {
     {NAME_AND_TYPE_FACTS | SETTING_FACTS, POSSIBLE_MATERIAL},
     {NAME_AND_TYPE_FACTS, POSSIBLE_MATERIAL},
     /*
-     * Finally, ignore the key material. If a copy was replaced with a different key, this matches
-     * the new key so that the difference can be reported.
+     * The last passes ignore the key material. If a migrated key was replaced with a different key,
+     * they match the replacement, so that the mismatch can be reported.
      */
     {ALL_FACTS & ~ORIGIN_FACTS & ~MATERIAL_FACTS, ANY_MATERIAL},
     {NAME_FACTS | FACT(ATTR_CLASS), ANY_MATERIAL},
@@ -55,9 +56,9 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 	    !verify_is_preexisting(verification, key))
 		return true;
 	/*
-	 * The destination already had this key before the migration, so match it only if the plan
-	 * lists it as a possible copy. If migrate.sh saved its results, rely on those instead,
-	 * because the script compared the keys.
+	 * The destination had this key before the migration, so it may be unrelated. Match it only
+	 * if the plan lists it as a possible copy and migrate.sh left no results file. That file
+	 * would be more reliable, because the script compares the keys.
 	 */
 	return find_preexisting(verification, key)->may_be_copy &&
 	       verification->n_runbook_results == 0;
@@ -94,9 +95,9 @@ static void pair_by_results(
 }
 
 /*
- * Matches keys with their copies by key reference, if the migration method preserves references.
- * For a key that the plan doesn't migrate, the attributes must match too, because a cloned cluster
- * can assign the same reference to an unrelated key.
+ * Matches source keys with their copies by key reference, if the migration method preserves
+ * references. A cloned cluster can reuse the reference of an unmigrated key for an unrelated key.
+ * For an unmigrated key, the attributes must therefore match too.
  */
 static void pair_by_reference(const struct verification *verification, struct key_pairing *pairing)
 {
@@ -115,9 +116,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 }
 
 /*
- * Excludes two types of destination key from matching: temporary wrapping keys, and copies of keys
- * that the plan doesn't migrate. Such a copy is still compared with its own original, unless the
- * user excluded the original from the plan.
+ * Removes temporary wrapping keys from the destination keys that are available for matching. Also
+ * removes existing copies of keys that the plan doesn't migrate. Such a copy is matched directly
+ * with its original, unless the user excluded the original from the migration.
  */
 static void leave_out(const struct verification *verification, struct key_pairing *pairing)
 {
@@ -132,8 +133,8 @@ static void leave_out(const struct verification *verification, struct key_pairin
 		if (key->is_required || match == MATCH_DIFFERENT || pairing->originals[i].partner)
 			continue;
 		/*
-		 * If the destination generated the key itself, the key is a replacement with the
-		 * same label, not a copy.
+		 * A key that was generated on the destination cluster can't be a copy of the source
+		 * key, even if it has the same label.
 		 */
 		if (key->route < ROUTES && key->waiver != WAIVER_USER &&
 		    (!key->is_copy_unconfirmed ||
@@ -180,7 +181,10 @@ bool verify_keeps_reference(const struct migration_plan *plan, const struct plan
 {
 	if (route_moves(key->route))
 		return route_copies(key->route);
-	/* Even on a clone, a key has a new reference if it was copied by wrapping. */
+	/*
+	 * A key that was copied by wrapping gets a new key reference, even if the destination is a
+	 * clone of the source cluster.
+	 */
 	if (key->earlier_copy != 0 && key->earlier_copy != key->facts.reference &&
 	    !key->lacks_attributes)
 		return false;

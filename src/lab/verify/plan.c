@@ -194,8 +194,8 @@ static int read_facts(struct reading *reading, const struct json *object,
 	    .route = ROUTES, .manage_quorum = NOT_GIVEN, .use_quorum = NOT_GIVEN};
 	rc = READ(reading, object, key_fields, entry);
 	/*
-	 * The label, type, and class are stored in the key object itself. The other attributes are
-	 * in its "attributes" object.
+	 * In plan.json, a key's label, type, and class are top-level fields of the key's entry. All
+	 * other attributes are in the nested "attributes" object.
 	 */
 	if (rc == 0)
 		rc = read_attributes(reading, object, &draft);
@@ -230,8 +230,9 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 	key->route = entry.route;
 	key->waiver = entry.waiver;
 	/*
-	 * Older plans don't record why a key has no migration method. If such a plan is incomplete
-	 * and doesn't describe the key, assume that the key's attributes were unknown.
+	 * Plans from older versions don't record why a key has no migration method. If such a plan
+	 * was created from incomplete data and omits the key's attributes, assume that the missing
+	 * attributes are the reason.
 	 */
 	key->lacks_attributes =
 	    !has_route &&

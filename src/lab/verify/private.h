@@ -41,13 +41,14 @@ struct runbook_result {
 };
 
 /*
- * Describes a key search by label and class that finds more keys after the migration than before.
+ * Describes a label that the migration made ambiguous. A search for the label finds more keys on
+ * the destination cluster than on the source.
  */
 struct label_clash {
 	/* The user whose search is ambiguous, or NULL if there is no such user. */
 	const char *user;
 	size_t expected, actual;
-	uint64_t other; /* The key reference of one of the extra keys that the search finds. */
+	uint64_t other; /* The reference of another key that has the same label. */
 };
 
 struct planned_key {
@@ -60,15 +61,17 @@ struct planned_key {
 	 * Reference of a copy that was already on the destination when the plan was created, or 0.
 	 */
 	uint64_t earlier_copy;
-	/* True if it is unconfirmed that 'earlier_copy' has the same key material. */
+	/*
+	 * True if the key that 'earlier_copy' refers to is only a possible copy, because its key
+	 * material couldn't be compared.
+	 */
 	bool is_copy_unconfirmed;
 	enum waiver waiver;
 	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
 				  created. */
 	/*
-	 * 'is_required' is true if the destination must have a copy of the key. Verification fails
-	 * if a key is neither required nor excluded, because the plan then has no way to migrate
-	 * it.
+	 * 'is_required' is true if the destination must have a copy of the key. A key that is
+	 * neither required nor excluded has no migration method, so it fails verification.
 	 */
 	bool is_required, is_transport_key;
 	struct label_clash clash;
@@ -134,8 +137,8 @@ struct migration_plan {
 	bool has_attributes;
 	int64_t saved_at; /* Modification time of the plan file, or 0 if unknown. */
 	/*
-	 * Number of keys that --filter excluded. This is set only for plans in the oldest format,
-	 * which doesn't list those keys.
+	 * Number of keys that --filter excluded from the migration. Only the oldest plan format
+	 * uses this count, because newer formats list the keys.
 	 */
 	uint64_t n_unnamed;
 	uint64_t hsms;            /* Planned number of HSMs in the destination. */
@@ -180,7 +183,8 @@ enum final_state {
 	/* The attributes match, but there is too little data to compare the key material. */
 	STATE_UNVERIFIABLE,
 	STATE_NOT_REQUIRED,
-	STATE_NONE, /* The row doesn't describe a key or user from the source. */
+	/* Not applicable, because the key or user didn't come from the source cluster. */
+	STATE_NONE,
 	FINAL_STATES
 };
 
@@ -210,8 +214,9 @@ struct row {
 	bool is_planned;
 	bool is_deleted; /* True if the key was deleted from the source. */
 	/*
-	 * These flags apply to a key that the plan doesn't migrate. The first is true if the
-	 * destination has a copy anyway. The second is true if that copy was verified.
+	 * 'has_other_copy' is true if the destination has a copy of a key that the plan doesn't
+	 * migrate. 'is_other_copy_verified' is true if that copy's key material matches the
+	 * original.
 	 */
 	bool has_other_copy, is_other_copy_verified;
 	/* True if the key exists only on the source cluster. Set by verify_count_key(). */
@@ -282,8 +287,8 @@ struct verification {
 	/* True for a practice migration, which runs on a local replica of the source cluster. */
 	bool is_rehearsal;
 	/*
-	 * True if the key material that the plan recorded can be compared with the current keys.
-	 * False in a practice migration, because the current keys are then dummy keys.
+	 * True if the current keys can be compared with the public keys and key check values in the
+	 * migration plan. False in a practice migration, which uses dummy keys.
 	 */
 	bool knows_material;
 
@@ -462,8 +467,8 @@ void verify_add_extra_kms_keys(struct verification *verification);
 /* Records a key that was excluded or can't be migrated. */
 void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver);
 /*
- * If the key belongs to a KMS custom key store (user kmsuser), adds an explanation of why so little
- * is known about it.
+ * If an unverified key belongs to a KMS custom key store (user kmsuser), adds a note to its row
+ * that explains why the key can't be verified.
  */
 void verify_explain_owner(struct verification *verification, struct row *row);
 /* Compares the attributes in the mask 'which', and adds each difference to the row. */
@@ -471,8 +476,8 @@ void verify_add_differences(struct verification *verification, struct row *row, 
     const struct key_record *expected, const struct key_record *actual);
 
 /*
- * Compares a copy with the expected attributes, and checks that it is the same on every HSM. An
- * attribute that is stricter on the copy causes a note instead of a failure.
+ * Checks that a migrated key has the expected attributes, and that it is identical on every HSM. An
+ * attribute that is stricter than expected is reported as a note, not as a failure.
  */
 void verify_compare_copy(struct verification *verification, struct row *row,
     const struct key_record *expected, const struct key_record *copy);

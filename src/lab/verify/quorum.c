@@ -26,8 +26,8 @@ static void add_approver(
 }
 
 /*
- * Returns advice that names the users who could register a signing key, or returns 'otherwise' if
- * there are none. Frees the list of names.
+ * Returns a message that asks the users in approvers->unregistered to register signing keys, and
+ * frees that list. If the list is empty, returns the 'otherwise' argument instead.
  */
 static const char *advise(struct pool *pool, struct approvers *approvers, const char *otherwise)
 {
@@ -100,9 +100,10 @@ static void compare_value(
 	const uint64_t actual = side->cluster->quorum[service];
 	const char *name = quorum_service_name(service);
 	/*
-	 * A clone or an in-place migration inherits the source's quorum values, so a lower value is
-	 * a failure. For any other destination, it is only a warning, unless the value was lowered
-	 * after the plan was created.
+	 * Decide whether a quorum value that is lower than the source's is a failure or a warning.
+	 * It is a failure if the destination should have inherited the value, as in a clone or an
+	 * in-place migration. It is also a failure if the value was lowered after the plan was
+	 * created.
 	 */
 	const bool must_match = is_clone(&verification->plan) || is_in_place(&verification->plan) ||
 				actual < side->quorum[service];

@@ -158,8 +158,8 @@ static const char *read_new_cluster(struct verification *verification, const cha
 }
 
 /*
- * Returns true if the path ends with 'name' and an optional number. Later runs of migrate.sh add a
- * number, as in "lists-real-2".
+ * Returns true if the path ends with 'name', optionally followed by a number. migrate.sh numbers
+ * its output directories when it is run again, as in "lists-real-2".
  */
 static bool has_name(const char *path, const char *name)
 {

@@ -12,8 +12,9 @@ static struct row begin_extra_row(const struct key_record *key)
 }
 
 /*
- * Returns true if a key was created after the plan and has a label that is reserved for temporary
- * wrapping keys. Always returns false for plans in the oldest format, which doesn't list every key.
+ * Returns true if a key has a label that is reserved for temporary wrapping keys, and was created
+ * after the migration plan. The oldest plan format doesn't show which keys already existed, so for
+ * such plans the result is always false.
  */
 static bool may_be_transport_key(
     const struct verification *verification, const struct key_record *key)
@@ -82,8 +83,8 @@ static void compare_carried_key(struct verification *verification, const struct 
 }
 
 /*
- * Returns true if the key may have existed when the plan was created, because its owner's key list
- * was missing at that time.
+ * Returns true if the key might be older than the migration plan, even though the plan doesn't list
+ * it. This is possible if the plan was created without the key list of the key's owner.
  */
 static bool may_be_old(const struct migration_plan *plan, const struct key_record *key)
 {
@@ -93,8 +94,9 @@ static bool may_be_old(const struct migration_plan *plan, const struct key_recor
 }
 
 /*
- * Returns true if --filter accounts for all source keys that are missing from the plan. Plans in
- * the oldest format record only the number of excluded keys, so this function compares counts.
+ * Returns true if --filter explains why some source keys aren't in the migration plan. The oldest
+ * plan format records only how many keys the filter excluded, so this function compares that number
+ * with the number of unlisted keys.
  */
 static bool are_all_filtered(const struct verification *verification)
 {

@@ -26,8 +26,8 @@ static void add_difference(struct verification *verification, struct row *row, b
 }
 
 /*
- * Counts the users who must still set up MFA or a signing key, who have stricter settings on the
- * destination, or who were excluded.
+ * Counts three groups of users: those who must still set up MFA or a signing key, those with
+ * stricter settings on the destination cluster, and those who were excluded from the migration.
  */
 struct user_tally {
 	size_t unregistered, stricter, excluded;

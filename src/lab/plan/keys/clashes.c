@@ -6,8 +6,9 @@
 #include <string.h>
 
 /*
- * These placeholders are used as usernames in the index. Every key has an entry for ANYBODY. A key
- * that all users can see, such as a public key, also has an entry for ALL.
+ * Special usernames for the index of which users can see each key. Every key is indexed under
+ * ANYBODY, which means "at least one user". A key that every user can see, such as a public key, is
+ * also indexed under ALL.
  */
 #define ANYBODY ""
 #define ALL "*"

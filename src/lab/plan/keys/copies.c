@@ -7,8 +7,8 @@
 #define SAME_IDENTITY (BY_NAME | KIND_FACTS | FACT(FACT_OWNER))
 
 /*
- * Source keys are matched with their copies in several passes, best matches first. The third field
- * specifies how closely a copy must match in that pass.
+ * Each row is one pass that matches source keys with their existing copies on the destination
+ * cluster. The last column is how closely a copy must match, so the best matches are found first.
  */
 static const struct key_round confirmed_rounds[] = {
     {SAME_IDENTITY, SAME_MATERIAL, COPY_EQUAL},

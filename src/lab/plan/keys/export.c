@@ -84,9 +84,9 @@ int plan_check_capacity(
 int plan_step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 {
 	/*
-	 * The source cluster needs capacity for the temporary public wrapping key. If a generic
-	 * secret is migrated to another cluster, migrate.sh also needs a second temporary key to
-	 * verify the copy.
+	 * The source cluster must have room for a temporary public wrapping key. To migrate a
+	 * generic secret to another cluster, it also needs room for a second temporary key, which
+	 * migrate.sh uses to verify the copy.
 	 */
 	const bool has_witness = candidate->key->view.type == KEY_GENERIC_SECRET &&
 				 candidate->planner->plan->kind != DESTINATION_KMS;

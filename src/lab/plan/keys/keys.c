@@ -145,8 +145,8 @@ static uint64_t decisive_attributes(const struct candidate *candidate)
 }
 
 /*
- * Adds a warning to the explanation of the key's migration method if that method was chosen from
- * incomplete data.
+ * If a key's migration method was chosen from incomplete data, appends a warning to the plan's
+ * explanation for that key.
  */
 static void add_caveats(struct candidate *candidate)
 {

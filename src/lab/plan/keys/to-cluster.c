@@ -83,8 +83,8 @@ static int step_destination_accepts(struct candidate *candidate, struct error *e
 		    "The destination rejects this key's sharing settings or quorum values: %s.",
 		    refusal.text);
 	/*
-	 * Don't suggest replacing a 3DES key, because the destination would also reject the new
-	 * key.
+	 * The usual advice for a rejected key is to generate a replacement. That doesn't help for
+	 * 3DES, because the destination cluster rejects all 3DES keys.
 	 */
 	if (rc == ERR_POLICY && view->type == KEY_DES3)
 		return DECIDE(candidate, ROUTE_STAYS, guess_text(GUESS_DES3_IN_FIPS),
@@ -143,8 +143,8 @@ static int step_owner_unlocked_on_destination(struct candidate *candidate, struc
 }
 
 /*
- * Reserves capacity for the key on the destination cluster, leaving room for the temporary keys in
- * 'temporary'. If the cluster is full, the key gets no migration method.
+ * Reserves capacity for the key on the destination cluster. Also leaves room for the temporary keys
+ * that the migration needs. If the cluster is full, records that the key can't be migrated yet.
  */
 static int reserve_capacity(struct candidate *candidate, const struct key_counts *temporary)
 {
@@ -250,7 +250,10 @@ static int check_replacement(const struct candidate *candidate, struct error *re
 	return rc;
 }
 
-/* Returns whether the clone's copy differs from the key only by having more restrictions. */
+/*
+ * Returns true if the key's copy on the cloned cluster has stricter attributes than the original,
+ * but is otherwise identical.
+ */
 static bool is_only_stricter(const struct candidate *candidate, const struct key_record *replica)
 {
 	const struct key_record *key = candidate->row->record;
@@ -273,9 +276,9 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	int rc = 0;
 
 	/*
-	 * If the destination has no key with this reference, check that it would accept the key.
-	 * Otherwise, compare the two keys, but only if their versions differ, because the
-	 * comparison is slow.
+	 * If the destination cluster has no key with this reference, check that it would accept the
+	 * key. If it already has one, compare the two keys. That comparison is slow, so skip it if
+	 * the version numbers match.
 	 */
 	if (!there)
 		rc = check_replica(

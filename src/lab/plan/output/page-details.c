@@ -25,7 +25,10 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 		}
 		page_quote(page, note->what);
 		page_say(page, ": ");
-		/* The reason can contain text from an inventory file, so it must be escaped. */
+		/*
+		 * Escape the note's text, because it can quote untrusted content from an input
+		 * file.
+		 */
 		if (page->form == PAGE_MARKDOWN)
 			page_quote(page, note->reason);
 		else

@@ -198,9 +198,9 @@ static const struct field {
 };
 
 /*
- * Returns true if there is too little data to tell whether the migration preserves the field. The
- * network settings of a new cluster don't count as unknown, because migrate.sh copies them from the
- * source cluster.
+ * Returns true if there is too little data to tell whether the migration preserves a cluster
+ * setting. A new cluster's network settings are always preserved, because migrate.sh copies them
+ * from the source cluster.
  */
 static bool is_unknown(const struct planner *planner, const struct field *field)
 {

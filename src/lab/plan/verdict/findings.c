@@ -15,9 +15,9 @@
  * inherits the finding.
  */
 enum finding_scope {
-	SCOPE_HSMS, /* Findings about the state and backups of the cluster's current HSMs. */
+	SCOPE_HSMS, /* Findings about the health of the cluster's HSMs, and about its backups. */
 	SCOPE_INCONSISTENCY, /* Findings about data that differs between the cluster's HSMs. */
-	SCOPE_SETTINGS,      /* The Availability Zones, HSM count, and backup settings. */
+	SCOPE_SETTINGS, /* Findings about the Availability Zones, HSM count, and backup settings. */
 	SCOPE_HSM_TYPE,
 	SCOPE_CERTIFICATE, /* The cluster certificate, which all clones share. */
 	/*
@@ -26,7 +26,8 @@ enum finding_scope {
 	 */
 	SCOPE_CONTENTS,
 	SCOPE_KEY_COUNT,
-	SCOPE_USERS, /* Findings about users, which still apply if the users are re-created. */
+	/* Findings about users. Re-creating the users on another cluster doesn't resolve them. */
+	SCOPE_USERS,
 	SCOPE_KEY, /* Findings about one key, which still apply if the key is copied by wrapping. */
 	/*
 	 * Findings about a KMS key store. The key store keeps using the source cluster.
@@ -159,8 +160,8 @@ static int by_reference(const void *reference, const void *key)
 }
 
 /*
- * Returns true if the migration creates a new copy of the key. Returns false if the destination
- * already has a copy, because that copy's problems are reported with the destination.
+ * Returns true if the migration copies the key to a destination that doesn't have it yet. 'name' is
+ * the key reference in hexadecimal.
  */
 static bool adds_key(const struct plan *plan, const char *name)
 {
@@ -188,9 +189,8 @@ static bool adds_admin(const struct plan *plan)
 }
 
 /*
- * Returns true if the migration adds the key or user that a finding is about. For a finding about
- * the whole cluster, returns true if the destination is a new cluster. Don't use this function for
- * migrations that restore a backup or run in place.
+ * Returns true if the migration creates the key, user, or cluster that a 'localhsm check' finding
+ * is about. Don't call this function for an in-place migration or one that restores a backup.
  */
 static bool adds_subject(const struct planner *planner, const struct check_finding *found)
 {
@@ -253,8 +253,8 @@ struct remainder {
 };
 
 /*
- * Returns true if the affected keys are counted instead of named. Advice-level findings can apply
- * to every key, so a list of names would be too long.
+ * Returns true if the plan shows only the number of keys that a finding affects, and not their
+ * names. This applies to findings with the lowest severity (advice), which often affect every key.
  */
 static bool is_counted(const struct check_finding *found)
 {
@@ -268,8 +268,8 @@ static void add_finding(struct remainder *remainder, const struct check_finding 
 		name_list_add_label(&remainder->subjects, found->label ? found->label : found->name,
 		    plan_name_is_plain(found->name) ? found->name : "?");
 	/*
-	 * Include the message only for certificate expiration. The messages of other rules can
-	 * contain untrusted text.
+	 * Copy the finding's message into the plan only if it is about certificate expiration.
+	 * Other messages can contain untrusted text.
 	 */
 	if (found->rule == RULE_CERTIFICATE_EXPIRY)
 		bytes_append_format(&remainder->dates, " %s", found->message);

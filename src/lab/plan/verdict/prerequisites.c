@@ -203,8 +203,8 @@ static void note_inexact_labels(struct planner *planner)
 }
 
 /*
- * Adds reminders to configure the real client. The planner can't check that configuration, because
- * it sees only the generated configuration of the cluster's local replica.
+ * If the plan is based on a local replica of a real cluster, reminds the user to configure the real
+ * CloudHSM client. The planner can't check that client's configuration itself.
  */
 static void note_client(struct planner *planner, const struct plan_side *side)
 {
@@ -247,9 +247,9 @@ static void note_in_place(struct planner *planner)
 }
 
 /*
- * Returns the quota that the plan should assume. If the source is a local replica of a real
- * cluster, the result is capped at the AWS default, because the simulated quotas were raised to fit
- * the replica.
+ * Returns the AWS quota that the migration plan should assume. Creating a local replica of a
+ * cluster can raise the simulated quotas. For a replica, the result is therefore capped at the AWS
+ * default.
  */
 static uint64_t effective_quota(const struct planner *planner, uint64_t quota, uint64_t by_default)
 {
@@ -300,9 +300,9 @@ static void note_quotas(struct planner *planner)
 	note_quota(
 	    planner, &planner->quotas, plan->destination.region, 1, plan->destination.n_hsms);
 	/*
-	 * migrate.sh temporarily adds an HSM to the source cluster to trigger a backup. That HSM is
-	 * deleted before the new cluster's HSMs are created, so it needs extra quota only if the
-	 * Regions differ.
+	 * To trigger a backup, migrate.sh adds an HSM to the source cluster, and deletes it before
+	 * creating the new cluster's HSMs. Within one Region, the quota for the new HSMs also
+	 * covers that temporary HSM. Otherwise, check the source Region's quota too.
 	 */
 	if (has_extra_hsm && plan_changes_region(plan))
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);

@@ -59,8 +59,8 @@ static void note_users(struct planner *planner)
 }
 
 /*
- * The potential approvers of an operation on the destination, split by whether they have registered
- * a signing key.
+ * The users who could give quorum approval on the destination cluster. 'registered' counts those
+ * who have a signing key, and 'unregistered' names the rest.
  */
 struct approvers {
 	unsigned registered;
@@ -80,8 +80,8 @@ static void add_approver(
 }
 
 /*
- * A group of keys whose quorums require the same users to register signing keys. 'missing' is the
- * number of registrations that are still needed.
+ * A group of keys that can't meet their quorums until more users register signing keys. 'users'
+ * lists the users who could register, and 'missing' is how many of them must do so.
  */
 struct key_group {
 	unsigned missing;

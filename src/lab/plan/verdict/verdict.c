@@ -219,9 +219,9 @@ static void advise_clone(struct planner *planner, size_t gained)
 }
 
 /*
- * Suggests cloning the source cluster if that would migrate more keys. If the clone would reject
- * 3DES keys, the user must first move them to another cluster. Nothing is suggested if one of those
- * keys can't be moved.
+ * Suggests cloning the source cluster if that would migrate more keys than the current plan. If the
+ * clone would reject the source's 3DES keys, suggests moving those keys to a separate cluster
+ * first. If they can't be moved, makes no suggestion.
  */
 static void note_alternative(struct planner *planner)
 {

@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * Records each user, key, or setting that was lost because it was missing from the HSM that was
- * copied. Takes ownership of the item names in 'origin'.
+ * A backup or new HSM is copied from one existing HSM, so anything that this HSM is missing is
+ * lost. Records each such user, key, or setting. Takes ownership of the names in 'origin'.
  */
 static void add_losses(
     struct movement *movement, const struct note_row *note, struct backup_origin *origin)
@@ -102,9 +102,8 @@ int survey_find_losses(
 		if (notes[i].kind != NOTE_LACKS || notes[i].count >= COPY_KINDS)
 			continue;
 		/*
-		 * Ignore data that was lost in an in-place migration if the migration was rolled
-		 * back. Either the rollback restored the data, or the loss was recorded again for
-		 * the rollback.
+		 * If an in-place migration was rolled back, ignore the data that it lost. Any data
+		 * that is still missing after the rollback has a separate record.
 		 */
 		if (notes[i].count == COPY_MIGRATION &&
 		    is_in_place(movement, notes[i].cluster_id, IN_PLACE_ROLLED_BACK))

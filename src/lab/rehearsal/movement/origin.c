@@ -13,8 +13,8 @@ static int compare_material(const struct key_trace *a, const struct key_trace *b
 }
 
 /*
- * Returns a sort key for chronological order. The current state of the keys is read before the
- * recorded events, but must sort after them.
+ * Returns a number that sorts a key's events chronologically. The entry for a key's current state
+ * must sort last, although it is loaded before the key's history.
  */
 static size_t order_of(const struct occurrence *occurrence)
 {
@@ -256,8 +256,8 @@ static void mark_transport(const struct survey *survey, const struct material *m
 }
 
 /*
- * Records the source and destination of each copied key. If 'possible_transport' is true, processes
- * only the keys that might be temporary wrapping keys. Otherwise, processes all other keys.
+ * Records the source and destination of copied keys. This function is called twice: for ordinary
+ * keys, and with 'possible_transport' set for keys that might be temporary wrapping keys.
  */
 static void link_materials(struct survey *survey, bool possible_transport)
 {

@@ -83,8 +83,8 @@ static enum movement_route find_route(
 }
 
 /*
- * Returns the current copy of 'key' in a cluster or KMS Region, or NULL if there is none. If there
- * are several copies, a matching owner counts most, then a matching label, and then a matching key
+ * Finds a copy of 'key' in a cluster or KMS Region, or returns NULL if there is none. If there are
+ * several copies, prefers one with the same owner. Ties are broken by label, and then by key
  * reference.
  */
 static const struct key_copy *find_copy(const struct survey *survey,
@@ -160,8 +160,9 @@ static bool exists_anywhere(
 }
 
 /*
- * Returns true if the saved listing of another real cluster has a key that might be a copy of
- * 'key'. Unless 'anywhere' is true, only the migration's destination clusters are searched.
+ * Returns true if the key list that was saved from another real cluster contains a possible copy of
+ * 'key'. Searches all other clusters if 'anywhere' is true, and only the migration's destinations
+ * otherwise.
  */
 static bool may_have_copy(const struct survey *survey, const struct key_copy *key, bool anywhere)
 {
@@ -240,8 +241,8 @@ static void add_imported_key(struct survey *survey, const struct key_copy *key)
 	    NULL, site_of(survey, key), OUTCOME_ARRIVED, find_route(survey, key, key), 0};
 
 	/*
-	 * Don't report the key as imported, because it may have been generated while command
-	 * recording was turned off.
+	 * If the key's 'local' attribute is true and there is no record of its creation, it was
+	 * probably generated while the command history was disabled. Don't report it as imported.
 	 */
 	if (flow.route == MOVED_UNTRACED && trace_flag(key->last, ATTR_LOCAL))
 		return;

@@ -1,6 +1,6 @@
 /*
- * Internal interface of the analysis that follows migrated keys. Call these functions inside a
- * store transaction, in the order that movement.c describes.
+ * Declares the internal functions that track where a practice migration copied each key. Call them
+ * inside a database transaction, in the order that movement.c describes.
  */
 #ifndef LOCALHSM_LAB_REHEARSAL_MOVEMENT_PRIVATE_H
 #define LOCALHSM_LAB_REHEARSAL_MOVEMENT_PRIVATE_H
@@ -43,8 +43,8 @@ struct site_facts {
 	/* NULL unless the cluster is a local replica of a real cluster. */
 	const struct twin_record *twin;
 	/*
-	 * True if this cluster would enforce mutual TLS on AWS, because it is a replica of a real
-	 * cluster that enforces it, or a clone of such a replica.
+	 * True if this cluster would enforce mutual TLS on AWS. A local replica inherits this flag
+	 * from the real cluster, and passes it on to its clones.
 	 */
 	bool inherits_mtls;
 	/* An index of the simulated keys that represent real keys. Deleted keys are omitted. */
@@ -64,9 +64,15 @@ struct occurrence {
 
 /* The history of one key in one cluster or KMS Region, combined from all of the key's events. */
 struct key_copy {
-	/* The data collected about the real key that this key represents or copies, or NULL. */
+	/*
+	 * For a dummy key or a copy of one, the data that was collected about the real key. NULL
+	 * for any other key.
+	 */
 	const struct key_record *listed;
-	/* NULL unless this key represents a key on a real cluster. */
+	/*
+	 * Set only for a dummy key that directly represents a key on a real cluster. Otherwise
+	 * NULL.
+	 */
 	const struct key_record *record;
 	const struct key_trace *first, *last;
 	/* The key's state after its last change, or NULL if it never changed. */
@@ -133,8 +139,8 @@ static inline bool *survey_link(const struct survey *survey, size_t source, size
 }
 
 /*
- * Adds all current clusters and KMS Regions to the analysis, and records an event of type 'event'
- * for each of their keys.
+ * Loads all clusters and KMS Regions of the simulated account into 'survey'. For each of their
+ * keys, adds an event of type 'event' to the key's history.
  */
 MUST_CHECK int survey_estate(struct survey *survey, enum trace_event event, struct error *err);
 /*
@@ -154,12 +160,13 @@ MUST_CHECK int survey_add(
 MUST_CHECK int survey_read_records(struct survey *survey, int64_t began, struct error *err);
 
 /*
- * Groups the events by key, and identifies the sources, destinations, and temporary wrapping keys.
+ * Groups the recorded events by key. Then determines which clusters are the migration's sources and
+ * destinations, and which keys are temporary wrapping keys.
  */
 MUST_CHECK int survey_find_origins(struct survey *survey, struct error *err);
 /*
- * Returns true if 'copy' has the same type and class as 'key'. A KMS key always qualifies, because
- * it contains both the public and the private key.
+ * Returns true if 'copy' has the same key type and class as 'key'. A KMS key matches either class,
+ * because it contains both the public and the private key.
  */
 bool survey_is_copy(
     const struct survey *survey, const struct key_copy *key, const struct key_copy *copy);
@@ -175,14 +182,14 @@ MUST_CHECK int survey_describe_twin(struct survey *survey, struct error *err);
  */
 MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
 /*
- * Two simulated keys can share dummy key material even if the real keys aren't known to be
- * identical. Returns false in that case, and true if 'copy' is confirmed to be a copy of 'key'.
+ * Given two simulated keys with the same key material, returns true if one is known to be a copy of
+ * the other. Dummy keys need this check, because they can be identical even if the real keys that
+ * they represent might differ.
  */
 bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy *copy);
 /*
- * Searches the keys that were collected from a real cluster. Returns a key that is identical to
- * 'key' if 'match' is MATCH_SAME, or one that might be identical if 'match' is MATCH_UNKNOWN.
- * Returns NULL if there is none.
+ * Searches the key list that was saved from a real cluster for a copy of 'key'. Pass MATCH_SAME to
+ * find a confirmed copy, or MATCH_UNKNOWN to find a possible copy. Returns NULL if there is none.
  */
 const struct key_copy *survey_find_listed(
     const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match);

@@ -149,8 +149,9 @@ void survey_compare_key(
     struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
 {
 	/*
-	 * For a key that wasn't copied, start from its state after the last recorded change.
-	 * Cloning an out-of-sync HSM may have undone that change.
+	 * If the key wasn't copied, compare its current attributes with those after its last
+	 * recorded change. They can differ if an out-of-sync HSM was cloned, which undoes the
+	 * change.
 	 */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
 	/*
@@ -198,8 +199,8 @@ static void compare_users(
 }
 
 /*
- * The strictest security settings of a cluster and of the clusters that its keys came from, either
- * before or after the practice migration.
+ * The security settings that a cluster is compared against after a practice migration. Each is the
+ * strictest value that the cluster, or any source of its keys, had before or after the migration.
  */
 struct baseline {
 	unsigned quorum[QUORUM_VALUES];
@@ -266,7 +267,10 @@ static void compare_cluster(struct survey *survey, size_t site)
 	bytes_done(&baseline.registered);
 }
 
-/* Adds a downgrade if keys were migrated to KMS, or from a FIPS cluster to a non-FIPS cluster. */
+/*
+ * Reports reduced security if keys were migrated to KMS, or from a FIPS cluster to a non-FIPS
+ * cluster.
+ */
 static void compare_sites(struct survey *survey, size_t source, size_t site)
 {
 	struct movement *movement = survey->movement;

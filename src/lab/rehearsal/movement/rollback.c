@@ -77,8 +77,8 @@ static int search_backups(
 	struct rollback *rollback = &survey->movement->sites[site].rollback;
 	struct store *store = survey->estate->store;
 	/*
-	 * A cluster's last backup never expires. This applies only to a deleted cluster, because an
-	 * active cluster keeps creating newer backups.
+	 * AWS never expires a cluster's last backup. Rely on that only if the cluster was deleted,
+	 * because an active cluster keeps creating newer backups.
 	 */
 	bool is_final = survey->movement->sites[site].is_deleted;
 	struct backup_row *rows = NULL;

@@ -231,8 +231,8 @@ static int add_cluster(
 }
 
 /*
- * Adds a key for each version of a symmetric KMS key's imported material. The analysis treats a KMS
- * key like a cluster key whose label is the KMS key ID.
+ * Adds each version of a symmetric KMS key's imported key material to the list of tracked keys.
+ * Each version is treated like a CloudHSM key, with the KMS key ID as its label.
  */
 
 static int add_kms_secrets(struct survey *survey, const char *place, const struct kms_key *kms,

@@ -8,8 +8,8 @@
 #include <string.h>
 
 /*
- * A key index returns only a key record. This wrapper lets the caller get from that record to the
- * key_copy.
+ * Pairs a key_record with its key_copy. key_index_find() returns only the key_record, so callers
+ * use this struct to reach the key_copy.
  */
 struct real_key {
 	/* Must be the first field, so that a pointer to it can be cast to the struct. */
@@ -119,8 +119,9 @@ const struct key_copy *survey_find_listed(
 }
 
 /*
- * Records that the report relies on assumed attributes of a migrated key. This matters only if the
- * key was wrapped or imported, because backups and replication preserve every attribute.
+ * If localhsm had to assume some of a migrated key's attributes, flags that for the report. Only
+ * wrapped and imported keys are flagged, because backups and replication preserve every attribute
+ * regardless of its value.
  */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route)

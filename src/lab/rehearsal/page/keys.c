@@ -129,9 +129,9 @@ static size_t find_room(const struct movement *movement)
 }
 
 /*
- * Returns the relative amount of space that the summary gives to the labels of keys with this
- * migration outcome. Deleted and unmigrated keys get three times as much space, because they need
- * attention.
+ * Returns the weight that determines how much space a group of keys gets in the report's summary.
+ * Keys are grouped by migration outcome. Deleted and unmigrated keys get triple weight, because
+ * they need attention.
  */
 static size_t share_of(const struct movement *movement, enum movement_outcome outcome)
 {

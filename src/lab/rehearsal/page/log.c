@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* More than this many consecutive similar commands are collapsed into one log entry. */
+/* A run of similar commands is collapsed into one log entry if it is longer than this. */
 #define ALIKE_MAX 3
 /* If a command made more changes than this, the log shows only their counts. */
 #define CHANGES_MAX 5

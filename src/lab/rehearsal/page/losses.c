@@ -33,8 +33,8 @@ static bool is_same_copy(const struct movement_loss *a, const struct movement_lo
 }
 
 /*
- * The first page describes only the first operation that lost data. The losses are sorted so that
- * the most serious operation comes first.
+ * Adds a summary of lost users, keys, and settings to the report's first page. If several
+ * operations lost data, describes only the most serious one, which is first in the array.
  */
 void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 {

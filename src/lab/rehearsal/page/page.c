@@ -25,8 +25,8 @@ static void put_leniencies(struct page *page, const struct guess_usages *lenienc
 
 		page_say(page, "%s", usage->text);
 		/*
-		 * Append a description of what AWS does. Text that an older version recorded has no
-		 * final period, so add one first.
+		 * After the warning, explain how AWS would handle the request. Warnings that older
+		 * versions stored have no final period, so add one if needed.
 		 */
 		if (usage->leniency)
 			page_say(page, "%s %s",

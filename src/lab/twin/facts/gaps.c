@@ -16,8 +16,8 @@
 #include <string.h>
 
 /*
- * The categories of stored data. FACT_GAPS is a count. The other values are lists in which every
- * item has a space before and after it.
+ * The categories of missing or inconsistent data that are stored for a cluster's local replica.
+ * FACT_GAPS is stored as a number. The others are stored as lists, such as " alice bob ".
  */
 enum fact { FACT_GAPS, FACT_KEYS, FACT_USERS, FACT_UNLISTED, FACT_PRESUMED, FACTS };
 

@@ -520,8 +520,8 @@ static int add(struct cluster_builder *builder, const char *clone_of, struct hsm
 	if (rc == 0 && !builder->listed->skips_backups)
 		rc = add_backups(builder, err);
 	/*
-	 * Record that a client has connected to the cluster. One must have connected to the real
-	 * cluster to list its users and keys.
+	 * Mark the replica as having had a client connection. The real cluster must have had one,
+	 * because its users and keys were listed.
 	 */
 	if (rc == 0)
 		rc = estate_record_client(estate, &builder->row, err);

@@ -34,7 +34,10 @@ static int by_evidence(const struct key_record *a, const struct key_record *b)
 			  : strcmp(one.digits ? one.digits : "", other.digits ? other.digits : "");
 }
 
-/* Orders keys so that those which must share dummy material compare as equal. */
+/*
+ * Sorts keys for a local replica. Two keys compare as equal if they must get the same dummy key
+ * material.
+ */
 static int by_material(const void *left, const void *right)
 {
 	const struct shared_key *a = left, *b = right;
@@ -45,8 +48,8 @@ static int by_material(const void *left, const void *right)
 		return order;
 	order = COMPARE(a->lineage, b->lineage);
 	/*
-	 * For DSA and ML-DSA, the key check value is the only value that links a public key to its
-	 * private key.
+	 * Treat a public key and a private key as a pair if their key check values match. DSA and
+	 * ML-DSA keys have no other attribute that identifies the pair.
 	 */
 	if (order != 0 || (evidence.digits && a->record.class != KEY_CLASS_SECRET))
 		return order;
@@ -62,8 +65,8 @@ static int by_name(const void *left, const void *right)
 }
 
 /*
- * Returns the root of a set in a union-find structure. Each element of 'parents' is a lower index
- * with the same key material, or its own index for a root.
+ * Returns the root of a key's set in a union-find structure. Each set contains keys with the same
+ * key material. parents[i] is a lower index in the same set, or i itself if i is the root.
  */
 static size_t find_root(size_t *parents, size_t number)
 {

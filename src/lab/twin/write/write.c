@@ -27,7 +27,10 @@ struct twin_builder {
 	const struct lab *lab;
 	struct lists *twin;
 	struct twin_materials materials;
-	/* Number of signing key files written so far, in cluster and user order. */
+	/*
+	 * Number of user signing key files that have been written so far. They are removed if a
+	 * later step fails.
+	 */
 	size_t n_user_keys;
 	char **files; /* Paths of the CA certificate files to remove if a later step fails. */
 	size_t n_files;
