@@ -40,8 +40,9 @@ int config_check_borrowed(const struct config *config, struct error *err)
 }
 
 /*
- * Returns true if the first cluster has custom settings other than its ID and servers. A custom CA
- * file is ignored if 'gets_ca_file' is true, because the caller is about to replace that file.
+ * Returns true if the first cluster in the configuration has custom settings, not counting its ID
+ * and servers. If 'gets_ca_file' is true, the caller is about to replace the CA file, so that
+ * setting doesn't count either.
  */
 static bool has_settings(const struct config *config, bool gets_ca_file)
 {

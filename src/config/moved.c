@@ -44,9 +44,9 @@ static const char *relative_path(const char *path, const char *dir)
 }
 
 /*
- * Looks for evidence that the client directory has moved. Returns a CA or log file path that has
- * the default name but is in another directory. Returns NULL if there is no such path, or if any CA
- * or log file is in the current client directory.
+ * Looks for a CA or log file path that still points to a previous location of the client directory.
+ * Returns NULL if there is none. Also returns NULL if any CA or log file path points to the current
+ * client directory, which shows that the directory has not moved.
  */
 static const char *find_old_path(const struct config *config)
 {
@@ -67,8 +67,9 @@ static const char *find_old_path(const struct config *config)
 }
 
 /*
- * Returns true if the client directory appears to have moved away from 'old_dir'. If the user only
- * copied the configuration file, its paths should keep pointing to 'old_dir'.
+ * Returns true if the whole client directory appears to have been moved from 'old_dir'. The user
+ * might instead have copied only the configuration file, in which case the paths in that file are
+ * still correct.
  */
 static bool has_moved(const struct config *config, const char *old_dir)
 {

@@ -1,6 +1,6 @@
 /*
- * Locates the configuration, CA, and log files in a client directory, and their fallbacks in other
- * directories.
+ * Determines the default and fallback paths of the client's configuration file, CA certificate, and
+ * log file.
  */
 #include "localhsm/config.h"
 

@@ -63,7 +63,10 @@ MUST_CHECK int config_lock(const char *client_dir, const struct file_owner *owne
 MUST_CHECK int config_read_sdk3(
     const char *path, bool is_client, struct config *into, struct json **root, struct error *err);
 
-/* Records that the cloudhsm-cli configuration was loaded on behalf of another program. */
+/*
+ * Call this after loading the cloudhsm-cli configuration for another client program that has no
+ * configuration file of its own. It records the information that config_check_borrowed() needs.
+ */
 void config_note_borrowed(struct config *config);
 /*
  * Returns ERR_CONFIG_HOSTNAME if strict mode is on and the program is borrowing the user's
@@ -77,8 +80,9 @@ MUST_CHECK int config_check_borrowed(const struct config *config, struct error *
  */
 MUST_CHECK int config_follow_move(struct config *config, struct error *err);
 /*
- * If 'path' names a missing CA or log file in a default location, returns its path relative to the
- * client directory, such as "etc/customerCA.crt". Otherwise returns NULL.
+ * Helps to find a CA or log file after the client directory has moved. If 'path' has a default file
+ * name but doesn't exist, returns the part below the client directory, such as
+ * "etc/customerCA.crt". Otherwise returns NULL.
  */
 const char *config_moved_name(const char *path);
 

@@ -81,9 +81,10 @@ static int read_fields(struct reading *reading, const struct json *object,
 }
 
 /*
- * Resolves a path from a configuration file. If the path is under /opt/cloudhsm or in a client
- * directory that has moved, prefers the matching file in the current client directory. Returns an
- * allocated string, or NULL if memory runs out.
+ * Resolves a file path that appears in a Client SDK 3 configuration. The path might point to
+ * /opt/cloudhsm, or to a previous location of the client directory. In both cases, we prefer the
+ * corresponding file in the current client directory. Returns an allocated string, or NULL if
+ * memory runs out.
  */
 static char *locate(const struct config *config, const char *path)
 {
@@ -173,8 +174,8 @@ int config_read_sdk3(
 }
 
 /*
- * Replaces *config with the cloudhsm-cli configuration if that configuration has exactly one
- * cluster. Returns true if *config was replaced.
+ * Falls back to the cloudhsm-cli configuration, provided that it describes exactly one cluster. On
+ * success, replaces *config and returns true.
  */
 static bool borrow(struct config **config)
 {

@@ -11,7 +11,7 @@
 
 #define KEY_WORDS_MAX (2 * (KEY_TYPES + KEY_CURVES + MLDSA_ALGORITHMS))
 
-/* Contains the names and aliases of an attribute's values, in table order. */
+/* Maps the names and aliases that a key attribute accepts to their enum values. */
 struct key_words {
 	const char *texts[KEY_WORDS_MAX];
 	int values[KEY_WORDS_MAX];

@@ -1,11 +1,13 @@
 /*
  * Reads and writes estate.shared, the file that tells a host how to connect to a shared PostgreSQL
- * database.
+ * database. The file contains, in order:
  *
- * The first three lines contain the format version, the name of the simulated account, and a
- * generation number (see address_read()). They are followed by the connection string, and then by
- * the saved environment variables. Each variable starts with a NUL byte, so earlier releases stop
- * reading before the variables.
+ * 1. A line with the format version.
+ * 2. A line with the name of the simulated AWS account.
+ * 3. A line with a number that identifies the tables left by an interrupted upload, or 0.
+ * 4. The connection string.
+ * 5. The saved libpq environment variables. Each one starts with a NUL byte, so earlier releases of
+ *    localhsm stop reading before them.
  */
 #include "base/bytes.h"
 #include "store/private.h"

@@ -22,13 +22,13 @@
 /* Limit on the total amount by which the clock can be set back. */
 #define SETBACK_MAX (100 * OFFSET_MAX)
 /*
- * If the system clock is more than this far behind the time that we expect from the uptime, we
- * conclude that the clock was set back. The tolerance allows for uptime being rounded to seconds.
+ * We detect that the system clock was set back by comparing it with the uptime. Differences up to
+ * this size are ignored, because the uptime is rounded to seconds.
  */
 #define SLACK (2 * USEC_PER_SEC)
 /*
- * How often the current time is saved in the database. If the machine reboots with an incorrect
- * clock, the simulated time loses at most this much.
+ * How often the current time is saved in the database. If the machine reboots and its clock is
+ * wrong, the simulated time resumes from the saved value.
  */
 #define MARK_PERIOD (60 * USEC_PER_SEC)
 
@@ -92,8 +92,9 @@ static void read_system_clock(struct store *store)
 		*host = (struct clock_mark){.boot_id = 0};
 	if (db_now(store->db, &store->machine_now)) {
 		/*
-		 * Use the database server's wall-clock time in place of its uptime, because the
-		 * uptime would change after a failover.
+		 * We detect clock changes by comparing the wall-clock time with the uptime. A
+		 * database server's uptime would jump after a failover, so substitute its
+		 * wall-clock time for the uptime.
 		 */
 		store->machine = (struct clock_mark){.uptime = store->machine_now, .boot_id = 1};
 	} else {
@@ -104,11 +105,11 @@ static void read_system_clock(struct store *store)
 }
 
 /*
- * Returns a current clock reading, and stores the system time in *real. 'mark' is the previously
- * saved reading.
+ * Reads the system clock, and corrects the reading if the clock was set back. Stores the
+ * uncorrected time in *real.
  *
- * If the system clock was set back, the reading uses the saved time plus the uptime that has
- * elapsed since. After a reboot, the uptimes can't be compared, so it uses the saved time alone.
+ * 'mark' is the last reading that was saved. The corrected time is the saved time plus the uptime
+ * that has elapsed since then. After a reboot, the elapsed uptime is unknown, so nothing is added.
  */
 static struct clock_mark current_mark(
     struct store *store, const struct clock_mark *mark, bool found, int64_t *real)

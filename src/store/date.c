@@ -1,12 +1,14 @@
 /*
  * Converts between stored timestamps and the dates that users see, such as a key's creation date.
  *
- * Timestamps come from store_monotonic_now(), which never goes backward. If the wall clock is set
- * back, the two clocks differ by an amount called the skew. A displayed date must never change, so
- * we remember the skew that applied when each timestamp was created.
+ * Timestamps come from a monotonic clock, and dates come from the wall clock. The difference
+ * between the two clocks is called the skew, and it grows whenever the wall clock is set back. A
+ * displayed date must never change, so we record the skew that applied when each timestamp was
+ * created.
  *
- * The default skew is saved once in the settings table. Any timestamp that has a different skew,
- * for example because another client's clock is wrong, gets its own row in that table.
+ * Most timestamps share a default skew, which is saved once in the settings table. A timestamp that
+ * has a different skew gets its own row in that table. This can happen if a client's clock is
+ * wrong.
  */
 #include "store/private.h"
 
@@ -58,9 +60,10 @@ int date_freeze_default(struct store *store, struct error *err)
 }
 
 /*
- * Finds a timestamp near *monotonic, and records that it must be displayed as 'date'. The search
- * moves by 'step' microseconds, and skips timestamps that map to other dates. The original value is
- * skipped too, because another client might be using it for a different date.
+ * Changes *monotonic to a nearby timestamp, and records that the new timestamp must be displayed as
+ * 'date'. Each timestamp can represent only one date, so we search in increments of 'step'
+ * microseconds for one that is available. The original timestamp is never chosen, because another
+ * client might be using it.
  */
 static int assign_timestamp(
     struct store *store, int64_t date, int step, int64_t *monotonic, struct error *err)
@@ -85,8 +88,9 @@ int store_stamp(struct store *store, int64_t ahead, int64_t *monotonic, struct e
 	if (rc != 0 || store_shown(store, *monotonic) == date)
 		return rc;
 	/*
-	 * The timestamp has to shift slightly. Shift a deadline earlier, so that it is never late.
-	 * Shift a creation time later, so that creation order is preserved.
+	 * This timestamp would be displayed as the wrong date, so pick a nearby one for the correct
+	 * date. For a deadline, pick an earlier timestamp, so that the deadline is never late. For
+	 * a creation time, pick a later one, which preserves the creation order.
 	 */
 	return assign_timestamp(store, date, ahead > 0 ? -1 : 1, monotonic, err);
 }

@@ -9,17 +9,17 @@
 #include "store/db.h"
 
 /*
- * Returns the encrypted database key that db_open() read from the server. See
- * estate_key_envelope().
+ * Returns the encrypted copy of the database's master key, which db_open() read from the server.
+ * See estate_key_envelope().
  */
 const struct bytes *db_envelope(struct db *handle);
 
 /*
- * Begins a transaction, and creates empty tables. 'generation' is a random number that identifies
- * this set of tables. Call this instead of db_open().
+ * Begins a transaction, and creates empty tables. Call this instead of db_open(). 'generation' is a
+ * random ID for the new set of tables.
  *
- * Existing tables are replaced if their generation number is 'abandoned'. If any other tables exist
- * in the schema, returns ERR_SHARE.
+ * Returns ERR_SHARE if the schema already contains tables. To replace the tables that an
+ * interrupted call left behind, pass their ID as 'abandoned'.
  */
 MUST_CHECK int db_server_create(
     struct db *handle, int64_t generation, int64_t abandoned, struct error *err);

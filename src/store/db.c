@@ -11,8 +11,9 @@
 int db_new(const struct db_location *place, struct db **db, struct error *err)
 {
 	/*
-	 * A fault-injection test (drill) must not modify the user's shared database. The test's
-	 * sandbox protects only files, so we also have to block connections to the server.
+	 * 'localhsm drill' runs commands in a sandbox while it injects failures. The sandbox
+	 * protects only files, so we must also keep those commands from modifying the user's
+	 * PostgreSQL database.
 	 */
 	if (place->address && sandbox_variable(TRIAL_DIRECTORY)) {
 		sandbox_report_refusal();

@@ -76,7 +76,7 @@ void db_stop_waiting(struct db *db);
 enum db_write {
 	DB_WRITE_UNFLUSHED, /* The commit can be lost in a power failure. */
 	DB_WRITE_FLUSHED,   /* db_commit() waits until the data is on disk. */
-	/* Like DB_WRITE_FLUSHED, but the caller may pause for minutes between statements. */
+	/* Like DB_WRITE_FLUSHED, but the transaction may stay idle for minutes. */
 	DB_WRITE_BUNDLE,
 	/*
 	 * Like DB_WRITE_UNFLUSHED, but the transaction may only append to the API call log. See
@@ -87,8 +87,9 @@ enum db_write {
 /* Begins a write transaction. With SQLite, the caller must hold the write lock. */
 MUST_CHECK int db_begin(struct db *db, enum db_write kind, struct error *err);
 /*
- * Returns true if the driver appends to the API call log (DB_WRITE_APPEND) without taking the write
- * lock. In that case, the append uses cached query results from the previous transaction.
+ * Returns true if the driver can append to the API call log (DB_WRITE_APPEND) without taking the
+ * write lock. An unlocked transaction doesn't check for changes by other connections, so its
+ * queries may return stale cached results.
  */
 bool db_appends_unlocked(const struct db *db);
 /*
@@ -216,8 +217,8 @@ MUST_CHECK int db_blob(
  * crashes. Slot numbers are positive.
  */
 /*
- * Acquires a lock (slot) that shows other processes that this process is still running. Does
- * nothing if this process already has a slot.
+ * Acquires a lock, called a slot, that this process holds until it exits. Other processes test the
+ * lock to find out whether this process is still running. Does nothing if the lock is already held.
  */
 MUST_CHECK int db_slot_take(struct db *db, struct error *err);
 /*
@@ -226,8 +227,9 @@ MUST_CHECK int db_slot_take(struct db *db, struct error *err);
  */
 int64_t db_slot(const struct db *db);
 /*
- * Returns ERR_DATABASE_LOST if the server connection was lost and the loss has not been reported
- * yet. Call this before using an HSM login, because losing the connection ends all of our logins.
+ * Returns ERR_DATABASE_LOST if the connection to the database server was lost, unless that error
+ * was already reported. Losing the connection logs this process out of all HSMs, so call this
+ * before any operation that requires a login.
  */
 MUST_CHECK int db_slot_check(struct db *db, struct error *err);
 MUST_CHECK int db_slot_alive(struct db *db, int64_t slot, bool *alive, struct error *err);

@@ -31,7 +31,7 @@ struct db {
 	const struct db_driver *driver;
 	/* Number of the lock that shows that this process is running. See db_slot_take(). */
 	int64_t slot;
-	bool is_cached_read; /* True in cached-read mode. See db_set_cached_read(). */
+	bool is_cached_read; /* True if queries may return cached results outside a transaction */
 	char **texts;        /* SQL strings that db_keep_text() has interned */
 	size_t n_texts;
 	/*

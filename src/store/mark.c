@@ -40,7 +40,10 @@ bool mark_only_logs(struct store *store)
 	return own_changes(store, MARK_KEYS) == store->own_at_begin;
 }
 
-/* The counters never decrease, so their sum changes whenever any one of them changes. */
+/*
+ * The version is a sum of change counters. They never decrease, so the sum changes whenever any
+ * counter does.
+ */
 int64_t mark_version(struct store *store, enum mark_scope scope)
 {
 	if (store->state == STORE_IDLE)
@@ -61,8 +64,8 @@ void store_revision(struct store *store, bool resumes, struct revision *revision
 #define UPTIME_PERIOD 1000
 
 /*
- * Returns true if a scheduled task might be due. This needs no database access, because the
- * previous transaction saved the next due time as a system uptime.
+ * Returns true if a scheduled task might be due. This check doesn't access the database. It
+ * compares the system uptime with the due time that the previous transaction saved.
  */
 static bool is_due(struct store *store)
 {
@@ -72,8 +75,9 @@ static bool is_due(struct store *store)
 	uint64_t boot_id = 0;
 
 	/*
-	 * Skip the uptime check if one ran recently. If the time has not advanced at all, check
-	 * anyway, because the clock might be frozen.
+	 * Return early if a very recent call found that no task was due, because reading the uptime
+	 * is slow. If the time has not advanced at all, the clock might be frozen, so do the full
+	 * check.
 	 */
 	if (now > checked && now - checked < UPTIME_PERIOD)
 		return false;
@@ -109,8 +113,8 @@ bool store_is_unchanged(struct store *store, struct store_mark *mark)
 	if (mark_is_valid(store, mark))
 		return true;
 	/*
-	 * Save the current change counters in 'mark'. In a write transaction, flag them as invalid,
-	 * because the changes might still be rolled back.
+	 * Save the current change counters in 'mark'. In a write transaction, leave the mark
+	 * unusable, because the caller might cache data that is later rolled back.
 	 */
 	*mark =
 	    (struct store_mark){.is_filled = store->state == STORE_READING && !store->is_bundling,

@@ -46,8 +46,9 @@ struct clock_settings {
 };
 
 /*
- * Selects which of this process's own changes invalidate a cache. The scopes are cumulative. For
- * example, a MARK_KEYS cache is invalidated by both MARK_SETUP and MARK_KEYS changes.
+ * Categories of database changes, which let a cache ignore unrelated writes by this process. A
+ * cache is invalidated by changes in its own category and in those listed before it. For example, a
+ * MARK_KEYS cache is invalidated by MARK_SETUP and MARK_KEYS changes, but not by MARK_LOGS changes.
  */
 enum mark_scope {
 	MARK_SETUP, /* Any change other than to keys, logins, or logs */
@@ -103,27 +104,31 @@ struct store {
 	int64_t due;
 	struct store_mark due_mark;
 	_Atomic int64_t due_uptime;   /* System uptime at which the next task is due */
-	_Atomic uint64_t due_boot_id; /* Boot ID at the time when 'due_uptime' was computed */
-	_Atomic int64_t not_due_at;   /* System time of the last check that found no task due */
+	_Atomic uint64_t due_boot_id; /* ID of the system boot to which 'due_uptime' refers */
+	/* System time when we last confirmed that no scheduled task was due */
+	_Atomic int64_t not_due_at;
 	struct clock_settings clock;
 	bool now_is_known;
-	/* True if 'machine_now' and 'machine' were already read in this transaction. */
+	/* True if this transaction has already read the system clock into the next two fields. */
 	bool machine_is_known;
 	int64_t machine_now;
 	/*
-	 * The uptime and boot ID of the machine that runs the database. Only those two fields of
-	 * the struct are used.
+	 * The uptime and boot ID of the machine that runs the database. The other fields of this
+	 * clock_mark are unused.
 	 */
 	struct clock_mark machine;
 	struct clock_mark host; /* The uptime and boot ID of this host */
 	int64_t now;            /* Simulated wall-clock time of the current transaction */
-	int64_t clock_skew;     /* store_monotonic_now() minus store_now() */
+	int64_t clock_skew;     /* How far the monotonic clock is ahead of the wall clock */
 	int64_t entry;          /* ID of the current command in the command history */
 	bool is_journaled;      /* True if commands are being recorded in the journal */
-	/* Number of rows that this process has changed, by scope. See mark_skip(). */
+	/* Number of rows that this process has changed, for each category of change */
 	int64_t own_changes[MARK_SCOPES];
 	int64_t undos; /* Number of rollbacks, including rollbacks to a savepoint */
-	/* Cache version of 'logs_only_changes' (see mark_version()), or 0 if it is not cached. */
+	/*
+	 * 'logs_only_changes' caches the "logs" setting. 'logs_version' is the value of
+	 * mark_version() when the setting was read, or 0 if nothing is cached.
+	 */
 	int64_t logs_version;
 	bool logs_only_changes;
 	uint64_t transactions; /* Number of transactions that have been started */
@@ -136,9 +141,9 @@ struct store {
 };
 
 /*
- * Classifies the rows that were just changed as 'scope', so that unrelated caches remain valid. For
- * example, a log write doesn't invalidate cached keys. 'before' is the value that db_own_changes()
- * returned before the changes.
+ * Records the category ('scope') of the changes that the caller just made, so that unrelated caches
+ * remain valid. For example, writing to a log doesn't need to invalidate cached keys. Call
+ * db_own_changes() before making the changes, and pass its result as 'before'.
  */
 void mark_skip(struct store *store, enum mark_scope scope, int64_t before);
 /* Like store_is_unchanged(), but never updates the mark. */
@@ -150,7 +155,10 @@ bool mark_is_valid(struct store *store, const struct store_mark *mark);
 bool mark_is_fresh(struct store *store, const struct store_mark *mark);
 /* Invalidates cached rows. Call this after every rollback, including a rollback to a savepoint. */
 void mark_undo(struct store *store);
-/* Saves the change count at the start of a write transaction, for use by mark_only_logs(). */
+/*
+ * Call this at the start of a write transaction. It saves the number of rows changed so far, so
+ * that mark_only_logs() can tell what the transaction changed.
+ */
 void mark_begin(struct store *store);
 /* Returns true if the current write transaction has changed only logins and logs. */
 bool mark_only_logs(struct store *store);
@@ -164,14 +172,15 @@ int64_t mark_version(struct store *store, enum mark_scope scope);
 /* Discards the cached current time. Call this at the start and end of each transaction. */
 void clock_invalidate(struct store *store);
 /*
- * Returns the total amount by which the simulated clock has been set back, in microseconds. This is
- * needed to display dates that earlier releases stored.
+ * Returns the total amount by which the simulated clock has been set back, in microseconds. Earlier
+ * releases of localhsm included this amount in stored timestamps, so it must be subtracted before
+ * they are displayed.
  */
 int64_t clock_total_setback(struct store *store);
 
 /*
- * Saves the default offset between stored timestamps and displayed dates, unless it is already
- * saved. See date.c.
+ * Saves the default offset for converting stored timestamps to displayed dates, so that those dates
+ * don't change if the clock is set back. Does nothing if the offset is already saved.
  */
 MUST_CHECK int date_freeze_default(struct store *store, struct error *err);
 
@@ -230,11 +239,11 @@ MUST_CHECK int store_new(const struct db_location *place, struct store **store, 
  */
 bool address_exists(const char *home);
 /*
- * Reads the connection file estate.shared, even if a local database also exists. The caller must
- * call store_address_done().
+ * Reads estate.shared, the file that describes how to connect to a shared database. The file is
+ * read even if a local database also exists. The caller must call store_address_done().
  *
- * *generation is normally 0. After an interrupted store_share(), it identifies the tables that were
- * left on the server.
+ * Normally sets *generation to 0. If store_share() was interrupted while uploading the database,
+ * sets *generation to the ID of the tables that were left on the server.
  */
 MUST_CHECK int address_read(const char *home, bool *found, struct store_address *address,
     int64_t *generation, struct error *err);
@@ -252,12 +261,12 @@ MUST_CHECK int estate_key_read(struct store *store, struct secret *key, struct e
 /* Like estate_key_load(), but uses 'key' instead of reading the key file. */
 MUST_CHECK int estate_key_use(struct store *store, const struct secret *key, struct error *err);
 /*
- * Encrypts 'key' with 'host_key', and appends the result to 'envelope'. Appends nothing if the two
- * keys are equal.
+ * Encrypts the database's master key ('key') with the key from this host's key file ('host_key'),
+ * and appends the result to 'envelope'. Appends nothing if the two keys are equal.
  *
- * 'key' protects the database, and 'host_key' comes from the hosts' key files. They differ after a
- * shared database is replaced with a snapshot that has its own key. Storing the encrypted key on
- * the server lets every host keep its key file.
+ * The keys differ after a shared database is replaced with a snapshot, because the snapshot has its
+ * own master key. The encrypted master key is stored on the server, so that no host needs a new key
+ * file.
  */
 MUST_CHECK int estate_key_envelope(const struct secret *host_key, const struct secret *key,
     struct bytes *envelope, struct error *err);

@@ -63,9 +63,9 @@ struct move {
 };
 
 /*
- * Creates the tables on the server, replacing any that an interrupted store_share() call left
- * there. The tables are tagged with a random generation number. A retry reuses that number, which
- * is how it recognizes the leftover tables.
+ * Creates the tables on the PostgreSQL server, and tags them with a random ID (the generation). The
+ * ID is also saved locally, so that a retry after an interruption can recognize and replace the
+ * leftover tables.
  */
 static int begin_on_server(struct move *move, struct error *err)
 {
@@ -125,8 +125,8 @@ static int move_locked(struct move *move, struct error *err)
 	if (rc == 0)
 		rc = db_remove_keeping_key(local, err);
 	/*
-	 * The move is complete, so clear the generation number in the connection file. Otherwise, a
-	 * later store_share() call would treat the tables as leftovers and replace them.
+	 * The database is now on the server, so clear the locally saved ID that marks its tables as
+	 * an unfinished upload. Otherwise, a later store_share() call would replace them.
 	 */
 	if (rc == 0 && write_address(move, 0, NULL) != 0)
 		ports_log(move->store->ports, LOG_LEVEL_WARN, "store",
@@ -172,8 +172,8 @@ static int try_key(const struct db_location *place, const struct secret *key, st
 }
 
 /*
- * Fails if 'home' contains a different key file. A matching key file is accepted, because an
- * interrupted join or destroy command can leave one behind.
+ * Fails if 'home' contains a key file that differs from 'key'. A matching key file is accepted,
+ * because an interrupted 'localhsm join' or 'localhsm destroy' can leave one behind.
  */
 static int check_key_file(const char *home, const struct secret *key, struct error *err)
 {
@@ -284,8 +284,8 @@ int store_leave(const char *home, struct error *err)
 }
 
 /*
- * Reads this host's key file, and verifies that the key opens the shared database. Someone else
- * might have created a different database under the same name since this host joined.
+ * Reads this host's key file, and verifies that the key opens the shared database. The check is
+ * needed because someone might have replaced the database with an unrelated one of the same name.
  */
 static int read_host_key(const struct db_location *place, struct secret *key, struct error *err)
 {
@@ -295,8 +295,9 @@ static int read_host_key(const struct db_location *place, struct secret *key, st
 }
 
 /*
- * Encrypts the master key of the store 'from' with the key in this host's key file, which all hosts
- * share.
+ * Encrypts the master key of the store 'from', so that it can be saved on the server. The
+ * encryption key comes from this host's key file. Every host that shares the database has the same
+ * key file.
  */
 static int make_envelope(
     const struct db_location *place, struct store *from, struct bytes *envelope, struct error *err)
@@ -333,8 +334,8 @@ int share_replace(const struct db_location *place, struct store *from, struct er
 }
 
 /*
- * Checks that this host has the correct key. The key can't be verified if the schema version
- * differs, but removal is still allowed in that case.
+ * Checks that this host has the shared database's key, before the database is deleted. If the
+ * database has a different schema version, the key can't be verified, so the check passes.
  */
 static int check_owner(const struct db_location *place, struct error *err)
 {

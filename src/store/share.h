@@ -29,10 +29,10 @@ struct store_address {
 	struct secret database; /* libpq connection string or URI, which may contain a password */
 	char name[STORE_NAME_MAX + 1]; /* Name of the simulated account on the server */
 	/*
-	 * The libpq environment variables, such as PGHOST, that were saved when this host joined
-	 * the database. Each variable is preceded by a NUL byte. A lone NUL byte means that none
-	 * were set. An empty value means that the host joined with an earlier release, which didn't
-	 * save them.
+	 * The libpq environment variables, such as PGHOST, that were set when this host was first
+	 * connected to the shared database. Each variable is preceded by a NUL byte, and a lone NUL
+	 * byte means that none were set. The field is empty if the connection was set up by an
+	 * earlier release of localhsm, which didn't save them.
 	 */
 	struct secret variables;
 };
@@ -94,29 +94,30 @@ MUST_CHECK int store_inspect(
 MUST_CHECK int store_invitation_key(const char *home, struct secret *key, struct error *err);
 
 /*
- * A callback that can back up the key and the database before store_share() moves the database to a
- * server. It runs after the server has confirmed that the name is available. Returning an error
- * cancels the move.
+ * A callback that can back up the database and its key before store_share() moves the database to a
+ * PostgreSQL server. It runs after the empty tables have been created on the server. Returning an
+ * error cancels the move.
  */
 typedef int store_keep_fn(
     void *context, const struct secret *key, const struct source *image, struct error *err);
 /*
  * Atomically moves the local database to a PostgreSQL server. Other writers wait during the move.
- * Afterward, operations on any open store, including 'store', fail with ERR_ESTATE_REPLACED.
- * Returns ERR_SHARE if address->name is in use on the server, or if the database is already shared.
+ * Afterward, every store that was already open, including 'store', fails with ERR_ESTATE_REPLACED.
+ * Returns ERR_SHARE if address->name is in use on the server, or if the database was already moved.
  *
- * The database remains local if the process is killed or this function returns ERR_ESTATE_DOUBT. It
- * is safe to retry, because a retry replaces any data that was left on the server.
+ * If the process is killed or this function returns ERR_ESTATE_DOUBT, the local database remains in
+ * use. It is safe to retry, because a retry replaces any data that was left on the server.
  */
 MUST_CHECK int store_share(struct store *store, const struct store_address *address,
     store_keep_fn *keep, void *context, struct error *err);
 
 /*
- * Verifies 'key' against a shared database, and then configures 'home' to use that database. If
- * 'home' already uses the same name and key, only the connection string is updated.
+ * Configures the directory 'home' to use an existing shared database, after verifying that 'key'
+ * opens that database. If 'home' already uses the database, only its connection settings are
+ * updated.
  *
- * Returns ERR_ESTATE_KEY if the key is wrong. Returns ERR_JOIN if 'home' contains a local database,
- * or uses a shared database with a different name or key.
+ * Returns ERR_ESTATE_KEY if the key is wrong. Returns ERR_JOIN if 'home' already uses a different
+ * database, either local or shared.
  */
 MUST_CHECK int store_join(const char *home, const struct store_address *address,
     const struct secret *key, const struct file_owner *owner, const struct ports *ports,

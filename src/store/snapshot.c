@@ -15,8 +15,8 @@ int store_image_open(struct store *store, struct source *image, struct error *er
 {
 	const struct db_location place = {store->home, NULL, store->ports};
 	/*
-	 * Begin a transaction to run any scheduled tasks that are due, so that the exported
-	 * database is up to date.
+	 * Beginning a transaction runs any scheduled tasks that are due, so the exported database
+	 * will be up to date.
 	 */
 	int rc = store_begin_read(store, err);
 

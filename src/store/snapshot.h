@@ -38,8 +38,9 @@ MUST_CHECK int store_check(struct store *store, struct error *err);
  */
 struct store_loading;
 /*
- * Acquires the write lock and starts loading a snapshot. Sets *existed to true if 'home' already
- * contains a database. In that case, returns ERR_LAB unless 'replace' is true.
+ * Acquires the write lock, and starts loading a snapshot into the directory 'home'. Sets *existed
+ * to true if the directory already contains a database. Returns ERR_LAB if it does and 'replace' is
+ * false.
  */
 MUST_CHECK int store_loading_begin(const char *home, bool replace, const struct file_owner *owner,
     const struct ports *ports, struct store_loading **loading, bool *existed, struct error *err);

@@ -51,10 +51,11 @@ void store_checkpoint(struct store *store);
 const struct ports *store_ports(const struct store *store);
 
 /*
- * Callbacks that run scheduled tasks, such as backups, at the start of each transaction. due()
- * reports when the next task is due, and its result is cached until the database changes. settle()
- * runs the due tasks. Both are called inside a transaction. They are callbacks because the tasks
- * belong to the control plane, which client code can't call directly.
+ * Callbacks that run scheduled tasks, such as backups, at the start of each transaction. The tasks
+ * belong to the control plane, which the store can't call directly.
+ *
+ * The 'due' callback returns the time of the next task, and its result is cached until the database
+ * changes. The 'settle' callback runs the tasks that are due. Both are called inside a transaction.
  */
 struct store_settling {
 	void *context;
@@ -75,8 +76,8 @@ enum store_durability {
 	STORE_FLUSH,
 	STORE_NO_FLUSH,
 	/*
-	 * Like STORE_NO_FLUSH, but the transaction may only append to the API call log. Use this
-	 * only right after another transaction, because it reuses that transaction's cached rows.
+	 * Like STORE_NO_FLUSH, but the transaction may only append to the API call log. It reuses
+	 * cached rows, so begin it immediately after the transaction that read them.
 	 */
 	STORE_APPEND,
 };
@@ -88,8 +89,8 @@ enum store_durability {
 MUST_CHECK int store_begin(
     struct store *store, enum store_durability durability, struct error *err);
 /*
- * Like store_begin(), but returns ERR_ESTATE_BUSY after 'wait_ms' milliseconds instead of 30
- * seconds. Use this for optional writes.
+ * Like store_begin(), but waits only 'wait_ms' milliseconds for the write lock instead of 30
+ * seconds. Returns ERR_ESTATE_BUSY on a timeout. Use this for writes that can be skipped.
  */
 MUST_CHECK int store_begin_within(
     struct store *store, enum store_durability durability, int wait_ms, struct error *err);
@@ -117,11 +118,13 @@ struct store_mark {
 	int64_t others, own;
 };
 /*
- * Returns true if data that was cached with 'mark' is still valid. Call this inside a transaction.
- * This check ignores log writes, normal logins and logouts, and this process's own changes to keys.
+ * Returns true if the data that the caller cached with 'mark' is still valid. Call this inside a
+ * transaction. The check ignores log writes, normal logins and logouts, and this process's own
+ * changes to keys.
  *
- * If the data is stale, this function also resets 'mark'. In a read transaction, it saves the
- * current change counters there. In a write transaction, it clears 'mark'.
+ * If this function returns false, the caller should reload the data. In a read transaction, 'mark'
+ * is updated to match the reloaded data. In a write transaction, 'mark' is cleared, because the
+ * changes might be rolled back.
  */
 bool store_is_unchanged(struct store *store, struct store_mark *mark);
 /*
@@ -132,12 +135,12 @@ bool store_is_unchanged(struct store *store, struct store_mark *mark);
 bool store_is_current(struct store *store, const struct store_mark *mark);
 
 /*
- * Gets the database revision, for callers that cache rows between transactions. Get the revision
- * before reading the rows. The rows remain valid while the revision is unchanged and
+ * Gets the database's revision number, for callers that cache rows between transactions. Call this
+ * before reading the rows. The cached rows remain valid while the revision is unchanged and
  * store_is_settled() returns true.
  *
- * This takes microseconds on a local database, but needs a round trip on a shared one. Set
- * 'resumes' to true for a repeated check within one operation, which can avoid the round trip.
+ * With PostgreSQL, this call needs a round trip to the server. Pass true for 'resumes' when
+ * repeating the check within one operation, which allows a very recent result to be reused.
  */
 void store_revision(struct store *store, bool resumes, struct revision *revision);
 /*
@@ -175,12 +178,12 @@ bool store_is_bundling(const struct store *store);
  */
 MUST_CHECK int store_begin_read(struct store *store, struct error *err);
 /*
- * Like store_begin_read(), but skips the transaction if data that was cached with 'mark' is still
- * valid. 'mark' may be NULL. Writes are not allowed, and the caller must always finish with
- * store_end_read().
+ * Like store_begin_read(), but doesn't start a database transaction if the caller's cached data is
+ * still valid according to 'mark'. 'mark' may be NULL. In either case, the caller must not write,
+ * and must call store_end_read().
  *
- * If the transaction is skipped, reads are not guaranteed to be consistent. Cached rows reflect the
- * last store_revision() call, but uncached rows can be newer.
+ * Without a transaction, reads might be inconsistent with each other. Cached rows date from the
+ * last store_revision() call, but rows that are read from the database can be newer.
  */
 MUST_CHECK int store_begin_cached_read(
     struct store *store, const struct store_mark *mark, struct error *err);
@@ -252,15 +255,16 @@ void store_pretend_now(struct store *store, int64_t monotonic);
 MUST_CHECK int store_clock_watch(struct store *store, struct error *err);
 
 /*
- * Computes the timestamp for 'ahead' microseconds from now, and stores it in *monotonic. Use this
- * for times that are shown to users, and convert the timestamp to a date with store_shown().
- * Requires a write transaction.
+ * Creates a monotonic timestamp for the time that is 'ahead' microseconds from now. Use this for
+ * any stored time that users will see, and call store_shown() to convert it to a date. Requires a
+ * write transaction.
  */
 MUST_CHECK int store_stamp(
     struct store *store, int64_t ahead, int64_t *monotonic, struct error *err);
 /*
- * Converts a timestamp from store_stamp() to the date that users see. The result doesn't change
- * when the clock is set back. Returns 0 if 'monotonic' is 0.
+ * Converts a monotonic timestamp from store_stamp() to the wall-clock time to display. A timestamp
+ * always converts to the same time, even if the clock is later set back. Returns 0 if 'monotonic'
+ * is 0.
  */
 int64_t store_shown(struct store *store, int64_t monotonic);
 

@@ -30,8 +30,8 @@ static bool is_due(struct store *store)
 }
 
 /*
- * Runs the scheduled tasks that are due. Transactions that skip the disk flush, such as audit log
- * writes, are frequent, so they check the cached due time first and usually return early.
+ * Runs the scheduled tasks that are due. Unflushed transactions, such as audit log writes, are
+ * frequent. To keep them fast, we return early if the cached due time has not been reached.
  */
 static int settle(struct store *store, enum store_durability durability, struct error *err)
 {

@@ -47,8 +47,8 @@ static int has_address(struct store *store, const struct hsm_row *hsm, const cha
 	int rc;
 
 	/*
-	 * First compare the address as if the cluster supported IPv6. This avoids loading the
-	 * cluster's network type for addresses that can't match.
+	 * An IPv6 address can match only if the cluster is dual-stack. To avoid loading the cluster
+	 * unnecessarily, first check whether the address would match in a dual-stack cluster.
 	 */
 	*has = topology_is_address(hsm->ip, true, address);
 	rc = *has ? store_cluster_get(store, hsm->cluster_id, &cluster, has, err) : 0;

@@ -83,9 +83,9 @@ bool faults_allow_changes(const struct hsm_faults *faults);
 MUST_CHECK int topology_faults(
     struct store *store, const char *hsm_id, struct hsm_faults *faults, struct error *err);
 /*
- * Decrements the remaining request count of the injected failure 'kind' on each of the cluster's
- * HSMs. The failure is cleared when its count reaches zero. Sets *is_met to true if any HSM had the
- * failure. Requires a write transaction.
+ * Some injected failures last for a limited number of requests. This function decrements the
+ * remaining count for the failure 'kind' on each of the cluster's HSMs, and clears the failure at
+ * zero. Sets *is_met to true if any HSM had the failure. Requires a write transaction.
  */
 MUST_CHECK int topology_count_request(struct store *store, const char *cluster_id,
     enum fault_kind kind, bool *is_met, struct error *err);
@@ -97,8 +97,8 @@ MUST_CHECK int topology_count_request(struct store *store, const char *cluster_i
  */
 
 /*
- * Call this after a new HSM becomes ACTIVE in a cluster that was already in use. If no other HSM is
- * reachable, this function records that the new HSM ended an outage.
+ * Call this when a new HSM becomes ACTIVE in a cluster that was already in use. If none of the
+ * other HSMs is reachable, the cluster was down until now, and this function records that outage.
  */
 MUST_CHECK int topology_record_arrival(
     struct store *store, const char *cluster_id, int64_t partition, struct error *err);

@@ -37,9 +37,10 @@ static const char *value_of(const struct options *options, const char *keyword)
 }
 
 /*
- * Returns true if libpq appears to have parsed "password=..." as part of another option's value. A
- * wrong separator or an empty value can cause this. For example, in "//host:5432?password=a@b",
- * libpq takes everything between ':' and '@' as the password.
+ * Returns true if a "password=..." option appears to have ended up inside another option's value.
+ * This can happen if the connection string has a wrong separator, an empty value, or an unescaped
+ * '@'. For example, libpq reads "//host:5432?password=a@b" as the user "host" with the password
+ * "5432?password=a".
  */
 static bool has_stray_password(const PQconninfoOption *option)
 {

@@ -84,8 +84,8 @@ struct pg_result *pg_cached(
 	place = find(db, statement, &parameters);
 	result = *place ? *place : pg_queue_result(db, query);
 	/*
-	 * Don't cache results in an append-only transaction. It doesn't read the 'head' table, so
-	 * we can't tell how current its results are.
+	 * Don't cache results in an append-only transaction. Such a transaction doesn't check for
+	 * changes by other connections, so we couldn't tell when its results become stale.
 	 */
 	if (result && !*place && db->state != PG_APPENDING) {
 		result->statement = statement;

@@ -13,9 +13,9 @@
 #define RECONNECT_MS 10000
 #define RECONNECT_PAUSE_MS 200
 /*
- * Each durable commit adds a row to the 'receipt' table. For this long after a commit, a missing
- * row proves that the commit failed. Rows are kept twice as long, and expired rows are deleted
- * about once every PURGE_PERIOD commits.
+ * Each durable commit adds a row to the 'receipt' table, so that we can check the outcome after a
+ * lost connection. We trust that check only for RECEIPT_AGE after the commit, because rows expire
+ * after twice that time. Expired rows are deleted about once every PURGE_PERIOD commits.
  */
 #define RECEIPT_AGE (1800 * USEC_PER_SEC)
 #define PURGE_PERIOD 256
@@ -49,10 +49,12 @@ static int send_commit(struct pg_db *db)
 }
 
 /*
- * Reconnects after a connection was lost during a commit, and looks for the commit's row in the
- * 'receipt' table. We acquire the write lock first, which guarantees that the old session has
- * ended. If the row exists, we commit another transaction, which waits for any synchronous replica
- * to catch up.
+ * Finds out whether a commit succeeded after the connection was lost. Reconnects, and looks for the
+ * row that the commit added to the 'receipt' table.
+ *
+ * Acquiring the write lock first guarantees that the old session has ended. If the row exists, it
+ * might not be replicated yet, so we commit another transaction to wait for any synchronous
+ * replicas.
  */
 static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 {
@@ -65,8 +67,8 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 	if (rc != 0)
 		return rc;
 	/*
-	 * Reject a standby server, because the commit that we are looking for might not have been
-	 * replicated to it yet.
+	 * A standby server can't tell us whether our interrupted commit succeeded, because the
+	 * commit might not have been replicated to it yet.
 	 */
 	if (pg_ask_integer(db, PLAIN("SELECT " IS_READ_ONLY), &is_read_only) == 0 && is_read_only)
 		pg_fail_read_only(db, "the server is read-only");
@@ -112,9 +114,9 @@ static void resolve_lost_commit(struct pg_db *db, int64_t mark, int64_t sent_at)
 }
 
 /*
- * Commits a transaction that appended to the API call log. If the database was replaced in the
- * meantime, the new row's MAC would be invalid. In that case, the query below deliberately divides
- * by zero to abort the transaction.
+ * Commits a transaction that appended a row to the API call log. If another host has replaced the
+ * database in the meantime, the row's MAC was computed with the old key. The query below detects
+ * that case, and aborts the transaction by dividing by zero.
  */
 static void commit_append(struct pg_db *db)
 {
@@ -125,9 +127,9 @@ static void commit_append(struct pg_db *db)
 }
 
 /*
- * Commits a transaction that modified rows. The commit may skip the disk flush only if it changed
- * nothing but logins and logs. Other changes must survive a crash, or a quorum approval could be
- * used twice.
+ * Commits a transaction that modified rows. Only changes to logins and logs may skip the disk
+ * flush. All other changes must survive a crash. For example, a quorum approval could be used twice
+ * if a crash lost the record of its first use.
  */
 static void commit_changes(struct pg_db *db, bool only_logs)
 {

@@ -20,11 +20,14 @@
 
 /* PostgreSQL 12 is the first version that supports plan_cache_mode. */
 #define OLDEST_SERVER 12
-/* A connection failure within this many milliseconds counts as a refusal instead of a timeout. */
+/*
+ * If a connection attempt fails within this many milliseconds, we assume that the server rejected
+ * it, rather than that it timed out.
+ */
 #define REFUSAL_MS 1000
 /*
- * Session setup is retried, because a short statement_timeout can cancel the statement that
- * disables that timeout.
+ * Maximum number of attempts to apply the session settings. An attempt can be canceled if the
+ * server has a very short statement_timeout.
  */
 #define SESSION_TRIES 20
 
@@ -38,8 +41,8 @@ static PGconn *dial_options(const struct secret *options)
 }
 
 /*
- * Connects to the server. If the PGPASSWORD password fails, retries without it. PGPASSWORD
- * overrides the password file, and might be intended for the application's own database.
+ * Connects to the server. If the password in PGPASSWORD is rejected, retries with the password
+ * file. The application might have set PGPASSWORD for a different database of its own.
  */
 static PGconn *dial(const struct pg_db *db)
 {
@@ -158,15 +161,16 @@ static int check_pooler(struct pg_db *db)
 }
 
 /*
- * Applies our session settings, skipping any that the server doesn't support. Nothing is applied
- * unless the backend process ID is db->backend, because a connection pooler could route the
- * statement to another client's session.
+ * Applies our session settings, and skips any that the server doesn't support. A connection pooler
+ * could route this statement to another client's session, so the statement first checks the backend
+ * process ID.
  *
- * - TCP keepalives end the session of an unreachable host after 10 seconds.
- * - Sequential scans are disabled, because every query has an index and the planner's statistics
- *   are often out of date.
- * - session_replication_role is changed from "replica" to "origin", because "replica" disables
- *   cascading deletes. The connection fails if the user isn't allowed to make this change.
+ * The main settings are:
+ * - TCP keepalives, which end the session after the client has been unreachable for 10 seconds.
+ * - enable_seqscan=off, because every query has an index and the planner's statistics are often out
+ *   of date.
+ * - session_replication_role=origin instead of "replica", which would disable cascading deletes.
+ *   The connection fails if the user isn't allowed to make this change.
  */
 static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 {
@@ -203,9 +207,9 @@ static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 }
 
 /*
- * Configures a new connection. If the session settings are not applied on the first attempt, a
- * connection pooler has probably reported a fake backend process ID. In that case, we test the
- * pooler, and retry with the real ID.
+ * Configures a new connection. Applying the session settings requires the backend process ID, but a
+ * connection pooler reports a fake one. If the first attempt has no effect, we check that the
+ * pooler is supported, get the real ID, and retry.
  */
 static int set_up(struct pg_db *db)
 {
@@ -231,9 +235,9 @@ static int set_up(struct pg_db *db)
 		return error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	if (is_published) {
 		/*
-		 * The database uses logical replication, so try to give every table a replica
-		 * identity. Ignore errors, because only a table's owner can do this, and other
-		 * users must still be able to connect.
+		 * The database uses logical replication, which requires a replica identity on every
+		 * table. Try to add any that are missing. Only a table's owner can do this, so
+		 * ignore errors to let other users connect.
 		 */
 		pg_queue(db, PLAIN("SELECT set_config('lock_timeout', '2000', true)"));
 		pg_queue_identities(db);
@@ -270,7 +274,8 @@ int pg_connect(struct pg_db *db)
 /*
  * Speeds up the first HSM login by sending a dummy query, without waiting for the response. The
  * query makes the server load the catalog entries for the tables that a login uses, which takes
- * several milliseconds. It locks the 'head' table first, to follow the usual lock order.
+ * several milliseconds. To avoid deadlocks, it accesses the 'head' table first, as other
+ * transactions do.
  */
 void postgres_warm_up(struct db *handle)
 {
@@ -298,8 +303,8 @@ void pg_disconnect(struct pg_db *db)
 	if (!db->connection)
 		return;
 	/*
-	 * Call PQfinish() only if we still own the socket. Otherwise the descriptor might refer to
-	 * another file, which libpq would write to and close.
+	 * Call PQfinish() only if we still own the socket. The application might have closed the
+	 * descriptor and reused it for another file, which libpq would then write to and close.
 	 */
 	is_own = !db->socket || pq.socket(db->connection) < 0 || descriptor_verify(db->socket);
 	descriptor_disown(db->socket);

@@ -81,8 +81,9 @@ int postgres_open(struct db *handle, struct error *err)
 }
 
 /*
- * Checks that the connection file is unchanged, because this host might have switched to another
- * database. Replacement on the server is detected separately, by pg_head_read().
+ * Returns true if this host is still configured to use the same database, by checking that its
+ * connection file is unchanged. This doesn't contact the server. pg_head_read() detects whether the
+ * tables on the server were replaced.
  */
 bool postgres_is_in_place(struct db *handle)
 {

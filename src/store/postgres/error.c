@@ -172,8 +172,8 @@ void pg_fail(struct pg_db *db, const PGresult *result)
 	else
 		error_raise(failure, ERR_DATABASE, db->server.text, reason);
 	/*
-	 * This error occurs if a table has no replica identity, and was added to a publication
-	 * after this session started.
+	 * SQLSTATE 55000 occurs if we update a replicated table that has no replica identity. That
+	 * can happen if logical replication was set up after this session started.
 	 */
 	if (starts_with(state, "55000"))
 		error_advise(failure, "If the database uses logical replication, run 'localhsm "

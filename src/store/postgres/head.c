@@ -65,9 +65,9 @@ void pg_head_wait_for_leases(void)
 }
 
 /*
- * Reads each table's change marker from 'row', and returns a bit mask of the tables that changed.
- * If a table's marker is missing, for example after a manual edit, we assume that every commit
- * changes that table.
+ * Returns a bit mask of the tables that have changed since the last call. 'row' contains the ID of
+ * the last commit that modified each table. If an ID is missing, for example after a manual edit,
+ * we assume that every commit modifies that table.
  */
 static uint64_t read_table_marks(struct pg_head *head, const PGresult *row)
 {
@@ -110,8 +110,9 @@ static void apply_head_row(struct pg_db *db, const PGresult *row, int64_t asked_
 }
 
 /*
- * Queues a query that checks whether a new session would be read-only. This is needed because ALTER
- * DATABASE and ALTER ROLE don't affect existing sessions. Returns NULL if the check ran recently.
+ * Queues a query that checks whether an administrator has made the database or role read-only. We
+ * have to ask, because ALTER DATABASE and ALTER ROLE don't affect existing sessions. Returns NULL
+ * if no check is due.
  */
 static struct pg_result *queue_settings(struct pg_db *db)
 {
@@ -211,7 +212,7 @@ struct db_changes postgres_changes(struct db *handle)
 {
 	struct pg_db *db = pg_of(handle);
 
-	/* Don't reconnect here, because only a transaction should wait for a new connection. */
+	/* Reconnecting can be slow, so leave that to the next transaction. */
 	if (db->connection)
 		(void)refresh_head(db, IDLE_AGE);
 	return db->changes;

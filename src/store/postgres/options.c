@@ -1,7 +1,10 @@
 /*
- * Fills in missing connection options from the service file, the environment, and our defaults, in
- * that order. We can't leave this to libpq. It would let our defaults override the other sources,
- * and would use environment variables that are intended for the application's own database.
+ * Fills in the PostgreSQL connection options that the user didn't specify. Values come from the
+ * service file, the environment, and our defaults, in that order.
+ *
+ * We can't leave this to libpq, for two reasons. It would let our defaults override the other
+ * sources. It would also use environment variables that the application has set for a different
+ * database.
  */
 #include "store/postgres/private.h"
 
@@ -13,8 +16,8 @@
 #include <unistd.h>
 
 /*
- * These environment variables select the server and session. An application might set them for its
- * own database.
+ * These libpq environment variables select the server and session. The application that loads our
+ * library might have set them for a different database.
  */
 static const char *const server_variables[] = {"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE",
     "PGUSER", "PGSERVICE", "PGSERVICEFILE", "PGOPTIONS"};
@@ -195,8 +198,8 @@ static const char *apply_service(struct completion *c)
 }
 
 /*
- * Returns true if we must pass 'service' to libpq explicitly. Otherwise, libpq would use the
- * service that the PGSERVICE environment variable names, and would fail if that service is
+ * Returns true if we must pass 'service' to libpq to override the PGSERVICE environment variable.
+ * Without the override, libpq would look up the service in PGSERVICE, and would fail if it is
  * undefined.
  */
 static bool must_override_pgservice(struct completion *c, const char *service)
@@ -222,8 +225,9 @@ static const char *default_value(
 	if (has_service && name && getenv(name))
 		return NULL;
 	/*
-	 * Ignore the saved PGPASSFILE value if that file is unreadable. A worker process that has
-	 * switched to another user can then use that user's password file.
+	 * This PGPASSFILE value was saved at startup, and the process might have switched to
+	 * another user since then. If the file is no longer readable, fall back to the default
+	 * password file.
 	 */
 	if (value && strcmp(name, "PGPASSFILE") == 0 && !getenv(name) && access(value, R_OK) != 0)
 		value = NULL;
@@ -265,8 +269,9 @@ bool pg_options_complete(const struct store_address *address, PQconninfoOption *
 		if (!value)
 			value = default_value(&c, option, service != NULL);
 		/*
-		 * Pass an explicit default. Otherwise libpq would take the value from the
-		 * application's environment or service file.
+		 * Specify the option's default value explicitly. Otherwise, libpq would use a value
+		 * from the environment or a service file, which might be intended for a different
+		 * database.
 		 */
 		if (!value && !service && implied[i].val &&
 		    (getenv("PGSERVICE") || (option->envvar && getenv(option->envvar) &&

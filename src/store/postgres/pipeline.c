@@ -167,8 +167,8 @@ bool pg_await(PGconn *connection, const struct deadline *deadline)
 		    ((is_ready || is_encrypted) && !pq.consumeInput(connection)))
 			return false;
 		/*
-		 * Time out only if no response is waiting. The deadline might have passed only
-		 * because this process was suspended.
+		 * Don't time out if a response has arrived, even after the deadline. This process
+		 * might have been suspended while the server responded on time.
 		 */
 		if (!is_ready && pq.isBusy(connection) && deadline_has_passed(deadline))
 			return false;

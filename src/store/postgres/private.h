@@ -62,8 +62,8 @@ struct pg_result {
 	const struct pg_statement *statement;
 	struct bytes parameters;
 	/*
-	 * Value of a logical clock when the query was queued. The result is stale if any of the
-	 * query's tables has changed since then.
+	 * Logical time at which the query was queued. The cached result is stale if any table that
+	 * the query reads has changed since then.
 	 */
 	uint64_t tick;
 	uint64_t used;
@@ -102,8 +102,9 @@ struct pg_request {
  */
 struct pg_head {
 	int64_t version, generation;
-	int64_t commit_mark; /* Changes with every commit that holds the write lock */
-	int64_t data_mark;   /* Changes with every commit that modifies more than logins and logs */
+	int64_t commit_mark; /* Random ID of the last commit that held the write lock */
+	/* Random ID of the last commit that changed data other than logins and logs */
+	int64_t data_mark;
 	int64_t table_marks[SCHEMA_TABLES];
 };
 
@@ -114,8 +115,8 @@ struct pg_db {
 	const struct ports *ports;
 	char *home, *address_path;
 	/*
-	 * Status of the connection file when the database was opened, or all zeros if the file
-	 * didn't exist.
+	 * The result of stat() on the connection file (estate.shared) when the database was opened.
+	 * It is all zeros if the file didn't exist.
 	 */
 	struct stat address_file;
 	struct store_address address;
@@ -130,7 +131,10 @@ struct pg_db {
 	bool is_warm;
 	bool is_utf8;      /* True if the database encoding is UTF8. See text.c. */
 	bool is_read_only; /* True if the server was read-only at the last check */
-	/* True if a disconnect ended our logins, and no error has reported that yet. */
+	/*
+	 * True if a lost database connection has logged this process out of its HSMs, and the
+	 * caller has not been told yet.
+	 */
 	bool has_unreported_loss;
 	struct pg_statement *statements;
 	struct pg_request queue[QUEUE_MAX];
@@ -154,11 +158,12 @@ struct pg_db {
 	bool has_head;
 	struct pg_head head;
 	struct bytes envelope;
-	int64_t head_time; /* Uptime when the 'head' row was received, or 0 if it is stale */
-	/* Uptime when we last asked the server for changes. See LEASE in head.c. */
+	/* System uptime when 'head' was received from the server, or 0 if 'head' is stale */
+	int64_t head_time;
+	/* System uptime when we last asked the server whether the database has changed */
 	int64_t asked_at;
 	int64_t settings_time; /* Uptime when the database and role settings were last checked */
-	int64_t clock_offset;  /* The server's time minus pg_uptime() */
+	int64_t clock_offset;  /* Add this to pg_uptime() to get the server's current time. */
 	struct db_changes changes;
 	uint64_t revision;
 
@@ -172,8 +177,8 @@ static inline struct pg_db *pg_of(struct db *handle)
 }
 
 /*
- * These macros build the driver's internal queries. Statements are cached by address, so the SQL
- * must be a static string.
+ * The following macros build the driver's internal queries and their parameters. The SQL must be a
+ * static string, because its address is the key in the prepared statement cache.
  */
 #define INTEGER(value)                                                                             \
 	{                                                                                          \
@@ -333,8 +338,8 @@ int pg_head_check(struct pg_db *db);
  */
 void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_head *head);
 /*
- * Sleeps briefly after a commit, so that no other host is still using stale cached data when the
- * commit returns. See LEASE in head.c.
+ * Sleeps briefly after a commit, until other hosts' caches have expired. This guarantees that every
+ * host sees the change by the time the commit returns. See LEASE in head.c.
  */
 void pg_head_wait_for_leases(void);
 /* Invalidates all cached data, because anything in the database might have changed. */

@@ -31,8 +31,8 @@ static void queue_format(struct pg_db *db, const char *format, ...)
 	TABLES " AND relreplident = 'd'"                                                           \
 	       " AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)"
 /*
- * Selects the tables that belong to an individual member of the role that owns the schema. In
- * earlier releases, each table belonged to the user who created it.
+ * Selects the tables that are owned by an individual user instead of the group role that owns the
+ * schema. Earlier releases of localhsm created such tables.
  */
 #define OWNED_BY_MEMBER                                                                            \
 	TABLES " AND relowner <> nspowner AND pg_has_role(relowner, nspowner, 'USAGE')"
@@ -48,7 +48,7 @@ static void queue_each(struct pg_db *db, const char *statement, const char *rows
 	    statement, rows);
 }
 
-/* The 'head' table is altered first, which matches the lock order of other transactions. */
+/* To avoid deadlocks, alter the 'head' table first. Other transactions also lock it first. */
 void pg_queue_identities(struct pg_db *db)
 {
 	queue_each(db, "format('ALTER TABLE %I REPLICA IDENTITY FULL', relname)",
@@ -71,8 +71,8 @@ int db_server_inspect(
 
 /*
  * Switches to a group role for this transaction, so that all of the role's members can access the
- * new tables. If the schema exists, we use the role that owns it. Otherwise we use a role that is
- * allowed to create the schema, unless the current user is a superuser.
+ * tables that we create. If the schema exists, we use the role that owns it. If it doesn't exist,
+ * we use a role that is allowed to create it, except that a superuser keeps the current role.
  */
 static void assume_shared_role(struct pg_db *db)
 {
@@ -90,8 +90,8 @@ static void assume_shared_role(struct pg_db *db)
 }
 
 /*
- * Never change the columns of 'head' or 'receipt', because every release must be able to read those
- * tables.
+ * Creates all tables and indexes. Never change the columns of the 'head' and 'receipt' tables,
+ * because every release of localhsm must be able to read them.
  */
 static void create_tables(struct pg_db *db, int64_t generation)
 {
@@ -118,9 +118,9 @@ static void create_tables(struct pg_db *db, int64_t generation)
 }
 
 /*
- * Locks the API call log against writes, and also blocks all readers if 'with_readers' is true. Log
- * writers access the 'api_call' table before the 'head' table, so we lock the tables in that order
- * to avoid a deadlock.
+ * Locks the 'api_call' table (the API call log) against writes. If 'with_readers' is true, also
+ * locks the 'head' table, which blocks all readers of the database. Transactions that append to the
+ * log lock the two tables in the same order, so they can't deadlock with us.
  */
 static void lock_tables(struct pg_db *db, bool with_readers)
 {
@@ -131,8 +131,9 @@ static void lock_tables(struct pg_db *db, bool with_readers)
 }
 
 /*
- * Drops all tables except 'receipt'. Another host might still need that table to find out whether
- * its last commit succeeded. The schema is kept, so that its grants are preserved.
+ * Drops all tables except 'receipt', which records recent commits. Another host might still need
+ * that table to find out whether its last commit succeeded. The schema is kept, so that its grants
+ * are preserved.
  */
 static void drop_tables(struct pg_db *db)
 {
@@ -143,8 +144,9 @@ static void drop_tables(struct pg_db *db)
 }
 
 /*
- * Ensures that the schema exists and is available for new tables. An empty schema is accepted,
- * because an administrator might have created it for a role that can't create schemas.
+ * Creates the PostgreSQL schema, or checks that an existing schema is not in use. An empty schema
+ * is accepted, because an administrator might have created it for a user who isn't allowed to
+ * create schemas.
  */
 static int claim_name(struct pg_db *db, int64_t abandoned)
 {

@@ -46,8 +46,9 @@ int postgres_slot_take(struct db *handle, struct error *err)
 }
 
 /*
- * Each running client holds an advisory lock. One query of these locks is enough for the whole
- * transaction, because a client acquires its lock before it records an HSM login.
+ * Checks whether a client process is still running, by looking for its advisory lock. We query the
+ * locks only once per transaction. That is safe because a client acquires its lock before it logs
+ * in to an HSM, so the result covers every login that this transaction can see.
  */
 int postgres_slot_alive(struct db *handle, int64_t slot, bool *alive, struct error *err)
 {

@@ -145,8 +145,8 @@ static void find_tables(struct pg_statement *statement)
 			statement->writes |= with_dependents(table);
 		statement->undoes = statement->undoes || is(&word, "ROLLBACK");
 		/*
-		 * Never cache api_call queries. Rows are added to that table without the write
-		 * lock, so its changes are not tracked.
+		 * Never cache queries of the API call log. Other connections append to that table
+		 * without notifying us, so we couldn't tell when a result is stale.
 		 */
 		statement->is_volatile = statement->is_volatile || is(&word, "api_call");
 	}

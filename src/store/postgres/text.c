@@ -1,9 +1,10 @@
 /*
- * Converts text for databases that use the UTF8 encoding. Key labels can contain arbitrary bytes,
- * so each byte is stored as the corresponding Latin-1 character.
+ * Converts text for PostgreSQL databases that use the UTF8 encoding. Key labels can contain
+ * arbitrary bytes, which might not be valid UTF-8. We therefore treat all text as Latin-1, and
+ * convert it to and from UTF-8.
  *
- * We don't let the server do this, because it would also try to convert its localized error
- * messages to Latin-1. If that failed, we would get a conversion error instead of the real error.
+ * The server could do this conversion, but it would then convert its error messages to Latin-1 too.
+ * That can fail for a translated message, which would hide the real error.
  */
 #include "store/postgres/private.h"
 

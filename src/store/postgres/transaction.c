@@ -6,9 +6,9 @@
 #include <string.h>
 
 /*
- * How long a writer stays in the server's queue for the write lock before it retries, in
- * milliseconds. This limit removes suspended processes from the queue. Otherwise, each of them
- * would get the lock in turn, and would block all writers for WRITER_IDLE_MS.
+ * A writer waits at most this many milliseconds for the write lock, and then requests the lock
+ * again. A suspended process can't repeat its request, so it drops out of the server's queue.
+ * Otherwise, it would eventually get the lock and block all other writers for WRITER_IDLE_MS.
  */
 #define QUEUE_MS 2000
 /*
@@ -78,8 +78,9 @@ static int64_t lock_number(const struct pg_db *db)
 }
 
 /*
- * A PostgreSQL advisory lock can be identified by a class number and an ID. WRITERS_CLASS is the
- * class of the write lock. A lock in BUNDLE_CLASS marks a long-running transaction.
+ * These numbers are the first of the two keys that identify a PostgreSQL advisory lock.
+ * WRITERS_CLASS is used for the write lock. BUNDLE_CLASS is used for a second lock, which tells
+ * other clients that the writer's transaction is long-running.
  */
 #define WRITERS_CLASS "1818784621"
 #define BUNDLE_CLASS "1818784622"
@@ -159,7 +160,10 @@ int postgres_lock(struct db *handle, int wait_ms, struct error *err UNUSED)
 	return 0;
 }
 
-/* The server releases the lock when the transaction ends, so only the timeout needs to be reset. */
+/*
+ * There is nothing to unlock, because the server releases the write lock when the transaction ends.
+ * Just restore the default lock timeout.
+ */
 void postgres_unlock(struct db *handle)
 {
 	pg_of(handle)->wait_ms = DB_WAIT_MS;

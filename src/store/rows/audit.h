@@ -11,7 +11,7 @@
 #include "store/store.h"
 
 struct audit_row {
-	int64_t number; /* Assigned by the store, and increases across all logs */
+	int64_t number; /* Event number across all HSMs' logs, assigned by the store */
 	/*
 	 * ID of the command that caused the event, as recorded in the command history, or 0. The
 	 * store sets this field. See store_set_entry().
@@ -40,8 +40,9 @@ void store_audit_expect(struct store *store, int64_t partition);
  */
 void store_audit_keep(struct store *store, const struct audit_row *row);
 /*
- * Maximum number of consecutive audit events with the same opcode and response. Buffered events
- * beyond this limit are dropped, so that repeated failed requests can't fill the disk.
+ * Limits consecutive audit events that have the same opcode and response code. Once a log ends with
+ * this many, store_audit_write_kept() drops further repeats, so that failing requests can't fill
+ * the disk.
  */
 #define AUDIT_ALIKE_MAX 16
 /*

@@ -67,8 +67,8 @@ struct hsm_row {
 };
 MUST_CHECK int store_hsm_put(struct store *store, const struct hsm_row *row, struct error *err);
 /*
- * Replaces the HSM whose ID is 'old' with 'row', which keeps the old HSM's position in listings.
- * The old HSM's injected faults are deleted.
+ * Replaces the HSM whose ID is 'old' with the new HSM in 'row'. The new HSM takes the old one's
+ * position in listings. Any failures that were injected into the old HSM are cleared.
  */
 MUST_CHECK int store_hsm_succeed(
     struct store *store, const char *old, const struct hsm_row *row, struct error *err);
@@ -113,7 +113,8 @@ MUST_CHECK int store_backup_list(
 struct backup_cursor {
 	bool ascends;
 	int64_t created; /* Creation time of the backup at which the listing resumes */
-	int64_t skipped; /* Number of backups already listed whose creation time equals 'created' */
+	/* Number of backups with the creation time 'created' that were already listed */
+	int64_t skipped;
 };
 /* Lists up to 'most' backups, and advances the cursor past them. */
 MUST_CHECK int store_backup_list_next(struct store *store, struct backup_cursor *cursor,
@@ -153,8 +154,8 @@ MUST_CHECK int store_tag_list(struct store *store, const char *resource_id, stru
     size_t *count, struct error *err);
 
 /*
- * Checks whether a failure of this type was injected into the HSM. This doesn't find failures that
- * have a delay or a request count, so use store_fault_list() for those.
+ * Checks whether a failure of type 'kind' was injected into the HSM. This works only for failures
+ * that have no parameter. Use store_fault_list() for those that have one, such as a delay.
  */
 MUST_CHECK int store_fault_exists(
     struct store *store, const char *hsm_id, const char *kind, bool *exists, struct error *err);

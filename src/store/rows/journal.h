@@ -47,8 +47,8 @@ MUST_CHECK int store_journal_clear(struct store *store, struct error *err);
 MUST_CHECK int store_audit_last(struct store *store, int64_t *number, struct error *err);
 
 /*
- * A note in the command history. It records a change that doesn't appear in any HSM's audit log,
- * such as a control plane operation.
+ * A record in the command history for a change that no HSM audit log shows, such as a control plane
+ * operation.
  */
 struct note_row {
 	int64_t entry;
@@ -60,9 +60,9 @@ struct note_row {
 MUST_CHECK int store_note_add(struct store *store, int kind, const char *cluster_id,
     const char *name, uint64_t count, struct error *err);
 /*
- * Audit events don't include key labels, so the command history stores each label in a note of this
- * type. The note's 'name' field contains the label, and its 'count' field contains the audit
- * event's number.
+ * Audit events don't include key labels, so the command history saves each label in a separate
+ * record of this type. The record's 'name' field contains the label, and its 'count' field contains
+ * the number of the audit event.
  */
 #define NOTE_LABEL 1000
 /*
@@ -71,10 +71,12 @@ MUST_CHECK int store_note_add(struct store *store, int kind, const char *cluster
  */
 MUST_CHECK int store_note_label(struct store *store, const char *label, struct error *err);
 /*
- * The command history uses these note types for a backup of HSMs that were out of sync. NOTE_MERGE
- * means that the backup merged the contents of all HSMs. NOTE_LACKS means that it copied one HSM,
- * which was missing some objects. The note's 'name' field is a serialized struct backup_origin, and
- * its 'count' field is an enum copy_kind.
+ * Types of command history record for a backup that was taken while the cluster's HSMs were out of
+ * sync:
+ * - NOTE_MERGE: The backup combined the contents of all HSMs.
+ * - NOTE_LACKS: The backup copied one HSM, which was missing some objects.
+ *
+ * In both types, 'name' is a serialized struct backup_origin, and 'count' is an enum copy_kind.
  */
 #define NOTE_MERGE 1001
 #define NOTE_LACKS 1002

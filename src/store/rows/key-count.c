@@ -1,14 +1,12 @@
 /*
- * Counts the keys in an HSM, and caches the counts.
+ * Counts the keys in an HSM. Every key creation checks the HSM's capacity, but counting takes
+ * linear time, so this file uses three optimizations:
  *
- * The cache is needed because counting takes linear time, and every key creation checks the HSM's
- * capacity. This process updates the cached counts when it adds or removes a key. It discards them
- * after a rollback, or when another process changes anything other than logins and logs.
- *
- * Most HSMs are far from full, so a cheap upper bound usually makes counting unnecessary.
- *
- * We also cache the last key handles that were found to be unused, because creating a key checks
- * its handle three times.
+ * - It caches the counts, and updates them when this process adds or removes a key. The cache is
+ *   discarded after a rollback, or when another process changes data other than logins and logs.
+ * - It offers a cheap upper bound, which is usually enough because most HSMs are far from full.
+ * - It remembers which key handles were just found to be unused, because creating a key checks its
+ *   handle three times.
  */
 #include "store/private.h"
 #include "store/rows/partition.h"
@@ -35,12 +33,13 @@ struct key_tally {
 struct key_tallies {
 	struct key_tally list[TALLIES_MAX];
 	size_t count;
-	int64_t others; /* Count of other connections' changes when the cache was last validated */
+	/* Value of the database's change counter when the cache was last validated */
+	int64_t others;
 	bool has_bound;
 	uint64_t bound; /* Upper bound on the number of keys in any partition */
 	/*
-	 * True once a caller has asked for exact key counts. From then on, we skip the cheap
-	 * estimate, because it probably won't be sufficient.
+	 * True once a caller has asked for exact key counts, which suggests that an HSM is nearly
+	 * full. From then on, we return exact counts instead of an upper bound.
 	 */
 	bool needs_counts;
 };

@@ -60,14 +60,14 @@ static struct needle needle_of(const char *name)
 }
 
 /*
- * Starts a key search. 'needles' receives the username patterns that the query uses, so it must
- * outlive the statement. The format string is chosen to end at the last parameter that the SQL
- * uses.
+ * Runs the SQL query for a key search. The caller provides 'needles' as storage for the username
+ * search patterns, and must keep it valid while reading the results. The conditional expression
+ * below binds only as many parameters as the SQL has.
  */
 static int find_open(struct store *store, int64_t partition, const struct key_query *query,
     int64_t version, struct needle needles[2], struct db_rows **statement, struct error *err)
 {
-	char made[512]; /* About twice the length of the longest possible query */
+	char made[512]; /* The longest possible query needs about half of this buffer. */
 	const char *text;
 
 	find_text(query, made);

@@ -61,7 +61,10 @@ int store_version_add(
 		rc =
 		    db_run(store->db, err, "INSERT INTO key_version (digest, sealed) VALUES (?, ?)",
 			"bb", tag.digest, sizeof(tag.digest), sealed.data, sealed.len);
-	/* Prefetch the lookup by digest, because the cluster's next HSM will store the same key. */
+	/*
+	 * The same key is about to be stored for the cluster's next HSM, so prefetch the query that
+	 * will look it up.
+	 */
 	db_expect(store->db, find_version, "b", tag.digest, sizeof(tag.digest));
 	if (!rc)
 		rc = db_last_id(store->db, version, err);

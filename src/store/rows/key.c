@@ -1,6 +1,6 @@
 /*
- * Reads and writes key rows. Each row links a partition to an encrypted key version, and duplicates
- * the searchable attributes as plain columns.
+ * Reads and writes the 'key' table, which has one row for each key in each HSM or backup. A row
+ * references the encrypted key, and has plaintext copies of the attributes that can be searched.
  */
 #include "base/secret.h"
 #include "store/private.h"

@@ -42,8 +42,8 @@ MUST_CHECK int store_kms_at(
 struct kms_query {
 	enum kms_kind kind;
 	/*
-	 * The Region to search. In a search by name, NULL matches any Region. A search by owner
-	 * alone ignores this field.
+	 * The Region to search. If 'name' is set, this may be NULL to search all Regions. It is
+	 * ignored if 'owner' is set and 'name' is not.
 	 */
 	const char *region;
 	const char *name; /* NULL matches any name. */

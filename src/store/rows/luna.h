@@ -22,7 +22,7 @@ enum luna_kind {
 	LUNA_ROW_SYSLOG,    /* A syslog entry, whose parent is an appliance */
 	LUNA_ROW_OBJECT,    /* A key or other object, whose parent is a partition */
 	LUNA_ROW_GROUP,     /* A high-availability (HA) group */
-	LUNA_ROW_COUNTER,   /* The last handle or serial number that was assigned */
+	LUNA_ROW_COUNTER,   /* A counter for assigning object handles or serial numbers */
 	LUNA_ROW_API_HSM, /* The LUNA_ROW_API_* types are resources of the CloudHSM Classic API. */
 	LUNA_ROW_API_HAPG,
 	LUNA_ROW_API_CLIENT,

@@ -35,8 +35,8 @@ MUST_CHECK int store_partition_add(
 MUST_CHECK int store_partition_get(
     struct store *store, int64_t id, struct partition_row *row, struct error *err);
 /*
- * Saves a partition's quorum values, mutual TLS level, token counter, and write restriction. The
- * other fields can't be changed.
+ * Saves a partition's quorum values, mutual TLS level, quorum token counter, and 'limited_write'
+ * flag. The other fields can't be changed.
  */
 MUST_CHECK int store_partition_update(
     struct store *store, const struct partition_row *row, struct error *err);
@@ -75,7 +75,8 @@ struct user_row {
 	/* The password hash. If its cost is 0, nobody can log in as this user. */
 	struct password_verifier verifier;
 	unsigned failures; /* Number of consecutive failed login attempts */
-	bool mfa, quorum; /* True if the public key is registered for MFA or quorum, respectively */
+	/* Whether the user's public key is registered for MFA and for quorum authentication */
+	bool mfa, quorum;
 	unsigned char public_key[USER_PUBLIC_KEY_MAX]; /* DER-encoded SubjectPublicKeyInfo */
 	size_t public_key_len;                         /* 0 if no public key is registered */
 	/*
@@ -90,8 +91,8 @@ MUST_CHECK int store_user_list(struct store *store, int64_t partition, struct us
 MUST_CHECK int store_user_get(struct store *store, int64_t partition, const char *name,
     struct user_row *row, bool *found, struct error *err);
 /*
- * Returns 'name' if any HSM or backup has a user with that name. Otherwise returns REDACTED,
- * because the name might be a mistyped password that must not be logged.
+ * Returns a username that is safe to log: 'name' if any HSM or backup has such a user, and REDACTED
+ * otherwise. An unknown name might be a password that was typed in the wrong field.
  */
 const char *store_user_logged_name(struct store *store, const char *name);
 MUST_CHECK int store_user_add(
@@ -160,7 +161,7 @@ void store_key_expect(
  * contains the key, and is shared by that cluster's clones.
  */
 struct kept_key {
-	struct key_row row; /* Includes the users with whom the key is shared */
+	struct key_row row; /* The key's row, including the users that the key is shared with */
 	unsigned char lineage[16];
 	const struct secret *plain;
 };
@@ -303,8 +304,8 @@ MUST_CHECK int store_login_alive(
     struct store *store, int64_t partition, const char *username, bool *alive, struct error *err);
 
 /*
- * Lets the database server warm up its caches for a login. Call this before hashing the password,
- * so that the server can work while the hash is computed.
+ * Lets the database server warm up its caches for the queries that an HSM login runs. Call this
+ * before hashing the password, so that the two steps run in parallel.
  */
 void store_login_warm_up(struct store *store);
 /*

@@ -22,7 +22,11 @@ struct token_row {
 	char username[USERNAME_MAX + 1];
 	int64_t created; /* Creation time from store_monotonic_now() */
 	unsigned char record[TOKEN_RECORD_LEN];
-	bool is_alive; /* Set when the row is read. True if the login's process is still running. */
+	/*
+	 * True if the process that generated the token is still running. This field is computed
+	 * when the row is read.
+	 */
+	bool is_alive;
 };
 MUST_CHECK int store_token_add(
     struct store *store, int64_t partition, const struct token_row *row, struct error *err);
@@ -45,7 +49,7 @@ struct anchor_row {
 void anchor_rows_free(struct anchor_row *rows, size_t count);
 MUST_CHECK int store_anchor_add(
     struct store *store, int64_t partition, const struct anchor_row *row, struct error *err);
-/* Lists the trust anchors, sorted by reference. Free the result with anchor_rows_free(). */
+/* Lists the trust anchors, sorted by reference number. Free the result with anchor_rows_free(). */
 MUST_CHECK int store_anchor_list(struct store *store, int64_t partition, struct anchor_row **rows,
     size_t *count, struct error *err);
 MUST_CHECK int store_anchor_remove(

@@ -1,6 +1,6 @@
 /*
- * Implements the KMS summary query. The other queries in summary.h are implemented in the source
- * files for their tables.
+ * Lists the Regions that contain KMS resources, for status reports. The other queries that
+ * summary.h declares are in the source files for their tables.
  */
 #include "store/rows/summary.h"
 

@@ -1,6 +1,7 @@
 /*
- * Stores trace records, which track how keys are saved, exported, and used for wrapping while the
- * command history is enabled. The store treats each record as an opaque blob.
+ * Stores records of key activity: when keys are saved, exported, or used for wrapping. Activity is
+ * recorded only while the command history is enabled. The store treats each record as an opaque
+ * blob.
  */
 #ifndef LOCALHSM_STORE_ROWS_TRACE_H
 #define LOCALHSM_STORE_ROWS_TRACE_H

@@ -1,14 +1,13 @@
 /*
  * Detects commits by other connections without running an SQL statement.
  *
- * Every commit changes the header of the WAL index, which all connections map into memory.
- * Normally, a new header invalidates all caches. To avoid that for commits that change only logins
- * and logs, each header is assigned a number called its epoch, and caches remain valid until the
- * epoch changes.
+ * Every commit changes the header of SQLite's WAL index, which all connections map into memory. We
+ * derive a number, called the epoch, from that header. Cached rows are valid until the epoch
+ * changes.
  *
- * A new header gets a new epoch by default. db_commit_logs() keeps the previous epoch, by writing a
- * note to the file estate.lock. If the note is missing, as it is after a commit by an earlier
- * release or the sqlite3 shell, the caches are simply invalidated.
+ * A commit that changes only logins and logs shouldn't invalidate cached rows. db_commit_logs()
+ * therefore records in the lock file that the new header has the same epoch as the old one. Other
+ * writers, such as the sqlite3 shell, don't do this, so their commits always invalidate the caches.
  */
 #include "store/sqlite/private.h"
 
@@ -23,8 +22,8 @@
 struct note {
 	uint64_t epoch;
 	/*
-	 * A hash of 'epoch' and the WAL index header. It detects a record that is outdated or only
-	 * partially written.
+	 * A checksum of 'epoch' and the WAL index header. It doesn't match if this struct was only
+	 * partially written to the lock file, or if there has been another commit since.
 	 */
 	uint64_t check;
 };
@@ -66,9 +65,9 @@ static uint64_t hash(const struct wal_header *header, uint64_t seed)
 static uint64_t epoch_of(struct sqlite_db *db, const struct wal_header *header)
 {
 	/*
-	 * If the application has closed our file descriptors, its HSM logins have ended. In that
-	 * case, ignore the cache version (epoch) in the lock file. Ignoring it invalidates the
-	 * caches, so the caller finds out that the logins are gone.
+	 * If the application closes our file descriptors, it is logged out of all HSMs. In that
+	 * case, don't read the saved cache version from the lock file. Returning a different
+	 * version invalidates the caches, which makes the caller detect the logout.
 	 */
 	bool is_open = db->is_locked || (descriptor_verify(db->lock) && vfs_verify(&db->vfs));
 	struct note note;
@@ -102,9 +101,10 @@ void changes_observe(struct sqlite_db *db, const struct wal_header *before)
 }
 
 /*
- * Records the WAL index header after our own write, so that the write isn't mistaken for another
- * connection's change. Does nothing unless the commit counter advanced by exactly 'commits',
- * because the sqlite3 shell can commit without taking our write lock.
+ * Saves the new WAL index header after this connection has written, so that we don't mistake the
+ * write for another connection's change. 'commits' is the number of commits that we made. If the
+ * header shows a different number, another program has committed too, and nothing is saved. The
+ * sqlite3 shell can cause this, because it doesn't take our write lock.
  */
 static void adopt_header(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 {
@@ -128,8 +128,9 @@ void changes_begin_write(struct sqlite_db *db)
 {
 	changes_observe(db, NULL);
 	/*
-	 * Reread the cache version (epoch) from the lock file. The earlier value might be outdated,
-	 * or might have been computed before the lock file was open.
+	 * Recompute the cache version ('epoch'), which depends on the contents of the lock file.
+	 * Those contents might have changed, or the file might not have been open when we last
+	 * computed the version.
 	 */
 	db->shared_epoch = db->epoch = epoch_of(db, &db->header);
 }
@@ -146,8 +147,8 @@ void changes_checkpointed(struct sqlite_db *db)
 }
 
 /*
- * This function is called many times per operation, so a successful check is reused for 20
- * microseconds. Truncating a file takes about that long, so this adds little risk.
+ * This check runs many times per operation, so a repeated call ('resumes') reuses a successful
+ * result for 20 microseconds. That adds little risk, because truncating a file takes about as long.
  */
 bool wal_index_is_truncated(struct sqlite_db *db, bool resumes)
 {

@@ -2,21 +2,21 @@
  * Runs checkpoints, which copy committed changes from the write-ahead log (WAL) into the main
  * database file.
  *
- * We also truncate the WAL when it has no readers. A new process can't tell how much of the WAL was
- * checkpointed, so it always appends. Without truncation, a series of short-lived commands would
- * make the WAL grow without limit.
+ * A checkpoint also truncates the WAL if there are no readers. Otherwise, a series of short-lived
+ * commands would make the WAL grow without limit. Each new process would append to the WAL, because
+ * it can't tell which part was already checkpointed.
  */
 #include "store/sqlite/private.h"
 
 /*
- * Number of WAL frames that triggers a checkpoint. About 40 HSM logins write this many frames, so
- * only one login in 40 has to wait for the disk.
+ * A checkpoint runs when the WAL reaches this many frames. It takes about 40 HSM logins to write
+ * that many, so only one login in 40 has to wait for a checkpoint.
  */
 #define FRAMES_MAX 256
 /*
- * After COMMITS_FEW commits, a process is treated as long-running, and lets the WAL grow to
- * BYTES_MAX_LATER between checkpoints. It truncates the WAL when it exits. If it is killed, the
- * next process has to read at most 8 MiB.
+ * A process that has made COMMITS_FEW commits is probably long-running, so it runs checkpoints less
+ * often. It lets the WAL grow to BYTES_MAX_LATER, and truncates the WAL when it exits. The size
+ * limit keeps recovery fast if the process is killed.
  */
 #define COMMITS_FEW 16
 #define BYTES_MAX_LATER (INT64_C(8) << 20)
@@ -89,8 +89,8 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 }
 
 /*
- * Returns true if the WAL contains changes and another connection has been writing. Our reads might
- * have prevented that connection from running its checkpoint.
+ * Returns true if our reads might have blocked another connection's checkpoint. That is possible if
+ * another connection has committed and the WAL is still not empty.
  */
 static bool may_have_blocked_checkpoint(struct sqlite_db *db)
 {

@@ -15,7 +15,8 @@
 
 struct db_loading {
 	/*
-	 * A handle that holds the destination directory's write lock. Its database is never opened.
+	 * A handle for the database that the snapshot will replace. It only holds the write lock,
+	 * and is never opened.
 	 */
 	struct sqlite_db *outer;
 	char *dir;
@@ -120,8 +121,8 @@ static int remove_side_files(struct db_loading *loading, struct error *err)
 }
 
 /*
- * Commits the load by renaming the staging directory and flushing that change to disk. On failure,
- * the current database remains in effect.
+ * Marks a staged snapshot as complete, by renaming its directory to 'pending' and flushing the
+ * rename to disk. On failure, the current database remains in use.
  */
 static int make_pending(const struct db_loading *loading, const char *pending, struct error *err)
 {
@@ -131,8 +132,8 @@ static int make_pending(const struct db_loading *loading, const char *pending, s
 		return home_write_error(loading->outer, err);
 	number = home_sync(loading->outer);
 	/*
-	 * If the flush failed, try to undo the rename. If that fails too, report success, because
-	 * the new database will be used anyway.
+	 * If the rename couldn't be flushed to disk, try to undo it. If it can't be undone either,
+	 * report success, because the snapshot will still replace the database.
 	 */
 	if (number == 0 || rename(pending, loading->dir) != 0)
 		return 0;
@@ -153,8 +154,8 @@ int db_loading_place(struct db_loading *loading, struct error *err)
 		return rc;
 	loading->made_home = false;
 	/*
-	 * Ignore errors here, because the next process that opens the database will finish moving
-	 * the files.
+	 * Move the snapshot's files into place. Errors can be ignored, because the next process
+	 * that opens the database will finish the move.
 	 */
 	if (replacement_finish(outer, &postponed) != 0)
 		error_clear(&postponed);

@@ -56,8 +56,8 @@ int lock_wait_for_sqlite(void *context, int attempts)
 	struct sqlite_db *db = context;
 
 	/*
-	 * Start the timer only for a reader. A writer started its timer earlier, when it began
-	 * waiting for our own write lock.
+	 * Start the lock timeout here only for a reader. A writer's timeout is already running,
+	 * because the writer had to wait for localhsm's write lock first.
 	 */
 	if (attempts == 0 && !db->is_locked)
 		begin_wait(db, DB_WAIT_MS);

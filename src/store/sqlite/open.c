@@ -77,8 +77,8 @@ static bool lacks_side_file(const struct sqlite_db *db, const char *suffix)
 
 /*
  * Waits briefly if another process appears to be deleting the database directory. Scripts often
- * stop a program, and then run 'rm -r' without waiting for it to exit. If we re-created the WAL at
- * that moment, 'rm -r' would fail.
+ * signal a program to stop, and then run 'rm -r' while the program is still exiting. If we
+ * re-created the WAL at that moment, 'rm -r' would fail because the directory isn't empty.
  */
 static void let_removal_finish(struct sqlite_db *db)
 {
@@ -141,8 +141,8 @@ int database_check_exists(const struct sqlite_db *db, struct error *err)
 	if (access(db->path, F_OK) == 0)
 		return 0;
 	/*
-	 * Report a missing database only if that is certain. It might be in a directory that this
-	 * user can't access.
+	 * Report that the database is missing only for ENOENT and ENOTDIR. After any other error,
+	 * it might exist in a directory that this user can't access.
 	 */
 	return errno == ENOENT || errno == ENOTDIR ? error_raise(err, ERR_ESTATE_MISSING, db->home)
 						   : directory_refuse(err, db->home, errno);
@@ -183,8 +183,9 @@ bool database_is_in_place(const struct sqlite_db *db)
 }
 
 /*
- * Returns true if 'time' is old enough that any later modification would get a different timestamp.
- * Some file systems have a resolution of only two seconds.
+ * Returns true if a file's timestamp is old enough that modifying the file now would change it. A
+ * recent timestamp might stay the same, because some file systems have a resolution of only two
+ * seconds.
  */
 static bool is_old_enough(const struct timespec *time)
 {

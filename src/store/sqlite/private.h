@@ -62,13 +62,14 @@ struct sqlite_db {
 	struct file_owner owner;
 	struct file_id file; /* Identity of the open database file, for detecting replacement */
 	/*
-	 * A hash of the database directory's stat() data when sqlite_is_in_place() last succeeded.
+	 * A hash of the database directory's stat() data. While the hash is unchanged,
+	 * sqlite_is_in_place() doesn't need to check the individual files.
 	 */
 	_Atomic uint64_t checked_home;
 	struct descriptor *lock; /* The lock file, estate.lock */
 	bool is_locked;
 	struct deadline wait; /* Deadline of the current wait for a lock */
-	/* After a lock timeout, we don't wait for a lock again until this time. */
+	/* After a lock timeout, we don't wait for busy locks again until this deadline. */
 	struct deadline after_timeout;
 	bool is_in_memory;
 	bool is_writing;
@@ -87,10 +88,11 @@ struct sqlite_db {
 	struct db_rows *snapshot; /* The open cursor that keeps a read transaction active */
 	/* The remaining fields track commits by other connections. See changes.c. */
 	struct wal_header header; /* The most recently observed WAL index header */
-	uint64_t epoch;           /* Cache version for 'header'. See changes.c. */
-	/* Value of 'epoch' (the cache version) when this connection began writing */
+	/* A number derived from 'header'. Cached rows are valid while it is unchanged. */
+	uint64_t epoch;
+	/* The cache version ('epoch') at the start of the current write or checkpoint */
 	uint64_t shared_epoch;
-	/* True if another connection has changed anything other than logins and logs. */
+	/* True once we have seen another connection change data other than logins and logs */
 	bool has_seen_change;
 	bool commits_logs; /* True while db_commit_logs() is running */
 	struct db_changes changes;
@@ -151,12 +153,15 @@ void results_free(struct sqlite_db *db);
 
 uint64_t hash_combine(uint64_t hash, uint64_t value);
 void wal_header_read(const struct sqlite_db *db, struct wal_header *header);
-/* Like vfs_index_is_truncated(), but may reuse a very recent check if 'resumes' is true. */
+/*
+ * Returns true if the WAL index file was truncated. Pass true for 'resumes' when repeating the
+ * check within one operation, which allows a very recent result to be reused.
+ */
 bool wal_index_is_truncated(struct sqlite_db *db, bool resumes);
 /*
- * Checks whether another connection has committed, and updates the change counters if so. When
- * beginning a read transaction, pass the WAL index header that was read just beforehand as
- * 'before'. Otherwise pass NULL.
+ * Checks whether another connection has committed, and updates the change counters if so. 'before'
+ * is normally NULL. To begin a read transaction, read the WAL index header first, start the
+ * transaction, and then pass that header as 'before'.
  */
 void changes_observe(struct sqlite_db *db, const struct wal_header *before);
 /*
@@ -210,8 +215,8 @@ int medium_open(struct sqlite_db *db, enum medium medium);
 /* Returns true if a fully loaded snapshot is waiting to replace the database. */
 bool replacement_is_pending(const struct sqlite_db *db);
 /*
- * Installs a pending snapshot, and removes the files of an interrupted load. The caller must hold
- * the write lock.
+ * Finishes loading a snapshot. If the snapshot is fully staged, it replaces the database. If it is
+ * only partially staged, it is deleted. The caller must hold the write lock.
  */
 MUST_CHECK int replacement_finish(struct sqlite_db *db, struct error *err);
 /*

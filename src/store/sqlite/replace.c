@@ -85,8 +85,8 @@ int home_sync(const struct sqlite_db *db)
 }
 
 /*
- * Moves a file from the pending snapshot into the database directory. Succeeds if an earlier
- * attempt has already moved it.
+ * Moves a file from the staged snapshot into the database directory. A missing file is not an
+ * error, because an interrupted process might have moved it already.
  */
 static int move_in(const struct sqlite_db *db, const char *name, struct error *err)
 {
@@ -108,11 +108,12 @@ static int flush_home(const struct sqlite_db *db, struct error *err)
 }
 
 /*
- * Moves a loaded snapshot's files into the database directory, or completes an interrupted move.
+ * Moves a staged snapshot's database and key file into the database directory. It is safe to call
+ * this again after an interruption.
  *
  * The directory is flushed after each rename, because a power failure could otherwise reorder the
- * renames. The flushes ensure that the new database is never paired with the old key or the old
- * WAL. They also ensure that both files are in place before the snapshot's directory is removed.
+ * steps. That could leave the new database with the old key or the old WAL, or remove the
+ * snapshot's directory before its files were moved.
  */
 static int move_all_in(const struct sqlite_db *db, struct error *err)
 {
@@ -169,8 +170,8 @@ int replacement_recover(struct sqlite_db *db, struct error *err)
 		return rc;
 	}
 	/*
-	 * A process that is loading a snapshot holds the write lock. If the lock is free, the load
-	 * was interrupted, so clean up after it.
+	 * Clean up after an interrupted snapshot load. If the write lock is busy, leave the staged
+	 * files alone, because another process might still be loading them.
 	 */
 	if (is_there(db, LOADING_NAME) && lock_try(db, 0)) {
 		if (replacement_finish(db, &ignored) != 0)
@@ -194,14 +195,14 @@ static int remove_all(struct sqlite_db *db, struct error *err)
 	static const char *const names[] = {
 	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"};
 	/*
-	 * Finish any interrupted snapshot load first. Otherwise, an interruption here could restore
-	 * the old database that the snapshot was meant to replace.
+	 * Finish installing any staged snapshot first. Otherwise, an interruption during the
+	 * removal could bring back the old database that the snapshot replaced.
 	 */
 	int rc = replacement_finish(db, err);
 
 	/*
-	 * Remove any connection file that an interrupted store_share() left behind. It would take
-	 * effect as soon as estate.db is gone.
+	 * An interrupted move to PostgreSQL can leave a connection file behind. Remove it first, or
+	 * this host would switch to the server as soon as the local database is deleted.
 	 */
 	if (!rc)
 		rc = home_remove_file(db, "", STORE_ADDRESS_FILE, err);
@@ -250,8 +251,8 @@ int db_remove_keeping_key(struct db *handle, struct error *err)
 		return rc;
 	(void)home_sync(db);
 	/*
-	 * Failure is harmless here, because these files are ignored without a database and are
-	 * removed when a new one is created.
+	 * Failing to remove the WAL and WAL index is harmless. They are ignored while there is no
+	 * database, and are removed when a new database is created.
 	 */
 	if (home_remove_file(db, "", "estate.db-wal", NULL) != 0 ||
 	    home_remove_file(db, "", "estate.db-shm", NULL) != 0)

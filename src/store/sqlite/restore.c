@@ -50,8 +50,8 @@ static bool restore(struct sqlite_db *db)
 	if (fstat(descriptor_fd(vfs->database), &database) != 0 || fstat(fd, &log) != 0)
 		return false;
 	/*
-	 * Don't restore an empty or outdated WAL. It would corrupt a database that has been
-	 * modified or replaced since.
+	 * Don't restore the WAL if it is empty, or if the database was modified or replaced after
+	 * the WAL was last written. An outdated WAL would corrupt the database.
 	 */
 	if (!database_is_in_place(db) || log.st_size == 0 ||
 	    file_time_is_later(&database.st_ctim, &log.st_mtim))
@@ -60,8 +60,8 @@ static bool restore(struct sqlite_db *db)
 	    !(vfs_index_is_in_place(vfs) && vfs_log_state(vfs) == VFS_LOG_AS_INDEXED))
 		return true;
 	/*
-	 * Truncate the deleted WAL after copying it, so that no other process that has it open
-	 * restores it again.
+	 * Other processes might also have the deleted WAL open. Truncate it after making the copy,
+	 * so that they don't restore it a second time.
 	 */
 	return copy(fd, path, &database, &ignored) == 0 && ftruncate(fd, 0) == 0;
 }

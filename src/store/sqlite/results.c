@@ -19,8 +19,8 @@ static void clear(struct result *result)
 	free((void *)result->values);
 	bytes_done(&result->parameters);
 	/*
-	 * Keep the driver pointer valid, because the caller might still pass this cursor to
-	 * db_done().
+	 * Reset the result, but keep its pointer to the SQLite driver. The caller might still call
+	 * db_done() on the result's cursor, which uses that pointer.
 	 */
 	*result = (struct result){.rows.base = {&sqlite_driver}, .parameters = BYTES_INIT};
 }

@@ -170,9 +170,11 @@ static const char version_7[] =
     "CREATE INDEX kms_owner ON kms (owner, kind);";
 
 /*
- * Version 8 adds user IDs, and quorum tokens that outlive a login. Existing users are numbered in
- * creation order, and a user has the same ID in all clones and backups of a cluster. The MAC of an
- * existing user doesn't cover the ID until that user is next updated.
+ * Schema version 8 adds user IDs. It also adds quorum tokens that remain valid after logout.
+ *
+ * Existing users are numbered in creation order, and a user gets the same ID in all clones and
+ * backups of a cluster. The new ID is added to a user row's MAC the next time that the row is
+ * updated.
  */
 static const char version_8[] =
     "ALTER TABLE user ADD COLUMN id INTEGER NOT NULL DEFAULT 0;"

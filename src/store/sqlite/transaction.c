@@ -24,9 +24,9 @@ int sqlite_begin(struct db *handle, enum db_write kind, struct error *err)
 	if (rc)
 		return rc;
 	/*
-	 * Drop SQLite's page cache if the WAL index was just rebuilt from an empty WAL. Every such
-	 * index has the same header, so SQLite can't use it to detect that the cached pages are
-	 * stale.
+	 * SQLite detects stale cached pages by looking for a change in the WAL index header. That
+	 * doesn't work if the index was just rebuilt from an empty WAL, because the header is then
+	 * always the same. In that case, drop the page cache ourselves.
 	 */
 	if (db->header.is_known && wal_page_size(db->header.words) == 0)
 		sqlite3_db_release_memory(db->sqlite);
@@ -120,7 +120,7 @@ static int commit(struct sqlite_db *db, struct error *err)
 		error_after_change(&doubt);
 		rc = error_raise(err, ERR_ESTATE_DOUBT, doubt.text);
 	}
-	/* Restore the synchronous setting, which overwrite_failed_commit() changed. */
+	/* overwrite_failed_commit() changed PRAGMA synchronous, so set it back to NORMAL. */
 	db->flushes = false;
 	sqlite3_exec(db->sqlite, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
 	return rc;

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 /*
- * File offsets of the bytes that vfs_guard() and vfs_claim() lock. They are beyond the largest
- * possible database, and below the per-process locks in slot.c.
+ * vfs_guard() and vfs_claim() lock bytes of the database file at these offsets. The offsets are
+ * beyond the end of the largest possible database, and below the range that slot.c locks.
  */
 #define GUARD_BYTE (INT64_C(1) << 49)
 #define CLAIM_BYTE (GUARD_BYTE + 1)
@@ -82,8 +82,8 @@ static bool has_frames_of(const struct vfs *vfs, const uint32_t *header)
 }
 
 /*
- * It is safe to compare the WAL with its index without a lock. A writer updates the index header
- * after it adds frames and before it removes them, so the header never lists a missing frame.
+ * Checks that the WAL contains every frame that its index lists. This needs no lock, because a
+ * writer updates the index after it adds frames to the WAL, and before it removes any.
  */
 enum vfs_log vfs_log_state(const struct vfs *vfs)
 {

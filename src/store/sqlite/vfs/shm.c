@@ -39,8 +39,9 @@ static int open_files(struct vfs *vfs)
 	(void)snprintf(path, sizeof(path), "%s-shm", vfs->path);
 	shm->locks = vfs_open_beside(vfs, path, &shm->is_read_only);
 	/*
-	 * Open a second descriptor for mmap(), separate from the one for locks. The flags must
-	 * differ, or descriptor_open() could return the same descriptor again.
+	 * Open a second descriptor for mmap(), so that a forked child doesn't inherit our locks
+	 * through the mapping. Use different open flags, or descriptor_open() could return the
+	 * first descriptor again.
 	 */
 	if (shm->locks)
 		shm->mapped = descriptor_open(path, shm->is_read_only ? O_RDONLY : O_RDWR, 0);
@@ -98,9 +99,9 @@ static int attach(struct vfs *vfs)
 	if (other < 0)
 		return SQLITE_IOERR_LOCK;
 	/*
-	 * Reset the WAL index unless another connection holds a read lock on it, which shows that
-	 * the index is initialized. A write lock doesn't show that, because its holder could crash
-	 * in the middle of its own reset.
+	 * A read lock by another connection shows that the WAL index is initialized. If there is no
+	 * such lock, reset the index. We can't rely on another connection's write lock, because
+	 * that connection could crash before it finishes initializing the index.
 	 */
 	if (other != F_RDLCK)
 		result = reset(vfs);

@@ -51,8 +51,8 @@ struct descriptor *vfs_open_beside(const struct vfs *vfs, const char *path, bool
 	if (!descriptor)
 		return NULL;
 	/*
-	 * If the database was replaced, fail, because the file that we just opened belongs to the
-	 * new database.
+	 * Fail if the database was replaced, because the WAL or WAL index that we just opened would
+	 * belong to the new database.
 	 */
 	if (!descriptor_is_at(vfs->database, vfs->path)) {
 		descriptor_close(descriptor);

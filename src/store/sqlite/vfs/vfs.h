@@ -31,12 +31,13 @@
 struct vfs_shm {
 	struct descriptor *locks;
 	/*
-	 * A second descriptor that is used only for mmap(). Mapping the locked descriptor would
-	 * keep its locks alive in a forked child.
+	 * A second descriptor for the file, which is used only for mmap(). If we mapped the 'locks'
+	 * descriptor, a forked child would inherit the mapping and keep our locks from being
+	 * released.
 	 */
 	struct descriptor *mapped;
 	bool is_read_only;
-	bool is_attached; /* True if we hold the lock that marks the index as in use */
+	bool is_attached; /* True if we hold the lock that marks the WAL index as in use */
 	unsigned held;    /* Bit mask of the WAL locks that this connection holds */
 	char **regions;
 	size_t n_regions, region_size;
@@ -53,14 +54,15 @@ struct vfs {
 	bool skips_locks; /* Set this before vfs_connect() to disable locking on read-only media. */
 	const char *path; /* Path of the database file */
 	struct descriptor *database, *wal;
-	/* The errno value if the database couldn't be opened for writing, or 0 */
+	/* The errno value from a failed attempt to open the database for writing, or 0 */
 	int read_only_cause;
 	int lock_level; /* The SQLITE_LOCK_* level that we hold on the database */
 	struct vfs_shm shm;
 	int busy_fd; /* The file and byte offset of the last lock that we failed to acquire */
 	off_t busy_byte;
 	bool is_guarded, has_claim;
-	bool is_log_missing; /* True if another connection has changes in a WAL that was removed */
+	/* True if the WAL was deleted while it contained another connection's commits */
+	bool is_log_missing;
 };
 
 /* Like sqlite3_open_v2(), but uses this VFS. The database file must already exist. */
@@ -96,14 +98,14 @@ enum vfs_log { VFS_LOG_UNKNOWN, VFS_LOG_AS_INDEXED, VFS_LOG_NOT_AS_INDEXED };
 enum vfs_log vfs_log_state(const struct vfs *vfs);
 /*
  * Acquires or releases a lock that stops other connections from rebuilding the WAL index while we
- * write. Returns false if another writer holds this lock, which can happen if estate.lock was
- * deleted.
+ * write. Returns false if another writer holds this lock. Two writers can run at once only if
+ * someone deleted the lock file that normally serializes them.
  */
 bool vfs_guard(struct vfs *vfs, bool is_on);
 /*
- * Acquires or releases a lock that tells other connections that the WAL contains our committed
- * changes. If the WAL is deleted while we hold this lock, those connections fail instead of
- * silently losing the changes.
+ * Acquires or releases a lock that tells other connections that we have committed changes to the
+ * WAL. If someone deletes the WAL while we hold this lock, the other connections report an error
+ * instead of continuing without those changes.
  */
 void vfs_claim(struct vfs *vfs, bool is_on);
 
