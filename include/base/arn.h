@@ -36,9 +36,9 @@ void arn_format_iam(
     const char *region, const char *account, const char *resource, char arn[ARN_IAM_SIZE]);
 
 /*
- * Returns true if the ARN names this Region and the Region's partition. Earlier releases wrote
- * "aws" as the partition of GovCloud ARNs, so those ARNs are also accepted unless strict mode is
- * on.
+ * Returns true if the ARN has the given Region and the matching partition. Unless strict mode is
+ * on, a GovCloud ARN may also have the partition "aws", because earlier localhsm releases generated
+ * such ARNs.
  */
 bool arn_is_in_region(const struct arn *arn, const char *region);
 

@@ -51,8 +51,8 @@ void descriptor_close(struct descriptor *descriptor);
  */
 bool descriptor_verify(struct descriptor *descriptor);
 /*
- * Returns the descriptor's number. Returns -1 for NULL, in a forked child, and after
- * descriptor_verify() has failed.
+ * Returns the file descriptor number. Returns -1 if 'descriptor' is NULL, was inherited through
+ * fork(), or has failed descriptor_verify().
  */
 int descriptor_fd(const struct descriptor *descriptor);
 /* Returns true if 'path' still refers to the file that was opened. */

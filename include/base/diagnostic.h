@@ -40,7 +40,10 @@ struct diagnostic {
 	const char *fix; /* suggested fix; may be empty */
 };
 
-/* Appends a line to the file, if it exists. Failures are ignored, and errno is preserved. */
+/*
+ * Appends an error or warning to the file at 'path', as one line. Does nothing if the file doesn't
+ * exist. Write errors are ignored, and errno is preserved.
+ */
 void diagnostic_append(const char *path, const struct diagnostic *diagnostic);
 /*
  * Parses one line of the diagnostics file. The line is modified, and the fields of 'diagnostic'

@@ -49,8 +49,8 @@ enum error_code {
 enum error_cause {
 	CAUSE_NONE,
 	/*
-	 * The bad file is the cluster's CA certificate, not a mutual TLS file. Used with
-	 * ERR_CONFIG_FILE.
+	 * The unusable file is the cluster's CA certificate, and not the client's certificate or
+	 * key. Used with ERR_CONFIG_FILE.
 	 */
 	CAUSE_CA_FILE,
 	/* The process that holds the lock was stopped by a signal. Used with ERR_ESTATE_BUSY. */
@@ -68,7 +68,7 @@ enum error_cause {
 	 * There is no backup from which to create the new HSM. Used with ERR_API_INVALID_REQUEST.
 	 */
 	CAUSE_NO_BACKUP,
-	/* AWS sends this API exception without a message, so the message text is localhsm's own. */
+	/* AWS sends this API exception without a message, so localhsm supplies one. */
 	CAUSE_NO_MESSAGE,
 	CAUSE_REGION_UNKNOWN, /* The requested AWS Region doesn't exist. Used with ERR_LAB. */
 	/* An HSM is missing a user who owns or shares the key. Used with ERR_LAB. */
@@ -126,10 +126,11 @@ static inline int error_never_ok(int code)
 }
 
 /*
- * Like error_raise(), but takes a printf-style format, whose output replaces "{}" in the message.
+ * Like error_raise(), but builds the argument from a printf-style format. The formatted text
+ * replaces "{}" in the error's message.
  *
- * All format strings in this header may contain the named placeholders in placeholders.def. If a
- * message is too long, its arguments are shortened (see sentence.h).
+ * Any format string that is passed to a function in this header may contain the named placeholders
+ * in placeholders.def. If a message is too long, its arguments are shortened (see sentence.h).
  */
 int error_raisef(struct error *err, enum error_code code, const char *format, ...)
     PRINTF_LIKE(3, 4);
@@ -160,8 +161,9 @@ int error_recode(struct error *err, enum error_code code);
 /* Replaces the error's message, and leaves the other fields unchanged. */
 void error_replace_text(struct error *err, const char *text);
 /*
- * Removes "Nothing was changed" and "Try again" from the error. Call this function if an earlier
- * step has already changed something, which makes those statements false.
+ * Removes the statements "Nothing was changed" and "Try again" from an error's text. Call this
+ * function if a command fails after it has already made a change, because retrying may then be
+ * unsafe.
  */
 void error_after_change(struct error *err);
 
@@ -175,14 +177,20 @@ void error_set_hint(struct error *err, const char *template);
 void error_add_hint(struct error *err, const char *template);
 /* Appends the hint of 'other' to the hint of 'err'. */
 void error_add_hint_of(struct error *err, const struct error *other);
-/* Returns the error's own hint, or else the default hint from errors.def, which may be empty. */
+/*
+ * Returns the advice on how to fix the error. This is err->hint if that field is set. Otherwise, it
+ * is the default hint from errors.def, which may be empty.
+ */
 struct error_words error_advice(const struct error *err);
 
 /* Returns true if the message contains substituted arguments, which may come from user input. */
 bool error_has_values(const struct error *err);
-/* Returns true if the message's byte at 'index' might belong to a substituted argument. */
+/*
+ * Returns true if the byte at 'index' in the error message might be part of an inserted argument,
+ * such as a file name, instead of the fixed text.
+ */
 bool error_may_quote(const struct error *err, size_t index);
-/* Returns true if the error's message or its own hint contains the given placeholder. */
+/* Returns true if err->text or err->hint contains the given placeholder. */
 bool error_has_placeholder(const struct error *err, enum placeholder kind);
 /* Substitutes 'words' for the given placeholder in both the message and the hint. */
 void error_fill(struct error *err, enum placeholder kind, const char *words);
@@ -193,16 +201,16 @@ void error_fill(struct error *err, enum placeholder kind, const char *words);
  */
 bool error_subject(const struct error *err, struct bytes *subject);
 /*
- * Returns the reason from an error message of the form "subject: reason". If the message is about a
- * different subject, returns the whole message.
+ * Returns the reason from an error message of the form "subject: reason". If the message's subject
+ * doesn't match the 'subject' argument, returns the whole message.
  */
 struct error_words error_reason(const struct error *err, const char *subject);
 /*
- * Removes the advice from the end of the error's message, so that the caller can add its own. The
- * advice starts at the {advice} or {unchanged} placeholder.
+ * Removes the suggested fix from the end of an error message, so that the caller can suggest a
+ * different one. Everything from the {advice} or {unchanged} placeholder onward is removed.
  */
 void error_drop_advice(struct error *err);
-/* Returns a copy of the error's message without the advice at its end. See error_drop_advice(). */
+/* Returns a copy of the error message without the suggested fix at its end. */
 struct error_words error_fact(const struct error *err);
 /*
  * Returns the separator to put between the message and a following sentence: ". ", or " " if the
@@ -213,7 +221,7 @@ const char *error_joint(const struct error *err);
 void error_clear(struct error *err);
 
 /* These functions look up an error code in errors.def. Unknown codes map to ERR_INTERNAL. */
-const char *error_name(enum error_code code); /* such as "KEY_NOT_SINGLE" */
+const char *error_name(enum error_code code); /* Returns a name such as "KEY_NOT_SINGLE". */
 /* Returns the message template, with its "{}" markers and placeholders unexpanded. */
 const char *error_text(enum error_code code);
 /* Returns the template of the default hint, or "" if the error has no hint. */

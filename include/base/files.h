@@ -102,9 +102,10 @@ struct file_draft;
  */
 MUST_CHECK int file_draft_make(const char *path, const void *data, size_t len, mode_t mode,
     const struct file_owner *owner, struct file_draft **draft, struct error *err);
-/* Moves the draft to its final path. Frees the draft, even on failure. */
+/* Moves the temporary file to its final path. Frees 'draft', even on failure. */
 MUST_CHECK int file_draft_place(struct file_draft *draft, struct error *err);
-void file_draft_drop(struct file_draft *draft); /* discards the draft; accepts NULL */
+/* Deletes the temporary file and frees 'draft', which may be NULL. */
+void file_draft_drop(struct file_draft *draft);
 
 /*
  * Starts writing a large file, which appears at 'path' only when it is complete. Add the data with
@@ -115,8 +116,8 @@ MUST_CHECK int file_draft_begin(const char *path, mode_t mode, const struct file
 MUST_CHECK int file_draft_append(
     struct file_draft *draft, const void *data, size_t len, struct error *err);
 /*
- * Moves the draft to its final path, and frees the draft even on failure. If 'replacing' is false
- * and a file already exists, that file is kept and the call fails.
+ * Moves the temporary file to its final path. Frees 'draft', even on failure. If a file already
+ * exists at that path, the call fails unless 'replacing' is true.
  */
 MUST_CHECK int file_draft_end(struct file_draft *draft, bool replacing, struct error *err);
 
@@ -133,8 +134,8 @@ bool directory_is_shared(const char *path);
 void file_share(int fd, const char *path);
 
 /*
- * Creates a directory and any missing parents, with mode 0700 unless 'owner->for_all' is set.
- * Returns ERR_HOME_UNUSABLE on failure.
+ * Creates a directory and any missing parents. The mode is 0700, or 0755 if 'owner->for_all' is
+ * set. Returns ERR_HOME_UNUSABLE on failure.
  */
 MUST_CHECK int directory_make(const char *path, const struct file_owner *owner, struct error *err);
 

@@ -28,13 +28,13 @@ enum guess_id {
 };
 
 /*
- * Expands to the macro 'one' if a row of guesses.def has one string, or to 'two' if the row has two
- * strings.
+ * Selects a macro by the number of arguments: 'one' for one argument, and 'two' for two. This lets
+ * callers handle the optional last column of guesses.def.
  */
 #define GUESS_BY_TEXTS(one, two, ...) GUESS_THIRD(__VA_ARGS__, two, one, )
 #define GUESS_THIRD(first, second, third, ...) third
 
-const char *guess_name(enum guess_id id); /* such as "DES3_IN_FIPS" */
+const char *guess_name(enum guess_id id); /* Returns a name such as "DES3_IN_FIPS". */
 /* Returns a description of the assumption, such as "localhsm assumes that ...". */
 const char *guess_text(enum guess_id id);
 /*
@@ -43,8 +43,9 @@ const char *guess_text(enum guess_id id);
  */
 const char *guess_alternative(enum guess_id id);
 /*
- * Returns true if reports omit this assumption about AWS. Such assumptions either apply all the
- * time or can't be detected. They are marked STANDING in guesses.def.
+ * Returns true if 'localhsm report' never lists this assumption about AWS. An assumption is left
+ * out if it always applies, or if localhsm can't detect when a command depends on it. These
+ * assumptions are marked STANDING in guesses.def.
  */
 bool guess_is_standing(enum guess_id id);
 /* Returns the program whose man page lists this assumption about AWS, such as "cloudhsm-cli". */
@@ -55,7 +56,10 @@ const char *guess_page(enum guess_id id);
  * if that assumption were wrong. The variable is read only once.
  */
 #define GUESS_VARIABLE "LOCALHSM_GUESS"
-/* Returns the assumption about AWS that LOCALHSM_GUESS names, or GUESS_COUNT if there is none. */
+/*
+ * The LOCALHSM_GUESS environment variable selects one assumption about AWS to treat as wrong. This
+ * function returns that assumption's ID, or GUESS_COUNT if none is selected.
+ */
 enum guess_id guess_chosen(void);
 /*
  * Makes this process behave as if the given assumption about AWS were wrong, overriding
@@ -63,19 +67,19 @@ enum guess_id guess_chosen(void);
  */
 void guess_choose(enum guess_id id);
 /*
- * Returns true if localhsm should behave as if this assumption about AWS were wrong. Always returns
- * false during operations that don't imitate an AWS tool, such as 'localhsm up'.
+ * Returns true if the user has asked localhsm to behave as if this assumption about AWS were wrong.
+ * Always returns false in commands that have no AWS equivalent, such as 'localhsm up'.
  */
 MUST_CHECK bool guess_is_other(enum guess_id id);
 /*
- * Records that the result depends on an assumption about AWS. Returns true if the caller should
- * follow the assumption, or false if it should simulate the alternative behavior.
+ * Records that the current command depends on an unconfirmed assumption about AWS. Normally returns
+ * true. Returns false if the user has asked localhsm to behave as if the assumption were wrong.
  */
 MUST_CHECK bool guess_holds(enum guess_id id);
 /*
  * Like guess_holds(), but for assumptions about AWS's background tasks, such as scheduled backups.
- * Any command may run those tasks, so the alternative behavior applies even during commands such as
- * 'localhsm up'.
+ * guess_holds() ignores LOCALHSM_GUESS in localhsm's own commands, such as 'localhsm up'. This
+ * function doesn't, because any command may run background tasks.
  */
 MUST_CHECK bool guess_holds_for_service(enum guess_id id);
 
@@ -94,8 +98,9 @@ void guess_record(enum guess_id id);
 void guess_record_leniency(unsigned leniency);
 bool guess_any_recorded(void);
 /*
- * Copies this thread's record into 'set', and returns true if the set grew. The record lists the
- * assumptions about AWS that the thread relied on, and the accepted requests that AWS might reject.
+ * Adds to 'set' the unconfirmed assumptions about AWS that this thread has relied on. Also adds the
+ * requests that the thread accepted but AWS might reject. Returns true if any of them wasn't
+ * already in the set.
  */
 bool guess_add_recorded(struct guess_set *set);
 /*
@@ -110,9 +115,10 @@ bool guess_add_recorded(struct guess_set *set);
 void guess_print_recorded(struct bytes *out);
 void guess_clear_recorded(void);
 /*
- * Looks up one line of output from guess_print_recorded(). For an assumption about AWS, returns its
- * enum guess_id. For a request that AWS might reject, returns GUESS_COUNT plus its enum
- * leniency_id. Returns -1 if the line isn't recognized.
+ * Converts a line of output from guess_print_recorded() back to an ID. The result is:
+ * - An enum guess_id, if the line names an assumption about AWS
+ * - GUESS_COUNT plus an enum leniency_id, if the line names a request that AWS might reject
+ * - -1, if the line isn't recognized
  */
 int guess_find_line(const char *line, size_t len);
 

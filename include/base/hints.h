@@ -43,7 +43,10 @@ struct hint_reader {
 	unsigned situation;
 };
 
-/* Selects the best hint for this user, and fills the placeholders in the hint and the message. */
+/*
+ * Adapts an error's suggested fix to the program and command that the user is running, as described
+ * by 'reader'. For example, fills in the name of the right configure tool.
+ */
 void hint_fit(struct error *err, const struct hint_reader *reader);
 /* Returns true if the error's message or hint tells the user to run a configure tool. */
 bool hint_names_tool(const struct error *err);

@@ -33,9 +33,9 @@ struct identity {
 #define IDENTITY_ROLE_ID "AROADBQP57FF2AEXAMPLE"
 
 /*
- * Parses the ARN of an IAM user, a role, an assumed-role session, or an account's root user. The
- * result uses 'account' and the partition of 'region', regardless of the values in the ARN. Returns
- * false if 'text' is not such an ARN.
+ * Parses the ARN of an IAM user, a role, an assumed-role session, or an account's root user.
+ * Returns false if 'text' is not such an ARN. In the result, the account ID is replaced with
+ * 'account', and the partition is replaced with the one that contains 'region'.
  */
 bool identity_read(
     const char *text, const char *region, const char *account, struct identity *identity);

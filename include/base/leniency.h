@@ -33,14 +33,14 @@ struct leniency {
 const struct leniency *leniency_of(enum leniency_id id);
 
 /*
- * Decides whether to accept a request that AWS might reject. Normally, notes the request for the
- * command history and returns true. In strict mode, returns false, and the caller must then fail as
- * AWS would. Either decision is written to the client's log.
+ * Decides whether to accept a request that AWS might reject, and logs the decision. By default,
+ * returns true and records the request in the command history. In strict mode, returns false. The
+ * caller must then fail the request as AWS would.
  */
 MUST_CHECK bool leniency_allows(enum leniency_id id);
 /*
- * Like leniency_allows(), but returns 0 or ERR_STRICT. The error's message explains what AWS does.
- * 'err' may be NULL.
+ * Decides whether to accept a request that AWS might reject. Returns 0 by default. In strict mode,
+ * returns ERR_STRICT with a message that explains what AWS does. 'err' may be NULL.
  */
 MUST_CHECK int leniency_check(enum leniency_id id, struct error *err);
 /*
@@ -50,8 +50,9 @@ MUST_CHECK int leniency_check(enum leniency_id id, struct error *err);
 int leniency_blame(enum leniency_id id, struct error *err);
 
 /*
- * Returns the last request that strict mode rejected on this thread, if no error message has
- * mentioned that rejection yet. Otherwise, returns NULL. Each rejection is returned only once.
+ * Returns a description of the last request that strict mode rejected on this thread, so that the
+ * caller can explain the rejection to the user. Returns NULL if there is no such request, or if an
+ * error message has already explained it. Each rejection is returned only once.
  */
 const struct leniency *leniency_take_unexplained(void);
 
@@ -71,8 +72,9 @@ struct leniency_judge {
 };
 
 /*
- * Install this value to turn off strict mode checks, so that every request is allowed and none is
- * recorded. It is for operations that don't imitate an AWS tool, such as 'localhsm up'.
+ * Pass this value to leniency_set_judge() to turn off strict mode checks on this thread. Requests
+ * that AWS might reject are then accepted without being recorded. Commands that have no AWS
+ * equivalent, such as 'localhsm up', run this way.
  */
 #define LENIENCY_NO_JUDGE ((struct leniency_judge){0})
 

@@ -20,7 +20,7 @@ struct error;
 
 struct pool {
 	struct pool_block *blocks;
-	char *room; /* unused space in the block that short strings are allocated from */
+	char *room; /* start of the free space in the memory block that is used for short strings */
 	size_t room_len;
 	/*
 	 * True if an allocation failed. Callers may also set this flag if their own allocation
@@ -36,7 +36,8 @@ MUST_CHECK int pool_check(const struct pool *pool, struct error *err);
 
 /* These functions allocate a string in the pool. They return "" if memory has run out. */
 const char *pool_text(struct pool *pool, const char *text); /* returns NULL if 'text' is NULL */
-const char *pool_copy(struct pool *pool, const void *data, size_t len); /* appends a NUL */
+/* Copies 'len' bytes into the pool, and adds a terminating NUL. */
+const char *pool_copy(struct pool *pool, const void *data, size_t len);
 const char *pool_format(struct pool *pool, const char *format, ...) PRINTF_LIKE(2, 3);
 const char *pool_vformat(struct pool *pool, const char *format, va_list values) PRINTF_LIKE(2, 0);
 /*

@@ -27,9 +27,9 @@ void quoted_append_list(struct bytes *line, ...) NULL_TERMINATED;
  */
 void quoted_append_option(struct bytes *line, const char *option, const char *value);
 /*
- * Appends an argument to a command that is part of a message, as in "Run 'command argument'". The
- * argument is escaped so that the command is safe to paste, even if the user also copies the single
- * quotes.
+ * Appends an argument to a command that a message shows in single quotes, as in "Run 'command
+ * argument'". The argument is escaped so that the command is safe to paste into a shell, with or
+ * without the surrounding quotes.
  */
 void quoted_append_inner(struct bytes *sentence, const char *word);
 

@@ -18,7 +18,7 @@
 
 struct bytes;
 
-/* The replacement text for a single redacted value, and for an entire redacted message. */
+/* REDACTED replaces a value that might be a secret. REDACTED_MESSAGE replaces a whole message. */
 #define REDACTED "..."
 #define REDACTED_MESSAGE "The message was not saved, because it might contain a secret"
 
@@ -30,23 +30,24 @@ enum value_kind {
 	VALUE_UNKNOWN,
 	VALUE_SECRET,
 	VALUE_CHECKED, /* a known keyword or a valid number */
-	VALUE_NAMED,   /* free text that follows an option or field name */
-	VALUE_UNNAMED, /* free text in a positional argument or a list */
+	VALUE_NAMED,   /* an arbitrary string that is the value of a named option or field */
+	VALUE_UNNAMED, /* an arbitrary string that is a positional argument or a list item */
 };
 
 /* The redaction state for one command or request. Zero-initialize it before use. */
 struct redaction {
 	const struct error *refusal; /* the command's error, or NULL if the command succeeded */
 	/*
-	 * True if the command accepts a secret, which the user may have swapped with another value.
+	 * True if the command has a secret argument, such as a password. The user may have typed
+	 * the secret in place of another argument by mistake.
 	 */
 	bool takes_secret;
 	/* The values that must not be stored, as consecutive NUL-terminated strings. */
 	struct secret withheld;
 	size_t n_examined;
 	/*
-	 * True if 'withheld' ran out of space, so some possible secrets can't be found and
-	 * redacted.
+	 * True if some possible secrets didn't fit in the 'withheld' buffer. Those values can't be
+	 * redacted individually.
 	 */
 	bool is_incomplete;
 };
@@ -54,8 +55,9 @@ struct redaction {
 void redaction_done(struct redaction *redaction);
 
 /*
- * Returns true if the value is safe to store. Otherwise, remembers the value so that it can be
- * removed from the error message.
+ * Returns true if a command's argument is safe to save in the command history. If the argument
+ * might be a secret, returns false and remembers it, so that it can also be removed from the
+ * command's error message.
  */
 bool redaction_admit(struct redaction *redaction, enum value_kind kind, const char *value);
 /* Marks a value for removal from the stored error message. */
@@ -63,7 +65,10 @@ void redaction_withhold(struct redaction *redaction, const char *value);
 
 /* Appends the command's error message to 'out', and replaces possible secrets with "...". */
 void redaction_append_refusal(const struct redaction *redaction, struct bytes *out);
-/* Removes possible secrets from 'err', which must be the error in 'redaction->refusal'. */
+/*
+ * Removes possible secrets from the command's error message, in place. 'err' must be the same error
+ * that 'redaction->refusal' points to.
+ */
 void redaction_apply(const struct redaction *redaction, struct error *err);
 /*
  * Returns true if 'text' might contain one of the failed command's redacted arguments. Use it for

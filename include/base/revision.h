@@ -1,7 +1,7 @@
 /*
- * A revision identifies a version of the stored data, so that a process can detect changes.
- * Database commits change the revision. The exception is a commit by another process that only
- * updates logins or logs.
+ * A revision identifies a version of the database's contents, so that a process can tell whether
+ * its cached data is stale. Most commits change the revision. A commit by another process doesn't
+ * change it if the commit only updates logins or logs.
  */
 #ifndef LOCALHSM_BASE_REVISION_H
 #define LOCALHSM_BASE_REVISION_H

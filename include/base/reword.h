@@ -9,19 +9,20 @@
 struct error;
 
 /*
- * If AWS's exact wording for this error is unknown, records that the message is an assumption. If
- * the user has asked to test that assumption, also replaces the message with different text. The
- * error's code and hint are kept. Call one of the reword functions before you print an error.
+ * Lets users test whether their scripts depend on an error message whose exact wording on AWS is
+ * unknown. For such an error, this function records that the wording is an unconfirmed assumption.
+ * If the user has turned on the test, it also replaces the message with a generic one. The error's
+ * code and hint are kept. Call one of the reword functions before you print an error.
  */
 void reword_refusal(struct error *err);
 /*
- * Like reword_refusal(), for cloudhsm-cli. It can also replace the error for a filter that matches
- * no key, because the real cloudhsm-cli's wording for that case is unknown.
+ * Like reword_refusal(), but for cloudhsm-cli errors. It also handles the error that occurs when a
+ * filter matches no key, because AWS's wording of that message is unknown.
  */
 void reword_answer(struct error *err);
 /*
- * Like reword_refusal(), for a cloudhsmv2 or KMS exception. Call it only if the exception's exact
- * wording on AWS is unknown.
+ * Like reword_refusal(), but for a CloudHSM or KMS API exception. Call this function only if AWS's
+ * exact wording of the exception's message is unknown.
  */
 void reword_exception(struct error *err);
 

@@ -22,12 +22,16 @@
 struct bytes;
 
 /*
- * The types of directory that a sandbox's description file lists. The file may list several
- * directories of each type.
+ * Labels for the directories in a sandbox's description file. A sandbox is the temporary
+ * environment in which 'localhsm run' or 'localhsm drill' runs a command. Several directories can
+ * have the same label.
  */
-#define SANDBOX_ESTATE "estate"   /* the user's own simulated account, outside the sandbox */
-#define SANDBOX_CLIENT "client"   /* the user's own client directory, outside the sandbox */
-#define SANDBOX_MOUNTED "mounted" /* a path where the sandbox mounts a private copy */
+/* The user's permanent simulated account, which a sandboxed command must not use. */
+#define SANDBOX_ESTATE "estate"
+/* The user's permanent client configuration, which a sandboxed command must not use. */
+#define SANDBOX_CLIENT "client"
+/* A directory over which 'localhsm drill' has mounted a private copy for the command under test. */
+#define SANDBOX_MOUNTED "mounted"
 
 /*
  * When a sandboxed process is denied access to a directory, it sends this signal to the process
@@ -36,13 +40,13 @@ struct bytes;
 #define SANDBOX_REFUSAL SIGURG
 
 /*
- * Resolves symbolic links in 'path', and adds it to the list as "name=path" unless it is a
- * duplicate.
+ * Adds a "name=path" entry to the directory list 'places', unless the list already has that entry.
+ * Symbolic links in 'path' are resolved first.
  */
 void sandbox_add_place(struct bytes *places, const char *name, const char *path);
 /*
- * Iterates over the paths of type 'name' in the list. Pass NULL as 'previous' to get the first
- * path. Returns NULL after the last one.
+ * Iterates over a list of "name=path" entries, and returns the next path whose name is 'name'. Pass
+ * NULL as 'previous' to get the first path. Returns NULL after the last one.
  */
 const char *sandbox_next_place(const struct bytes *places, const char *name, const char *previous);
 /*
@@ -57,44 +61,54 @@ MUST_CHECK bool sandbox_resolve(const char *path, char resolved[PATH_MAX]);
  */
 
 /*
- * Writes the sandbox's description file. The file lists the directories in 'places' and the current
- * values of localhsm's environment variables.
+ * Writes a description file in the sandbox directory, for the sandboxed processes to read. The file
+ * lists the directories in 'places' and the current values of localhsm's environment variables.
  */
 MUST_CHECK bool sandbox_describe(const char *directory, const struct bytes *places);
 /*
- * Makes this process the owner of the sandbox. It changes the process name so that descendants can
- * find the sandbox, and it adopts orphaned descendants. The process must be single-threaded.
+ * Makes this process the owner of the sandbox in 'directory'. The process gets a special name, so
+ * that its descendants can identify it and locate the sandbox through it. It also adopts orphaned
+ * descendants. The process must be single-threaded.
  */
 MUST_CHECK bool sandbox_become_keeper(const char *directory);
 
-/* Whether this process runs inside a sandbox. The result is determined once and then cached. */
+/*
+ * Whether this process runs in a sandbox, which is a temporary environment that 'localhsm run' or
+ * 'localhsm drill' creates. The state is determined once and then cached.
+ */
 
 enum sandbox_state {
 	SANDBOX_NONE,
 	SANDBOX_ACCESSIBLE,
 	/*
-	 * The process is inside a sandbox, but can't read or trust the sandbox's description file.
+	 * The process is in a sandbox, but the file that describes the sandbox is unreadable or
+	 * untrusted.
 	 */
 	SANDBOX_INACCESSIBLE,
 };
 enum sandbox_state sandbox_state(void);
 
 /*
- * Returns the sandbox's description as a list of NUL-terminated "name=value" entries. The list is
- * empty unless the state is SANDBOX_ACCESSIBLE.
+ * Returns the environment variables and directories that were recorded when this process's sandbox
+ * was created. The result is a list of NUL-terminated "name=value" entries. It is empty unless
+ * sandbox_state() returns SANDBOX_ACCESSIBLE.
  */
 const struct bytes *sandbox_description(void);
 /*
- * Returns the first value for 'name' in the sandbox's description, or NULL. The name "directory"
- * returns the path of the sandbox itself.
+ * Looks up 'name' in the list that sandbox_description() returns. Returns the first matching value,
+ * or NULL if there is none. To get the path of the sandbox itself, pass "directory".
  */
 const char *sandbox_value(const char *name);
 /*
- * Like secure_getenv(3), but if the variable is unset, returns the value that it had when the
- * enclosing sandbox was created.
+ * Like secure_getenv(3), but also works if a command under 'localhsm run' or 'localhsm drill' has
+ * cleared its environment. If the variable is unset, returns the value that it had when the command
+ * was started.
  */
 const char *sandbox_variable(const char *name);
-/* Notifies the owners of all enclosing sandboxes that access to a directory was denied. */
+/*
+ * Reports that this process tried to use a directory outside its sandbox. A signal is sent to each
+ * ancestor process that owns a sandbox, such as 'localhsm run'.
+ */
 void sandbox_report_refusal(void);
 
 #endif

@@ -1,7 +1,8 @@
 /*
- * Creates temporary directories that are cleaned up even if their process is killed. Each directory
- * contains a marker file, and is locked while it is in use. The kernel releases the lock when the
- * process dies. Creating a new directory removes any that are marked but unlocked.
+ * Creates temporary directories that are cleaned up even if the process that created them is
+ * killed. Each directory contains a marker file, and is locked while it is in use. The kernel
+ * releases the lock when the process dies, so a directory that has a marker but no lock is
+ * abandoned. Abandoned directories are removed when a new one is created.
  */
 #ifndef LOCALHSM_BASE_SCRATCH_H
 #define LOCALHSM_BASE_SCRATCH_H
@@ -15,14 +16,15 @@ struct file_owner;
 struct scratch_kind {
 	const char *prefix; /* start of the directory name; six random characters follow */
 	/*
-	 * If true, cleanup also removes directories that other users abandoned. Set it only if the
-	 * parent directory belongs to localhsm.
+	 * If true, scratch_sweep() also removes abandoned temporary directories that belong to
+	 * other users. Set this flag only if the parent directory belongs to localhsm.
 	 */
 	bool of_any_user;
 	/*
-	 * Earlier releases created temporary directories without a marker file. Cleanup recognizes
-	 * such a directory if its name matches the fnmatch(3) pattern 'unmarked_name' and it
-	 * contains 'unmarked_file'. Either field may be NULL.
+	 * localhsm recognizes its temporary directories by a marker file, but earlier releases
+	 * didn't create one. A directory without a marker is still cleaned up if its name matches
+	 * the fnmatch(3) pattern 'unmarked_name' and it contains the file 'unmarked_file'. Either
+	 * field may be NULL.
 	 */
 	const char *unmarked_name, *unmarked_file;
 };
@@ -48,7 +50,10 @@ bool scratch_remove(const struct scratch *scratch);
 /* Unlocks the directory and frees the path. */
 void scratch_done(struct scratch *scratch);
 
-/* Removes the directories of the given kind in 'parent' that no running process has locked. */
+/*
+ * Removes abandoned temporary directories of the given kind from 'parent'. A directory is abandoned
+ * if no running process has locked it.
+ */
 void scratch_sweep(const struct scratch_kind *kind, const char *parent);
 
 #endif

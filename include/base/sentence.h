@@ -31,12 +31,12 @@ enum placeholder {
 #define SENTENCE_ELLIPSIS "..." /* replaces the middle of a shortened value */
 #define SENTENCE_PLACES_MAX 14
 /*
- * The maximum number of values whose positions are recorded in a message. The rest of the position
- * array is reserved for placeholders.
+ * The maximum number of inserted values, such as file names, that struct places tracks for one
+ * message. Its remaining entries are reserved for placeholders.
  */
 #define SENTENCE_VALUES_MAX 7
 
-/* The positions of the values and placeholders in a message, in order. */
+/* The byte ranges of the inserted values and placeholders in a message, from left to right. */
 struct places {
 	uint8_t count;
 	struct {
@@ -48,7 +48,8 @@ struct places {
 #define SENTENCE_PARTS_MAX 48
 
 /*
- * A message under construction. The added strings must remain valid until sentence_end() is called.
+ * A message that is being built from parts. The parts aren't copied, so they must remain valid
+ * until sentence_end() is called.
  */
 struct sentence {
 	size_t size, count;

@@ -42,46 +42,47 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  */
 #define TRIAL_DIRECTORY "LOCALHSM_TRIAL"
 /*
- * This environment variable selects the failure to inject. Its format is "PROCESS_GROUP
- * KIND:N:FAULT", which injects FAULT into the Nth request of type KIND. If the variable is unset,
- * no failure is injected.
+ * 'localhsm drill' sets this environment variable to select the failure to inject. The format is
+ * "PROCESS_GROUP KIND:N:FAULT". The failure named FAULT is injected into the Nth request of type
+ * KIND. If the variable is unset, no failure is injected.
  */
 #define TRIAL_TARGET "LOCALHSM_TRIAL_FAULT"
 #define TRIAL_ESTATE "estate"
 /*
- * This file counts the requests of the type that is selected to fail. Each such request appends one
- * byte, so the file size is the count.
+ * Name of a counter file that determines when to inject a failure. Each request of the targeted
+ * type appends one byte, so the file size is the number of such requests so far.
  */
 #define TRIAL_COUNTER "counter"
 /*
- * This file logs the requests of the command under test, one per line. The tab-separated fields
- * are:
- * - The request type.
- * - Four flags that say whether the request was an API call, was read-only, was applied, and had a
- *   failure injected.
- * - The ID of the command history entry.
- * - The program name.
- * - The name of the affected resource.
+ * Name of the file that logs each request of the command under test. Each line has these
+ * tab-separated fields:
+ * - The request type
+ * - Four flags: whether the request was an API call, was read-only, was applied, and had a failure
+ *   injected
+ * - The ID of the command history entry
+ * - The program name
+ * - The name of the affected resource
  */
 #define TRIAL_CHANGES "changes"
 /*
- * This file counts the changes that the command under test has applied. Each change appends one
- * byte, so the file size is the count.
+ * Name of the file that counts the changes that the command under test has made. Each change
+ * appends one byte, so the file size is the count.
  */
 #define TRIAL_MADE "made"
 /*
- * This file has a fingerprint (struct trial_password) of each password that the command under test
- * sets or uses for an admin login.
+ * Name of the file that stores password fingerprints (struct trial_password). One is added whenever
+ * the command under test sets a password or logs in as an admin.
  */
 #define TRIAL_PASSWORDS "passwords"
 /*
- * This file has fingerprints (struct trial_password) of the wrapped keys that the command under
- * test produces. Each key has three, for its binary, base64, and hex encodings.
+ * Name of the file that stores fingerprints (struct trial_password) of the keys that the command
+ * under test has wrapped. Each wrapped key has three fingerprints, one each for its binary, base64,
+ * and hex encodings.
  */
 #define TRIAL_WRAPS "wraps"
 /*
- * The request type that is logged if the command under test uses a simulated account other than the
- * one that was created for the test.
+ * A special request type in the request log of 'localhsm drill'. It means that the command under
+ * test opened a simulated account other than the test's own.
  */
 #define TRIAL_ELSEWHERE "elsewhere"
 
@@ -89,8 +90,8 @@ struct trial_change {
 	const char *kind; /* request type, as one word without a colon */
 	bool is_call;     /* true for a control plane or KMS API call */
 	/*
-	 * True for a read-only request, such as a list or a login. Only throttling and connection
-	 * failures can be injected into these requests.
+	 * True for a read-only request, such as listing keys or logging in. Only throttling and
+	 * connection failures can be injected into these requests.
 	 */
 	bool is_read;
 	const char *subject;    /* name of the affected resource, or NULL */
@@ -124,8 +125,8 @@ struct trial_password {
 struct trial_port {
 	void (*begin)(struct trial_change *change);
 	/*
-	 * Records the result of a request. Don't call it inside a database transaction, because it
-	 * kills the process if the injected failure is TRIAL_KILLED.
+	 * Records the result of a request. If the injected failure is TRIAL_KILLED, this callback
+	 * kills the process, so don't call it inside a database transaction.
 	 */
 	void (*end)(const struct trial_change *change, bool is_made);
 	/*
@@ -135,8 +136,8 @@ struct trial_port {
 	void (*password)(
 	    enum password_use use, const struct secret *password, const unsigned char *salt);
 	/*
-	 * Optional callback that records the fingerprint of a wrapped key, along with its key
-	 * reference.
+	 * Optional callback that is called when a key is wrapped. It records the key reference and
+	 * a fingerprint of the wrapped data.
 	 */
 	void (*wrapped)(uint64_t reference, const unsigned char *data, size_t len);
 };

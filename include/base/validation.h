@@ -17,8 +17,11 @@ struct error;
 /* Describes how the value being validated appears in an error message. */
 struct validated {
 	const char *place; /* field path, such as "tagList.member.key" */
-	const char *shown; /* the value to quote, or NULL to omit it from the message */
-	/* True if the value is a list element. The message then reports the list as invalid. */
+	const char *shown; /* The value to show in the error message, or NULL to show no value. */
+	/*
+	 * True if the value is an element of a list. The error message then uses AWS's format for
+	 * an invalid list.
+	 */
 	bool is_element;
 };
 
@@ -47,14 +50,18 @@ void validate_word(struct validation *validation, const struct validated *subjec
 void validate_length(struct validation *validation, const struct validated *subject,
     uint64_t length, uint64_t min, uint64_t max);
 
-/* Adds a range violation that the caller has detected. 'measure' is "value" or "length". */
+/*
+ * Reports that a value is above its maximum or below its minimum. The caller must already have made
+ * the comparison. 'measure' says what was compared, and is either "value" or "length".
+ */
 void validation_add_bound(struct validation *validation, const struct validated *subject,
     const char *measure, bool is_max, uint64_t bound);
 void validation_add_missing(struct validation *validation, const char *place);
 
 /*
- * Frees the accumulated text. Returns 0 if there were no violations, ERR_API_INVALID_REQUEST with a
- * message that lists them, or ERR_MEMORY.
+ * Finishes a validation and frees its memory. Returns 0 if there were no violations. Otherwise,
+ * returns ERR_API_INVALID_REQUEST with a message that lists them. Returns ERR_MEMORY if memory ran
+ * out.
  */
 MUST_CHECK int validation_end(struct validation *validation, struct error *err);
 

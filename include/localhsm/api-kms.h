@@ -19,12 +19,12 @@ struct secret;
 /* A custom key store's name has up to 256 characters, each of up to 4 bytes in UTF-8. */
 #define KMS_STORE_NAME_SIZE (4 * 256 + 1)
 
-/* A type of KMS key into which some key material can be imported. */
+/* Describes a type of KMS key that is compatible with the key material being imported. */
 struct kms_import {
 	const char *spec, *usage; /* The KMS key's KeySpec and KeyUsage values. */
 	/*
-	 * The HSM key attributes that correspond to the KeyUsage, as a bitmask indexed by enum
-	 * key_attribute.
+	 * The HSM key attributes, such as 'sign' or 'encrypt', that the KeyUsage value corresponds
+	 * to. Each bit represents one enum key_attribute value.
 	 */
 	uint64_t attributes;
 	enum hash_function mac_hash; /* Hash function, if the key is an HMAC key. */

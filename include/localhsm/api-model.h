@@ -120,8 +120,8 @@ struct api_operation {
 	/* Help text. If it is NULL, the help refers the user to AWS's API reference. */
 	const struct api_help *help;
 	/*
-	 * Maximum page size of a paginated operation. If it is 0, the maximum is the upper bound of
-	 * the request's page size field, such as MaxResults. The paginated list must be the first
+	 * Maximum page size of a paginated operation. If this field is 0, the maximum allowed value
+	 * of the request's MaxResults or Limit field applies. The paginated list must be the first
 	 * field in the response.
 	 */
 	uint64_t page_max;

@@ -41,8 +41,8 @@ struct api_caller {
 	/* User agent for the CloudTrail record, such as "localhsm/0.1.0". */
 	const char *user_agent;
 	/*
-	 * The Region to send the call to, or NULL to use the Region that the account handle was
-	 * opened for.
+	 * The Region to send the call to, or NULL for the Region of the 'estate' handle that is
+	 * passed to api_call().
 	 */
 	const char *region;
 	const struct api_service *service; /* Service to call, or NULL for api_cloudhsmv2. */
@@ -130,9 +130,9 @@ MUST_CHECK int api_log_read(struct estate *estate, const struct api_log_filter *
 /* Returns the earliest time for which api_log_read() returns records with this filter. */
 int64_t api_log_since(struct estate *estate, const struct api_log_filter *filter);
 /*
- * Checks whether CloudTrail records newer than 'since' may have been discarded because the log was
- * full. If so, sets *before to the time of the oldest remaining record. Otherwise, sets *before to
- * 0.
+ * Checks whether the CloudTrail log may have overflowed and lost records that are newer than
+ * 'since'. If so, sets *before to the time of the oldest remaining record. Otherwise, sets *before
+ * to 0.
  */
 MUST_CHECK int api_log_dropped(
     struct estate *estate, int64_t since, int64_t *before, struct error *err);

@@ -45,7 +45,10 @@ void application_report_error(
 void application_warn(struct application *application, const char *log_module, const char *format,
     ...) PRINTF_LIKE(3, 4);
 
-/* Logs and reports why a search found no key, if key_explain_absence() can determine the reason. */
+/*
+ * Tells the user why a key search returned no results, and logs the explanation. Does nothing if
+ * key_explain_absence() can't determine the reason.
+ */
 void application_explain_empty_search(struct application *application,
     struct connection *connection, const struct key_filter *filter);
 

@@ -113,8 +113,8 @@ bool application_watch_forks(struct application *application);
 
 /*
  * Call application_begin() or application_begin_exclusive() before each request to acquire the
- * read-write lock, and application_end() afterward to release it. A thread that holds this lock
- * doesn't need the mutex to call leniency_check().
+ * read-write lock, and application_end() afterward to release it. While a thread holds this lock,
+ * it doesn't need the mutex for strict mode checks such as leniency_check().
  */
 void application_begin(struct application *application);
 void application_begin_exclusive(struct application *application);
@@ -129,8 +129,8 @@ void application_wait(void);
 
 /*
  * Before calling application_open(), application_reset(), or application_close(), acquire the
- * read-write lock with application_begin_exclusive(). The lock isn't needed if no other thread can
- * access the struct.
+ * read-write lock with application_begin_exclusive(). You can skip this step if no other thread can
+ * access 'application'.
  */
 
 /*
@@ -141,8 +141,9 @@ void application_wait(void);
  */
 MUST_CHECK int application_open(struct application *application, struct error *err);
 /*
- * Both functions end all logins without writing to the database. application_reset() then calls
- * host_reset(), and application_close() calls host_close().
+ * These functions close the cluster connections and end all logins, without writing to the
+ * database. application_reset() remembers localhsm's directories for the next connection, and
+ * application_close() forgets them.
  */
 void application_reset(struct application *application);
 void application_close(struct application *application);
@@ -157,17 +158,17 @@ void application_close(struct application *application);
 void application_exit(struct application *application);
 
 /*
- * Locks the mutex, and updates the connections to match the clusters' current HSMs. The mutex stays
- * locked even if this function fails. The connections may be reopened, which invalidates existing
- * pointers to them.
+ * Locks the mutex, and updates the cluster connections to reflect any added or removed HSMs. The
+ * mutex stays locked even if this function fails. The connections may be reopened, which
+ * invalidates existing pointers to them.
  *
- * If the connections have to be opened, returns any error from application_open(). If they are
- * already open, fails only if no cluster responds.
+ * If the connections were closed, this function opens them and returns any error from
+ * application_open(). If they were already open, it fails only if no cluster responds.
  */
 MUST_CHECK int application_enter(struct application *application, struct error *err);
 /*
- * A faster version of application_enter() for continuing a multipart operation. It updates the
- * connections only for changes that were committed to the database.
+ * A faster version of application_enter() for continuing a multipart operation. It skips the check
+ * for background tasks that have become due.
  */
 MUST_CHECK int application_resume(struct application *application, struct error *err);
 void application_lock(struct application *application);
@@ -182,8 +183,8 @@ void application_ensure_log(struct application *application);
  */
 void application_fit_hint(const struct application *application, struct error *err);
 /*
- * Checks the result code of a request. Returns true if the database was replaced or disconnected,
- * in which case the next request reconnects.
+ * Checks whether a request's result code 'rc' means that the database was replaced or disconnected.
+ * If so, returns true and makes the next request reconnect.
  */
 bool application_note_result(struct application *application, int rc);
 

@@ -30,8 +30,8 @@ struct store;
 MUST_CHECK int client_new(struct store *store, const struct config *config,
     const struct ports *ports, struct client **client, struct error *err);
 /*
- * Makes the client trust this PEM CA certificate instead of the CA file in its configuration. The
- * string is borrowed.
+ * Makes the client trust the PEM CA certificate 'anchor' instead of the CA file in its
+ * configuration. The string isn't copied, so it must remain valid while the client uses it.
  */
 void client_trust(struct client *client, const char *anchor);
 /* Ends all logins, wipes their session keys, and frees the client. Accepts NULL. */
@@ -49,26 +49,27 @@ MUST_CHECK int client_connect(struct client *client, const char *cluster_id,
     struct connection **connection, struct error *err);
 
 /*
- * Applies any injected failures and delays to the next HSM request. Call this function before every
- * HSM operation except login and logout. It has no overhead if nothing was injected.
+ * Prepares for the next HSM request by applying any simulated failures and delays that the user has
+ * configured. Call this function before every HSM operation except login and logout. It has no
+ * overhead if none are configured.
  *
  * Returns ERR_THROTTLED if the cluster is still throttled after the configured number of retries.
  *
- * Calling this function also enables simulated lost responses on the connection. From then on, a
- * request that changes stored data can fail with ERR_ANSWER_LOST.
+ * After the first call, the connection can also simulate lost responses. Any later request that
+ * changes stored data can then fail with ERR_ANSWER_LOST.
  */
 MUST_CHECK int connection_request(struct connection *connection, struct error *err);
 
 /*
- * Gets the current revision of the database. To cache data, call this function before you read the
- * data. The cached data is valid as long as both client_is_current() and client_is_settled() return
- * true. Both checks take only microseconds.
+ * Gets the current revision of the database, for validating cached data later. Call this function
+ * before you read the data to cache. The data is valid as long as both client_is_current() and
+ * client_is_settled() return true. Both checks take only microseconds.
  */
 void client_revision(struct client *client, struct revision *revision);
 /*
- * Returns true if data that was cached at 'revision' is still valid. Pass true for 'resumes' when
- * you repeat this check during one operation. Doing so can save a round trip to the database
- * server.
+ * Returns true if data that was cached at the database revision 'revision' is still valid. Set
+ * 'resumes' if you have already made this check earlier in the same operation, because that can
+ * save a round trip to the database server.
  */
 bool client_is_current(struct client *client, bool resumes, const struct revision *revision);
 /*
@@ -94,12 +95,12 @@ MUST_CHECK int client_login(struct connection *connection, const char *username,
 MUST_CHECK int client_logout(struct connection *connection, struct error *err);
 
 /*
- * Returns the most recent warning since client_connect(), and clears it. Returns NULL if there is
- * no warning. The caller frees the string. A typical warning says that a login or a change didn't
- * reach every HSM, and explains how to fix that.
+ * Returns the connection's most recent warning, and clears it. Returns NULL if there has been no
+ * warning since client_connect(). The caller frees the string. A typical warning says that a login
+ * or a change didn't reach every HSM, and explains how to fix that.
  *
- * Sets *is_transient to true if the problem will resolve itself. This is the case when a login
- * missed an unreachable HSM, because the client logs in to that HSM as soon as it responds.
+ * Sets *is_transient to true if the problem will resolve itself. For example, if an HSM was
+ * unreachable during login, the client logs in to it as soon as it responds again.
  */
 char *connection_take_warning(struct connection *connection, bool *is_transient);
 
@@ -126,7 +127,7 @@ const char *connection_username(const struct connection *connection);
 MUST_CHECK int client_activate(
     struct connection *connection, const struct secret *password, struct error *err);
 
-/* Returns true if any HSM of the connection is an hsm1.medium. */
+/* Returns true if the client is connected to at least one hsm1.medium HSM. */
 bool connection_has_hsm1(const struct connection *connection);
 
 /* Information about one HSM. The fields are in the order that 'cluster hsm-info' prints them. */

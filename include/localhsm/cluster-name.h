@@ -29,7 +29,7 @@ struct cluster_search {
 	struct bytes ids;
 };
 void cluster_search_offer(struct cluster_search *search, const char *id, const char *name);
-/* Adds a cluster ID to the results of a search, without comparing the cluster's name. */
+/* Adds a cluster ID to the matches of a struct cluster_search, regardless of the cluster's name. */
 estate_id_fn cluster_search_add;
 
 struct cluster_choice {
@@ -56,7 +56,10 @@ MUST_CHECK int estate_resolve_name(struct estate *estate, struct cluster_choice 
 MUST_CHECK int estate_try_name(struct estate *estate, struct cluster_choice *choice,
     const char **cluster_id, struct error *err);
 
-/* Returns ERR_LAB if a cluster already has 'name' as its name or ID. */
+/*
+ * Checks that 'name' is available for a new cluster. Returns ERR_LAB if it is the name or ID of an
+ * existing cluster.
+ */
 MUST_CHECK int estate_check_name_is_free(
     struct estate *estate, const char *name, struct error *err);
 

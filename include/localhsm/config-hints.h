@@ -5,9 +5,9 @@
 struct hint_reader;
 
 /*
- * Finds the tool, such as configure-pkcs11, that manages the configuration file 'file', so that
- * error messages can recommend that tool. If there is such a tool, sets reader->component.
- * Otherwise, sets reader->foreign_config to 'file'.
+ * Determines which tool, such as configure-pkcs11, manages the configuration file 'file', so that
+ * error messages can recommend that tool. The tool is stored in reader->component. If no tool
+ * manages the file, its path is stored in reader->foreign_config instead.
  *
  * Does nothing if 'client_dir' or 'file' is NULL, or if the file doesn't exist.
  */

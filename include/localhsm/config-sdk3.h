@@ -26,8 +26,8 @@ MUST_CHECK int config_load_sdk3(
     const char *client_dir, const char *file, struct config **config, struct error *err);
 
 /*
- * Returns true if the file hasn't been configured yet, which means that its only server address is
- * the placeholder CONFIG_PLACEHOLDER. config_load_sdk3() rejects such a file.
+ * Returns true if a Client SDK 3 configuration file hasn't been set up yet. The only server address
+ * in such a file is CONFIG_PLACEHOLDER, and config_load_sdk3() rejects the file.
  */
 bool config_sdk3_is_template(const char *client_dir, const char *file, bool is_client);
 
@@ -61,10 +61,12 @@ MUST_CHECK int config_write_sdk3_locked(const char *client_dir,
 /* Returns true if the server should be removed from the configuration file. */
 typedef bool sdk3_server_fn(const void *context, const char *hostname);
 /*
- * Prepares a new version of the configuration file at 'path', as config_draft() does. The new
- * version omits each server for which is_gone() returns true. If no servers would remain, one entry
- * is kept with the placeholder address CONFIG_PLACEHOLDER. If there is nothing to remove, *draft is
- * left unchanged.
+ * Removes servers from the Client SDK 3 configuration file at 'path'. A server is removed if
+ * is_gone() returns true for it. If no servers would remain, one entry is kept with the address
+ * CONFIG_PLACEHOLDER.
+ *
+ * The result is written to a temporary file, *draft, which the caller installs with
+ * file_draft_place(). If there is nothing to remove, *draft is left unchanged.
  */
 MUST_CHECK int config_draft_sdk3_without(const char *path, bool is_client, sdk3_server_fn *is_gone,
     const void *context, const struct file_owner *owner, struct bytes *text,

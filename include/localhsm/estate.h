@@ -88,8 +88,8 @@ bool cluster_mode_from_name(const char *name, enum cluster_mode *mode);
 MUST_CHECK int estate_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct estate **estate, struct error *err);
 /*
- * Closes a handle that estate_open() returned. Does nothing if 'estate' is NULL or is a handle for
- * a Region other than us-east-1.
+ * Closes the simulated account. Pass the handle that estate_open() returned. Does nothing if
+ * 'estate' is NULL, or if it is a handle that estate_in_region() returned for another Region.
  */
 void estate_close(struct estate *estate);
 /*
@@ -105,16 +105,16 @@ void estate_checkpoint(struct estate *estate);
 MUST_CHECK int estate_revision(struct estate *estate, struct revision *revision, struct error *err);
 
 /*
- * Describes private data that another module can attach to an open account handle. The address of
- * this struct is the key for looking up the data.
+ * Describes a type of private data that another module can attach to an open simulated account.
+ * estate_attachment() uses the address of this struct as the lookup key.
  */
 struct attachment_type {
 	size_t size;
 	void (*done)(void *state); /* Destructor, called before the database is closed. */
 };
 /*
- * Returns the private data of the given type that is attached to the account handle, or NULL if
- * memory runs out. The data is zero-initialized on first use, and is shared by all Regions.
+ * Returns a module's private data for this simulated account, or NULL if memory runs out. 'type'
+ * identifies the data. It is allocated and zeroed on first use, and is shared by all Regions.
  */
 void *estate_attachment(struct estate *estate, const struct attachment_type *type);
 
@@ -143,9 +143,9 @@ const char *estate_region_at(size_t index);
  */
 MUST_CHECK int estate_bundle_begin(struct estate *estate, struct error *err);
 /*
- * Like estate_bundle_begin(), but for a transaction that finishes quickly. A shared PostgreSQL
- * database uses a shorter idle timeout for such a transaction. If this machine hangs, other users
- * are then blocked for seconds instead of minutes.
+ * Like estate_bundle_begin(), but for a transaction that is expected to finish quickly. On a shared
+ * PostgreSQL database, the transaction gets a shorter idle timeout. If this machine hangs during
+ * the transaction, other users are blocked for seconds instead of minutes.
  */
 MUST_CHECK int estate_bundle_begin_brief(struct estate *estate, struct error *err);
 MUST_CHECK int estate_bundle_end(struct estate *estate, int rc, struct error *err);
@@ -190,7 +190,10 @@ MUST_CHECK int estate_clock_advance(struct estate *estate, int64_t by, struct er
 /* Resets the simulated clock to the system time. */
 MUST_CHECK int estate_clock_reset(struct estate *estate, struct error *err);
 
-/* Runs the background tasks that are due. This is cheap if there are none. */
+/*
+ * Runs any background tasks that are due, such as state transitions and daily backups. The call is
+ * cheap if none are due.
+ */
 MUST_CHECK int estate_settle(struct estate *estate, struct error *err);
 /*
  * Checks that the database is writable, without changing it. Returns ERR_ESTATE_BUSY if another

@@ -12,10 +12,10 @@ struct error;
 struct host;
 
 /*
- * Adds to 'places' every directory in which the user's programs could store localhsm data or client
- * configuration (see base/sandbox.h). The list includes the default directories, because a program
- * uses them if its environment is cleared. The directories don't have to exist. Returns 0 or
- * ERR_MEMORY.
+ * Lists the directories that could contain the user's localhsm data or client configuration, so
+ * that a sandbox can protect them (see base/sandbox.h). The directories are added to 'places', even
+ * if they don't exist. The default locations are always included, because a program falls back to
+ * them if its environment is cleared. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int host_list_places(const struct host *host, struct bytes *places, struct error *err);
 

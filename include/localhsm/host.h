@@ -44,8 +44,8 @@ enum home_use {
 	HOME_ADD,
 	/*
 	 * Add a newly created cluster to the configuration. If LOCALHSM_HOME is set, the
-	 * configuration in that directory is used. This keeps the simulated accounts on one machine
-	 * from interfering with each other.
+	 * configuration under $LOCALHSM_HOME is used instead of the system-wide one. This keeps
+	 * several simulated accounts on one machine from overwriting each other's configuration.
 	 */
 	HOME_MAKE,
 };
@@ -58,12 +58,13 @@ struct home {
 	 */
 	char *estate;
 	/*
-	 * The directory that contains the active client configuration. The usual order of
-	 * preference is:
+	 * The directory that contains the active client configuration. It is usually the first of
+	 * these that applies:
 	 * 1. $LOCALHSM_CLIENT, if that variable is set
-	 * 2. The per-user directory, if it is configured
-	 * 3. The system-wide directory, if it is configured or writable
-	 * 4. The per-user directory, even though it isn't configured yet
+	 * 2. The per-user directory, if a cluster is configured there
+	 * 3. The system-wide directory, if a cluster is configured there or the directory is
+	 *    writable
+	 * 4. The per-user directory
 	 */
 	char *client;
 	/*
@@ -74,9 +75,8 @@ struct home {
 	/* The system-wide directory for the client configuration, or NULL if there is none. */
 	char *prefix;
 	/*
-	 * True if the program is running under sudo and the directories belong to the invoking
-	 * user. In that case, 'owner' identifies that user, who also becomes the owner of new
-	 * files.
+	 * True if the program is running under sudo, and localhsm's state directory belongs to the
+	 * user who ran sudo. New files are then assigned to that user, who is stored in 'owner'.
 	 */
 	bool has_owner;
 	struct file_owner owner;
@@ -107,9 +107,9 @@ bool home_has_real_sdk(const struct home *home);
  */
 const struct file_owner *home_client_owner(const struct home *home);
 /*
- * Adds fallback paths to a client configuration. A per-user configuration falls back to the
- * system-wide CA file. The system-wide configuration falls back to the user's log directory.
- * Returns 0 or ERR_MEMORY.
+ * Sets fallback locations for the CA certificate and the log. If a per-user client configuration
+ * has no CA file, the system-wide CA file is used. If the system-wide log isn't writable, the log
+ * is written to the user's own directory. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int home_complete(const struct home *home, struct config *config, struct error *err);
 
@@ -203,8 +203,9 @@ MUST_CHECK int host_find(struct host *host, enum home_use use, struct error *err
  */
 MUST_CHECK int host_choose(struct host *host, const char *directory, struct error *err);
 /*
- * Makes the host use an in-memory configuration, and opens the log file that the configuration
- * specifies. The host takes ownership of 'config'. Call this function before host_open_client().
+ * Uses the in-memory client configuration 'config' instead of a configuration file, and opens the
+ * log file that it specifies. 'host' takes ownership of 'config'. Call this function before
+ * host_open_client().
  */
 void host_adopt_config(struct host *host, struct config *config);
 /*
@@ -214,8 +215,8 @@ void host_adopt_config(struct host *host, struct config *config);
 MUST_CHECK int host_open_estate(struct host *host, bool create, struct error *err);
 /*
  * Opens the configuration, the log, the simulated account, and the client, skipping any that are
- * already open. If 'config_file' is NULL or empty, the default file is used. The context pointer in
- * host->ports is set to the log.
+ * already open. If 'config_file' is NULL or empty, the default file is used. The log becomes the
+ * context argument of the callbacks in host->ports.
  *
  * If the log can't be written, *warning is set to a static message. Otherwise, it is set to NULL.
  *

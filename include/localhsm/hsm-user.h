@@ -71,11 +71,11 @@ MUST_CHECK int hsm_account_new(struct client *client, const char *name, enum use
 void hsm_account_free(struct hsm_account *account); /* Accepts NULL. */
 
 /*
- * The next three functions create, change, and delete users. If the operation requires quorum
- * approval, they consume an approved token (see held-token.h).
+ * The next three functions create a user, change a user's password, and delete a user. If the
+ * operation requires quorum approval, it consumes an approved quorum token (see held-token.h).
  *
- * To enable MFA for the user, pass a signed MFA file in 'authdata'. To disable MFA, pass NULL.
- * Enabling MFA for a user who isn't an admin fails with ERR_MFA_ROLE.
+ * To enable MFA for the user, pass a signed MFA file in 'authdata'. To disable MFA, pass NULL. Only
+ * admins can use MFA, so enabling it for another user fails with ERR_MFA_ROLE.
  *
  * On a new HSM, changing the initial admin's password activates the HSM.
  */

@@ -12,9 +12,9 @@
 struct bytes;
 
 /*
- * Connects to the single HSM at 'address', which can be in any cluster. The connection ignores the
- * client's configuration, and doesn't require keys to exist on two HSMs. 'client', 'address', and
- * 'ca_file' must remain valid until hsm_disconnect().
+ * Connects to the single HSM at 'address', which can be in any cluster. The client's configuration
+ * is ignored. The key availability check, which requires each key to exist on two HSMs, is turned
+ * off. 'client', 'address', and 'ca_file' must remain valid until hsm_disconnect() is called.
  *
  * Errors are ERR_HSM_DISCONNECTED, ERR_CONFIG_FILE, and ERR_CERTIFICATE.
  */
@@ -32,7 +32,8 @@ struct hsm_status {
 	enum hsm_type type;
 	uint64_t keys;
 	/*
-	 * True if the key count includes space that other sessions have reserved for session keys.
+	 * True if the 'keys' count may be too high, because it includes capacity that other
+	 * sessions have reserved for session keys.
 	 */
 	bool counts_reserved;
 	size_t users, logins;

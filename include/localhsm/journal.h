@@ -30,8 +30,8 @@ struct ports;
  * Starts recording a new command history, and discards the previous one. Does nothing if recording
  * is already on.
  *
- * The 'record_keys' callback is called in the same transaction, to record which keys already exist.
- * Callers normally pass movement_begin().
+ * The 'record_keys' callback runs in the same transaction, and saves a list of the keys that exist
+ * when recording starts. Callers normally pass movement_begin() as this callback.
  */
 MUST_CHECK int estate_journal_start(struct estate *estate,
     int (*record_keys)(struct estate *estate, struct error *err), struct error *err);
@@ -39,8 +39,8 @@ MUST_CHECK int estate_journal_start(struct estate *estate,
 MUST_CHECK int estate_journal_stop(struct estate *estate, struct error *err);
 
 /*
- * The following functions write the command history. Programs call them indirectly, through
- * host_begin_entry() and host_add_entry().
+ * The following declarations are for writing the command history. Programs normally call
+ * host_begin_entry() and host_add_entry() instead.
  */
 
 /* The program name for command history entries that come from HTTP requests. */
@@ -61,8 +61,8 @@ struct journal_entry {
 	const char *guesses;
 };
 /*
- * Returns true if the command history was being recorded as of the last transaction. Must be called
- * outside a transaction.
+ * Returns true if commands are being recorded in the command history. The result reflects the
+ * setting at the time of the last transaction. Must be called outside a transaction.
  */
 bool estate_journal_is_on(struct estate *estate);
 /* Returns a random ID for a command history entry, or 0 if the random number generator fails. */
@@ -99,7 +99,9 @@ struct journal_change {
 	 */
 	char *name;
 	char *label; /* The key's label at the time of the change, or "" if there is no label. */
-	/* Heap storage for the string in 'what', or NULL if that string is static. */
+	/*
+	 * If 'what' was allocated on the heap, this field owns that string. Otherwise, it is NULL.
+	 */
 	char *operation;
 	/*
 	 * Number of HSMs that applied the change, or 0 if the change doesn't affect an HSM's
@@ -122,8 +124,8 @@ struct journal_command {
 };
 
 /*
- * Compares the number of resources of one kind before and after the recorded commands. 'username'
- * is the owner of the resources, or "" for resources that belong to the whole cluster, such as
+ * Describes how the recorded commands changed the number of resources of one kind. 'username' is
+ * the owner of the resources. It is "" for resources that belong to the whole cluster, such as
  * HSMs.
  */
 struct journal_difference {

@@ -16,11 +16,11 @@ struct user_row;
 
 /*
  * Logs in as the user, registers a signing key for quorum authentication, and logs out. If 'is_mfa'
- * is true, also enables MFA. A new key is generated unless localhsm already stores the user's
- * registered key.
+ * is true, also enables MFA. If localhsm already has the user's registered key, that key is reused.
+ * Otherwise, a new key is generated.
  *
- * The key file is written after the key is registered. To be able to undo the registration if the
- * write fails, start a transaction with estate_bundle_begin() first.
+ * The private key is saved to a file after it is registered, and saving can fail. To be able to
+ * roll back the registration in that case, call estate_bundle_begin() first.
  */
 MUST_CHECK int kept_key_register(struct connection *connection, const char *home,
     const struct file_owner *owner, const char *username, enum user_role role,

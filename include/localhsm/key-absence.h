@@ -32,12 +32,12 @@ struct key_test {
  * Explains why a search found no keys. Call this function right after the search, outside a
  * transaction. 'test' can be NULL.
  *
- * There are two possible explanations: the user isn't allowed to see a key that matches, or a
- * visible key almost matches. The explanation is logged once and returned. If neither case applies,
- * the result is "". The string is valid until the connection is used again.
+ * There are two possible explanations: a matching key exists but the user isn't allowed to see it,
+ * or a visible key almost matches. The explanation is logged once and returned. If neither case
+ * applies, the result is "". The string is valid until the connection is used again.
  *
- * The explanation is cached until the database changes. It is then recomputed only for searches by
- * label, ID, or key reference.
+ * Explanations are cached. After the database changes, a repeated search gets a new explanation
+ * only if it filters by label, ID, or key reference. Other repeated searches get "".
  */
 const char *key_explain_absence(
     struct connection *connection, const struct key_filter *filter, const struct key_test *test);

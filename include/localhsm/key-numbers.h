@@ -54,9 +54,9 @@ MUST_CHECK int key_create(struct connection *connection, const struct key_templa
  * Exports a key in plaintext. A secret key is exported as raw bytes, and a private key in PKCS #8
  * format.
  *
- * AWS's clients export a key by wrapping it with a wrapping key of their own. This function
- * therefore has the same restrictions and errors as calling key_wrap() with an untrusted wrapping
- * key.
+ * AWS's client libraries export a key by wrapping it with their own wrapping key, which isn't
+ * marked as trusted. This function therefore has the same restrictions and errors as calling
+ * key_wrap() with such a key.
  */
 MUST_CHECK int key_extract(
     struct connection *connection, uint64_t handle, struct secret *material, struct error *err);

@@ -1,4 +1,4 @@
-/* This header declares the key operations that only the Client SDK 3 tools use. */
+/* Declares the key operations that only the Client SDK 3 tools use. */
 #ifndef LOCALHSM_KEY_SDK3_H
 #define LOCALHSM_KEY_SDK3_H
 
@@ -8,12 +8,12 @@
 struct secret;
 
 /*
- * Waits until the client is logged in to at least 'count' HSMs. 'seconds' is the timeout. A timeout
- * of 0 means to wait indefinitely if AWS's delays are being simulated, and not to wait otherwise.
- * Errors are ERR_TOO_FEW_HSMS and ERR_INTERRUPTED.
+ * Waits until the client is logged in to at least 'count' HSMs, for up to 'seconds' seconds. If
+ * 'seconds' is 0, the function normally doesn't wait. However, if the user has turned on realistic
+ * AWS delays, 0 means no time limit. Errors are ERR_TOO_FEW_HSMS and ERR_INTERRUPTED.
  *
- * This function also sets the minimum number of HSMs for new token keys. If fewer than 'count' HSMs
- * accept a new key, the key is removed from all of them.
+ * This function also makes 'count' the minimum number of HSMs that must store each new token key.
+ * If fewer HSMs accept a key, the key is removed from all of them.
  */
 MUST_CHECK int key_await_hsms(
     struct connection *connection, uint64_t count, uint64_t seconds, struct error *err);

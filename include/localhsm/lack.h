@@ -16,15 +16,15 @@ struct bytes;
 struct estate;
 
 /*
- * The kinds of data that an HSM can be missing. These values are stored in the database, so add new
- * ones at the end.
+ * The kinds of data that one HSM can be missing when a cluster's HSMs are out of sync. These values
+ * are stored in the database, so add new ones at the end.
  */
 enum lack_kind {
 	LACK_USER,
 	LACK_PASSWORD, /* The HSM has an outdated password for the user. */
 	/*
-	 * The HSM missed the latest change to the signing key that a user registered for MFA or
-	 * quorum authentication.
+	 * The HSM has an outdated version of a user's registered public key, which is used for MFA
+	 * or quorum authentication.
 	 */
 	LACK_REGISTRATION,
 	LACK_UNLOCKED, /* The user is locked out on this HSM, but not on some other HSM. */
@@ -62,33 +62,38 @@ bool lacks_add(
     struct lacks *lacks, enum lack_kind kind, uint64_t reference, const char *name, size_t len);
 void lacks_done(struct lacks *lacks);
 
-/* Returns the name that JSON output uses for a kind of missing data, such as "password". */
+/*
+ * Returns the JSON name, such as "password", for a kind of data that an out-of-sync HSM is missing.
+ */
 const char *lack_kind_name(enum lack_kind kind);
 /*
- * Returns a phrase that describes a kind of missing data, such as "the latest password of". The
- * caller appends the name of the user or key.
+ * Returns the start of a phrase that describes what an out-of-sync HSM is missing, such as "the
+ * latest password of". The caller appends the name of the user or key.
  */
 const char *lack_kind_text(enum lack_kind kind);
 /*
- * Ranks a kind of missing data by severity, from 0 (most severe) to LACK_KINDS - 1. No two kinds
- * have the same rank.
+ * Returns how serious it is for an HSM to be missing this kind of data. The rank ranges from 0
+ * (most serious) to LACK_KINDS - 1, and each kind has a different rank.
  */
 unsigned lack_kind_rank(enum lack_kind kind);
 bool lack_is_of_key(const struct lack *lack);
 
 enum lack_form {
-	LACK_AS_OBJECT,  /* A noun phrase, such as "the latest password of bob". */
-	LACK_AS_OUTCOME, /* A verb phrase, such as "restored an old password of bob". */
+	/* Describes what the HSM is missing, such as "the latest password of bob". */
+	LACK_AS_OBJECT,
+	/* Describes the effect of copying the HSM, such as "restored an old password of bob". */
+	LACK_AS_OUTCOME,
 };
 /*
- * Describes an item that an HSM is missing, and appends the description to 'out'. Keys are
- * identified by key reference, because labels are untrusted text.
+ * Appends to 'out' a description of an item that an HSM is missing. A key is identified by its key
+ * reference instead of its label, because labels are untrusted input.
  */
 void lack_write(const struct lack *lack, enum lack_form form, struct bytes *out);
 
 /*
- * The operations that copy an HSM's contents. Reports list lost data in this order, so the most
- * serious cases come first. These values are stored in the database, so don't renumber them.
+ * The operations that copy an HSM's contents. Copying an out-of-sync HSM can lose data. Reports
+ * list such losses in the order of this enum, which puts the most serious first. The values are
+ * stored in the database, so don't renumber them.
  */
 enum copy_kind { COPY_MIGRATION, COPY_ROLLBACK, COPY_CLONE, COPY_NEW_HSM, COPY_BACKUP, COPY_KINDS };
 
@@ -96,15 +101,15 @@ enum copy_kind { COPY_MIGRATION, COPY_ROLLBACK, COPY_CLONE, COPY_NEW_HSM, COPY_B
  * A callback that logs a warning when a backup or a new HSM is created from HSMs that are out of
  * sync. It is called inside the transaction that copies the data.
  *
- * A separate callback is needed because the copy is made by a background task. That task can run in
- * any process, including one that has no client log.
+ * The ordinary log callback can't be used for this warning. The copy is made by a background task,
+ * which may run in a process that hasn't opened the client log.
  */
 struct copy_logger {
 	void *context;
 	/*
-	 * Logs the warning. 'warning' is NULL if localhsm merged the data of all HSMs, which it
-	 * does when strict mode is off. In that case, the callback should log that AWS might copy
-	 * only one HSM.
+	 * In strict mode, only one HSM's data is copied, and the callback logs the text in
+	 * 'warning'. Otherwise, localhsm merges the data from all HSMs, and 'warning' is NULL. The
+	 * callback should then warn that AWS might copy only one HSM.
 	 */
 	void (*log)(void *context, enum copy_kind kind, const char *warning);
 };

@@ -1,6 +1,6 @@
 /*
- * Reports periods in which the logs are incomplete. After 'localhsm set logs changes', localhsm
- * stops logging session keys and read-only API calls.
+ * Reports periods in which the logs are incomplete. Users can reduce logging by running 'localhsm
+ * set logs changes'. localhsm then stops logging session keys and read-only API calls.
  */
 #ifndef LOCALHSM_LOGS_H
 #define LOCALHSM_LOGS_H
@@ -15,11 +15,15 @@ struct error;
 struct estate;
 
 /*
- * Returns true if logging was reduced with 'localhsm set logs changes', as of the last transaction.
+ * Returns true if the user has reduced logging by running 'localhsm set logs changes'. The result
+ * reflects the setting at the time of the last transaction.
  */
 bool estate_logs_only_changes(const struct estate *estate);
 
-/* Describes a period in which some events weren't logged because of 'localhsm set logs changes'. */
+/*
+ * Describes a period in which some events weren't logged, because the user had reduced logging by
+ * running 'localhsm set logs changes'.
+ */
 struct log_gap {
 	bool exists;
 	int64_t until; /* The time at which full logging resumed, or 0 if it is still turned off. */

@@ -41,7 +41,7 @@ struct store;
 #define LUNA_SO_ATTEMPTS 3
 #define LUNA_LOCAL_CLIENT "localhost"
 
-/* The values of the next two enums are the policy codes that a real Luna uses. */
+/* The values in the next two enums match the policy codes of a real Luna HSM. */
 
 enum luna_hsm_policy {
 	LUNA_ALLOW_CLONING = 7,
@@ -91,7 +91,7 @@ struct luna_appliance {
 	char label[LUNA_LABEL_MAX + 1];
 	enum luna_firmware firmware;
 	bool is_initialized; /* False if the HSM is zeroized (erased). */
-	bool was_reset;      /* True if a factory reset zeroized the HSM. */
+	bool was_reset;      /* True if the HSM was erased by a factory reset. */
 	bool has_auditor;
 	bool is_reachable;
 	/* True while a simulated network failure (LUNA_FAULT_UNREACHABLE) is active. */
@@ -116,9 +116,9 @@ MUST_CHECK int luna_appliance_delete(struct store *store, uint64_t serial, struc
 MUST_CHECK int luna_appliance_move(
     struct store *store, uint64_t serial, const char *address, struct error *err);
 /*
- * Gets an appliance by serial number. This function and the next two also return appliances that
- * are unreachable. luna_appliance_get() and luna_appliance_find() return ERR_LUNA_MISSING if there
- * is no match.
+ * Gets an appliance by serial number. luna_appliance_get(), luna_appliance_find(), and
+ * luna_appliance_list() work even if an appliance is unreachable. The first two return
+ * ERR_LUNA_MISSING if there is no match.
  */
 MUST_CHECK int luna_appliance_get(
     struct store *store, uint64_t serial, struct luna_appliance *appliance, struct error *err);
@@ -146,7 +146,7 @@ enum luna_fault { LUNA_FAULT_NONE, LUNA_FAULT_UNREACHABLE, LUNA_FAULT_TAMPER };
 MUST_CHECK int luna_appliance_fault(
     struct store *store, uint64_t serial, enum luna_fault fault, struct error *err);
 
-/* The HSM and its security officer (SO) */
+/* The following functions manage the HSM and its security officer (SO). */
 
 /*
  * Represents a security officer's login to an appliance. Functions that take this struct return
@@ -155,8 +155,8 @@ MUST_CHECK int luna_appliance_fault(
 struct luna_so {
 	uint64_t serial;
 	/*
-	 * A copy of the appliance's 'epoch' counter, taken at login, or 0 if not logged in. The
-	 * login becomes invalid when the counter changes.
+	 * The value of the appliance's 'epoch' counter at the time of login, or 0 if the security
+	 * officer isn't logged in. Incrementing the appliance's counter invalidates the login.
 	 */
 	uint64_t epoch;
 };
@@ -220,8 +220,8 @@ struct luna_partition {
 	unsigned attempts_left;
 	bool has_crypto_user;
 	/*
-	 * A message authentication code of the cloning domain. Partitions in the same domain have
-	 * the same value.
+	 * A keyed hash of the cloning domain, which is the secret that partitions must share to
+	 * clone objects to each other.
 	 */
 	unsigned char domain[32];
 	unsigned char policies[LUNA_POLICY_CODES];

@@ -18,8 +18,8 @@ struct key_wanted {
 	uint64_t handle;
 	enum key_purpose purpose;
 	/*
-	 * The cipher mechanism. The special value CIPHER_MECHANISMS means that no cipher is used,
-	 * and that 'sign' specifies a signature algorithm instead.
+	 * The cipher mechanism to use. To select the signature algorithm in 'sign' instead, set
+	 * this field to CIPHER_MECHANISMS, which means no cipher.
 	 */
 	enum cipher_mechanism cipher;
 	struct sign_parameters sign;

@@ -65,8 +65,8 @@ static void add_to_journal(struct application *application, const char *call,
 {
 	char line[CALL_TEXT_SIZE], output[CALL_TEXT_SIZE + sizeof("\nFix: ") + sizeof(err->hint)];
 	/*
-	 * Store the generic code ERR_LAB, so that reports treat the message as localhsm's own and
-	 * not as an imitation of cloudhsm-cli's.
+	 * Use ERR_LAB, the code for localhsm's own errors. With the original code, 'localhsm
+	 * report' would mistake the message for one that imitates cloudhsm-cli.
 	 */
 	const struct journal_entry entry = {.program = JOURNAL_LIBRARY,
 	    .line = line,

@@ -34,7 +34,10 @@
  * argument. Each library has its own copy of this variable.
  */
 static struct application *fork_application;
-/* The simulated delay that this thread will sleep for when its current request ends. */
+/*
+ * Simulated HSM latency that this thread has accumulated. The thread sleeps for this long when its
+ * current request ends.
+ */
 static _Thread_local unsigned pending_delay_ms;
 
 #define CONFIG_VARIABLE "CLOUDHSM_CONFIG_FILENAME"
@@ -106,9 +109,9 @@ void application_begin_exclusive(struct application *application)
 void application_leave(struct application *application)
 {
 	/*
-	 * Save any assumptions about AWS that this thread has relied on since it released the
-	 * mutex. application_unlock() writes them to the command history, so lock and unlock the
-	 * mutex again.
+	 * The command history must list the unconfirmed assumptions about AWS that this thread
+	 * relied on. application_unlock() saves them, so lock and unlock the mutex once more if any
+	 * are still unsaved.
 	 */
 	if (guess_any_recorded() && application->is_usable && !locked_application) {
 		application_lock(application);
@@ -145,8 +148,8 @@ static void postpone(unsigned milliseconds)
 }
 
 /*
- * Sleeps without the mutex. The thread keeps its shared lock on 'gate', so that no other thread can
- * close the client.
+ * Releases the mutex, sleeps, and locks the mutex again. The thread keeps holding the read-write
+ * lock, so that no other thread can close the client in the meantime.
  */
 static void pause_unlocked(unsigned milliseconds)
 {
@@ -165,8 +168,9 @@ void application_lock(struct application *application)
 }
 
 /*
- * Adds a command history entry that lists the assumptions about AWS that this thread relied on. A
- * separate entry is needed because a library has no command to attach them to.
+ * Saves in the command history the unconfirmed assumptions about AWS that this thread relied on.
+ * These are normally saved with a command's entry. A library call isn't a command, so this function
+ * adds an entry for them.
  */
 static void journal_guesses(struct application *application)
 {
@@ -208,8 +212,8 @@ static void after_fork_in_parent(void)
 }
 
 /*
- * Reinitializes the 'gate' lock instead of unlocking it. The lock identifies its writer by thread
- * ID, and the child has a different ID.
+ * Releases the read-write lock in a forked child by reinitializing it. Unlocking wouldn't work,
+ * because the lock identifies its writer by thread ID, and the child's thread has a different ID.
  */
 static void after_fork_in_child(void)
 {
@@ -372,8 +376,9 @@ static int explain_chroot(const struct application *application, int rc, struct 
 int application_open(struct application *application, struct error *err)
 {
 	/*
-	 * Install the strict mode callback here, because the caller may not have called
-	 * application_begin().
+	 * Opening the connections may require a strict mode check. Install the callback for that
+	 * check here, because the caller may have skipped application_begin(), which normally
+	 * installs it.
 	 */
 	const struct leniency_judge outer = install_judge(application);
 	const char *warning = NULL;
@@ -392,8 +397,8 @@ int application_open(struct application *application, struct error *err)
 }
 
 /*
- * Opens the cluster connections if necessary. The caller must hold a read lock on 'gate'. This
- * function may temporarily release that lock to acquire the write lock.
+ * Opens the cluster connections if necessary. The caller must hold the application's read-write
+ * lock for reading. This function may temporarily release the lock to acquire it for writing.
  */
 static int ensure_open(struct application *application, struct error *err)
 {
@@ -437,8 +442,9 @@ static int refresh(struct application *application, struct error *err)
 	if (failures == 0 || failures < application->n_clusters)
 		return 0;
 	/*
-	 * Every cluster connection failed, so try again on the next request even if the database
-	 * hasn't changed. The cause may be elsewhere, such as a missing file.
+	 * No cluster could be reached. Mark the cached state as stale, so that the next request
+	 * tries to connect again. Otherwise, it would retry only after a database change, and
+	 * wouldn't notice a fix such as a restored CA file.
 	 */
 	application->revision.is_known = false;
 	*err = application->clusters[0].error;

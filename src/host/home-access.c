@@ -1,10 +1,10 @@
 /*
  * Grants or revokes a Unix group's access to the simulated account's files.
  *
- * Access depends on the permissions of the key file, estate.key. localhsm rejects a group-readable
- * key file unless the group also has access to its directory. We therefore revoke the group's
- * access to the key file first, and grant it last. That way, the owner isn't locked out if this
- * process is killed.
+ * The order of the changes matters. localhsm refuses to open an account if a group can read its
+ * encryption key file (estate.key) but can't access its directory. We therefore revoke access to
+ * the key file first, and grant access to it last. That way, the owner can still open the account
+ * if this process is killed partway through.
  *
  * After a failure, the changes are undone in reverse order.
  */
@@ -74,8 +74,9 @@ static struct rights wanted_rights(const struct change *change, const struct sta
 		    (rights.mode & S_IRWXU) >> 3 | (S_ISDIR(status->st_mode) ? S_ISGID : 0);
 	}
 	/*
-	 * When running as root, transfer each shared file to the user who owns the directory.
-	 * Otherwise, that user could lose access to files that other group members created.
+	 * When running as root, transfer each group-writable file to the user who owns localhsm's
+	 * state directory. Otherwise, that user could lose access to files that other group members
+	 * created.
 	 */
 	if (geteuid() == 0 && change->owner != 0 && (status->st_mode & shared))
 		rights.user = change->owner;
@@ -110,8 +111,8 @@ static bool set_rights(const char *path, struct rights rights)
  * Changes one file's permissions, and records the old ones for rollback. Symbolic links are
  * skipped.
  *
- * When revoking access, this function also skips files that other users own, because the
- * directory's permissions protect them. Set 'is_required' to change those files too.
+ * When a group's access is being revoked, files that belong to other users are also skipped, unless
+ * 'is_required' is true. Skipping them is safe, because the group loses access to their directory.
  */
 static int change_file(struct change *change, const char *path, bool is_required, struct error *err)
 {
@@ -180,8 +181,9 @@ static int change_client(struct change *change, const char *client, struct error
 }
 
 /*
- * Changes the permissions of the simulated account's directory and the client directory. Passing ""
- * to change_in() changes the directory itself, even if its path is a symbolic link.
+ * Applies the new group permissions to the simulated account's directory and the client directory.
+ * A directory's own permissions are changed by passing "" as the file name to change_in(). The
+ * resulting trailing slash makes this work even if the path is a symbolic link.
  */
 static int change_home(
     struct change *change, const struct home *home, gid_t group, struct error *err)
@@ -196,8 +198,8 @@ static int change_home(
 	change->owner = status.st_uid;
 	change->group = NO_GROUP;
 	/*
-	 * Revoke the old group's access to the key file first. Skip this step if the group is
-	 * unchanged, so that its members don't briefly lose access.
+	 * First, revoke the old group's access to the database's encryption key. Skip this step if
+	 * the group isn't changing, so that its members don't briefly lose access.
 	 */
 	if (status.st_gid != group)
 		rc = change_in(change, home->estate, "estate.key", true, err);
@@ -213,8 +215,8 @@ static int change_home(
 }
 
 /*
- * Restores the old permissions in reverse order. It is safe to stop at the first failure, because
- * the owner has access after every step.
+ * Restores the old file permissions, undoing the last change first. It is safe to stop at the first
+ * failure, because the files' owner still has access in every intermediate state.
  */
 static bool undo(const struct change *change)
 {

@@ -51,8 +51,9 @@ static const char *choose_client(const struct home *home, enum home_use use)
 	if (prefix == CONFIG_CONFIGURED)
 		return use == HOME_ADD || use == HOME_MAKE ? home->own : home->prefix;
 	/*
-	 * If no client is configured, read the unmodified system-wide configuration file. It
-	 * produces the same error as a fresh installation of AWS's client.
+	 * If neither directory is configured, read the system-wide configuration file as it was
+	 * installed. The user then gets the same error as with a fresh installation of AWS's
+	 * client.
 	 */
 	return use == HOME_READ && own == CONFIG_ABSENT && prefix == CONFIG_UNCONFIGURED
 		   ? home->prefix

@@ -39,8 +39,8 @@ bool home_read_id(const char *text, unsigned *number);
  * Converts a path from an environment variable to an absolute path, which the caller must free. On
  * failure, returns NULL and sets errno.
  *
- * Shells don't expand "~" in quotes or in environment files, so this function expands a leading
- * "~". It doesn't do so if the unexpanded path exists.
+ * A leading "~" is expanded to the home directory, because shells don't expand it in quotes or in
+ * environment files. However, if the path exists with a literal "~", it isn't expanded.
  */
 char *home_resolve(const char *path);
 
@@ -62,30 +62,33 @@ MUST_CHECK int home_find_client(
  * other processes.
  */
 /*
- * Returns ERR_RUN if the process is in a sandbox, but can't read the file that says which
- * directories it may use.
+ * Returns ERR_RUN if this process runs under 'localhsm run' or 'localhsm drill', but can't read the
+ * file that lists the directories that it may use.
  */
 MUST_CHECK int home_check_sandbox_access(struct error *err);
 /*
- * Returns the sandbox's state directory if this process should use it instead of the default
- * directory 'default_estate'. Otherwise, returns NULL. 'default_estate' may be NULL.
+ * 'localhsm run' and 'localhsm drill' can give a command a temporary simulated account. This
+ * function returns that account's directory if it should replace 'default_estate', the directory
+ * that would otherwise be used. If not, it returns NULL. 'default_estate' may be NULL.
  */
 const char *home_sandbox_estate(const char *default_estate);
 /*
- * Checks the directories in 'home' against the sandbox's rules, and returns ERR_RUN if one is
- * forbidden. A path that leads to one of the sandbox's own directories is replaced with that
- * directory's real path.
+ * Checks that a sandboxed process may use the directories in 'home', and returns ERR_RUN if it may
+ * not. If a path in 'home' is an alias for one of the sandbox's directories, such as a bind mount,
+ * the path is replaced with the original.
  */
 MUST_CHECK int home_apply_sandbox(struct home *home, struct error *err);
 /*
- * If a sandboxed process would write its log to one of the user's own client directories, redirects
- * the log into the sandbox. Returns 0 or ERR_MEMORY.
+ * Keeps a sandboxed process from writing its log to the user's permanent client directory. If the
+ * configured log file is in that directory, the configuration is changed to use a file in the
+ * sandbox. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int home_redirect_log(struct config *config, struct error *err);
 
 /*
- * Returns ERR_SUDO_DROPPED if sudo removed an environment variable, such as LOCALHSM_HOME, that
- * pointed to a different directory. The message shows how to preserve the variable.
+ * Returns ERR_SUDO_DROPPED if sudo removed an environment variable such as LOCALHSM_HOME, and the
+ * program would use the wrong directory as a result. The error message shows how to pass the
+ * variable through sudo.
  */
 MUST_CHECK int home_check_sudo(const struct home *home, struct error *err);
 
@@ -101,8 +104,8 @@ bool host_allows_leniency(struct host *host, unsigned id);
 void host_set_copy_logger(struct host *host);
 
 /*
- * Opens the log early, so that errors can be logged before host_open_client() succeeds. If the
- * configuration can't be read, opens the default log, provided that the client directory exists.
+ * Opens the client log early, so that errors can be logged before host_open_client() succeeds. If
+ * the configuration can't be read but the client directory exists, the default log file is used.
  * 'host->log' stays NULL if the log can't be written.
  */
 void host_ensure_log(struct host *host, const char *config_file);

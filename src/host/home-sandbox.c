@@ -118,9 +118,9 @@ const char *home_sandbox_estate(const char *default_estate)
 }
 
 /*
- * Returns true if a sandboxed process may use the directory. The user's permanent directories are
- * never allowed. Under 'localhsm drill', the directory must also be inside the test's temporary
- * directory or one of its mounts.
+ * Returns true if a command that runs under 'localhsm run' or 'localhsm drill' may use the
+ * directory. The user's permanent localhsm directories are never allowed. 'localhsm drill' allows
+ * only its own temporary directory and the private copies that it has mounted.
  */
 static bool is_allowed(const char *name, const char *path)
 {

@@ -22,7 +22,7 @@
 
 /* The variables that sudo removed, formatted for an error message. */
 struct dropped {
-	struct bytes names;       /* such as "LOCALHSM_HOME and LOCALHSM_CLIENT" */
+	struct bytes names;       /* variable names, such as "LOCALHSM_HOME and LOCALHSM_CLIENT" */
 	struct bytes assignments; /* "NAME=value" arguments to pass to sudo */
 };
 
@@ -80,16 +80,19 @@ static char *value_before_sudo(const char *name)
 }
 
 /*
- * Adds an environment variable to 'dropped' if it pointed to a directory other than 'found' before
- * sudo removed it. If 'below' isn't NULL, it is appended to the variable's value before the
- * comparison.
+ * Adds the environment variable 'name' to 'dropped' if its removal by sudo changed which directory
+ * is used. 'found' is the directory that is now in use. It is compared with the variable's original
+ * value, followed by the subdirectory 'below' if that isn't NULL.
  */
 static void check_variable(
     struct dropped *dropped, const char *name, const char *below, const char *found)
 {
 	char *value = value_before_sudo(name), *dir = NULL, *place = NULL;
 
-	/* Ignore an empty value, and ignore XDG_STATE_HOME if it is a relative path. */
+	/*
+	 * Ignore the variable if it is empty. XDG_STATE_HOME, the only variable for which 'below'
+	 * is set, is also ignored if it is a relative path.
+	 */
 	if (value && value[0] != '\0' && (!below || value[0] == '/'))
 		dir = home_resolve(value);
 	if (dir)

@@ -112,8 +112,9 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 void host_begin_entry(struct host *host)
 {
 	/*
-	 * Choose a random ID for the first command history entry, and increment it for later ones.
-	 * Incrementing is faster, and collisions are no more likely.
+	 * The first command history entry of this process gets a random ID. Later entries increment
+	 * that ID, which is faster than generating a new one and no more likely to collide with
+	 * another process's IDs.
 	 */
 	host->entry = host->entry > 0 && host->entry < INT64_MAX ? host->entry + 1
 								 : journal_new_number(&host->ports);
@@ -302,9 +303,9 @@ static bool has_usable_cluster(const struct host *host)
 }
 
 /*
- * Suggests 'localhsm join' if there is no client configuration but clusters already exist. The
- * suggestion goes in the error message, because separate hints are shown only on a terminal, and
- * containers often have none.
+ * Suggests running 'localhsm join' if clusters exist but the client isn't configured. The
+ * suggestion is appended to the error message instead of being stored as a hint. Hints are shown
+ * only on a terminal, so users in containers often wouldn't see it.
  */
 static void explain_missing_config(const struct host *host, struct error *err)
 {
@@ -313,9 +314,9 @@ static void explain_missing_config(const struct host *host, struct error *err)
 }
 
 /*
- * Raises the error for a configuration file that still contains the placeholder HSM address. If the
- * file belongs to a library, the error suggests that library's configure tool, because
- * configure-cli and 'localhsm up' don't change the file.
+ * Raises the error for a configuration file that still contains the placeholder HSM address. For a
+ * library's configuration file, the error suggests that library's tool, such as configure-pkcs11.
+ * The default suggestions, configure-cli and 'localhsm up', wouldn't update that file.
  */
 static int refuse_template(const struct host *host, struct error *err)
 {
@@ -360,7 +361,10 @@ int host_open_client(
 int host_open_sdk3(struct host *host, const char *file, struct error *err)
 {
 	const char *ignored = NULL;
-	/* HOME_EDIT selects the same client directory that the 'configure' tool writes to. */
+	/*
+	 * Pass HOME_EDIT to read the configuration from the directory in which Client SDK 3's
+	 * 'configure' tool would save it.
+	 */
 	int rc = host_find(host, HOME_EDIT, err);
 
 	if (rc == 0 && !host->config) {

@@ -37,8 +37,8 @@ bool host_program_directory(char directory[PATH_MAX])
 }
 
 /*
- * Returns true if bin/cloudhsm-cli under 'prefix' is localhsm's program and not AWS's. That is the
- * case if it resolves to a file in 'directory'.
+ * Returns true if <prefix>/bin/cloudhsm-cli belongs to localhsm instead of AWS's client. The test
+ * is whether that path resolves to a file in 'directory', which contains the running program.
  */
 static bool has_our_programs(const char *prefix, const char *directory)
 {

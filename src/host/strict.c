@@ -13,8 +13,8 @@ static_assert(LENIENCY_COUNT <= sizeof(((struct host *)0)->logged_leniencies),
     "struct host has room for each");
 
 /*
- * Returns true if strict mode is on. The setting is stored in the database. If 'host' hasn't opened
- * the database yet, the setting is read through the temporary object 'probe'.
+ * Returns true if the strict mode setting in the database is on. If 'host' hasn't opened the
+ * database yet, this function opens it in 'probe', so that 'host' isn't modified.
  */
 static bool is_strict(const struct host *host, struct host *probe)
 {
@@ -30,8 +30,9 @@ static const struct ports *find_log(const struct host *host, struct host *probe)
 	if (host->log)
 		return &host->ports;
 	/*
-	 * Honor CLOUDHSM_CONFIG_FILENAME only in libraries. In strict mode, cloudhsm-cli may not be
-	 * allowed to use that variable.
+	 * Use the configuration file that CLOUDHSM_CONFIG_FILENAME names only if we are running as
+	 * a library. AWS's cloudhsm-cli might ignore that variable, so strict mode doesn't let our
+	 * cloudhsm-cli use it.
 	 */
 	host_ensure_log(probe, host->program ? getenv("CLOUDHSM_CONFIG_FILENAME") : NULL);
 	return probe->log ? &probe->ports : NULL;
@@ -59,8 +60,9 @@ static void log_verdict(struct host *host, struct host *probe, enum leniency_id 
 }
 
 /*
- * Initializes a temporary struct host for reading the strict mode setting. 'host' itself can't be
- * opened yet, because the command may still choose a different client directory.
+ * Initializes 'probe' as a temporary substitute for 'host', so that the strict mode setting can be
+ * read. It is too early to open 'host' itself, because the command may still select a different
+ * client directory.
  */
 static void probe_begin(const struct host *host, struct host *probe)
 {
@@ -91,8 +93,9 @@ bool host_allows_leniency(struct host *host, unsigned id)
 }
 
 /*
- * Logs that an HSM or backup was created from HSMs that are out of sync. Strict mode checks are
- * suspended during the call, because opening the log could trigger one.
+ * Logs a warning that an HSM or backup was created from HSMs that are out of sync. Opening the log
+ * can trigger a strict mode check, which would also write to the log. Those checks are therefore
+ * suspended during this call.
  */
 static void log_copy(void *context, enum copy_kind kind, const char *warning)
 {

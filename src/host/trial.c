@@ -23,8 +23,8 @@
 
 #define KILL_WAIT_SECONDS 60
 /*
- * The number of leading bytes of a wrapped key that are used for its fingerprint. The value is less
- * than the AES block size. It is also a multiple of 3, so that the base64 encoding has no padding.
+ * Only this many leading bytes of a wrapped key are used for its fingerprint. The number fits
+ * within one AES block, and is a multiple of 3 so that the bytes encode to base64 without padding.
  */
 #define WRAPPED_START 15
 
@@ -70,9 +70,9 @@ static void begin_change(struct trial_change *change)
 }
 
 /*
- * Kills the process group of the command under test. If this process has left that group, it waits
- * for 'localhsm drill' to kill it. Exiting right away would let its parent process run a little
- * longer.
+ * Kills the command under test by killing its process group. If this process has left that group,
+ * it survives, and sleeps until 'localhsm drill' kills it too. It doesn't exit right away, because
+ * its parent would then continue to run the command.
  */
 static void kill_trial(void)
 {
