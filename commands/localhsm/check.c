@@ -21,19 +21,20 @@
 enum option { OPT_INVENTORY, OPT_LISTS, OPT_CLUSTER_ID, OPT_FAIL_ON, OPT_IGNORE, OPT_OUTPUT };
 
 static const struct option_choice thresholds[] = {
-    [SEVERITY_ADVICE] = {"advice", "Fail on any finding"},
-    [SEVERITY_WARNING] = {"warning", "Fail on warnings and critical findings"},
+    [SEVERITY_ADVICE] = {"advice", "Exit with status 1 if there is any finding"},
+    [SEVERITY_WARNING] = {"warning",
+	"Exit with status 1 if there is a warning or a critical finding"},
     [SEVERITY_CRITICAL] = {"critical",
-	"Fail only on critical findings, such as an unusable key or a lockout"},
-    [SEVERITIES] = {"never", "Report the findings, but never fail"},
+	"Exit with status 1 if there is a critical finding, such as an unusable key or a lockout"},
+    [SEVERITIES] = {"never", "Report the findings, but don't let them affect the exit status"},
 };
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_JUNIT};
 
 static const struct option_spec options[] = {
     INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Check real clusters by reading the inventory that the 'collect' script saved in this "
-	"directory"),
+	"Check real clusters by reading the inventory files in the specified directory. To create "
+	"these files, run localhsm's 'collect' script"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
@@ -45,7 +46,7 @@ static const struct option_spec options[] = {
 	CHOICES(thresholds),
 	.metavar = "SEVERITY",
 	.default_text = "critical",
-	.help = "Exit with status 1 if any finding is at least this severe"},
+	.help = "Exit with status 1 if any finding has the specified severity or higher"},
     [OPT_IGNORE] = {.name = "ignore",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -57,7 +58,7 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Check all simulated clusters", "check"},
     {"Create an HTML report for a security review", "check --fail-on never --output html"},
-    {"Report each rule as a test case in a CI system", "check --output junit"},
+    {"Create a JUnit XML report for a CI system", "check --output junit"},
 };
 
 static int check(const struct args *args, struct error *err)
@@ -171,16 +172,17 @@ const struct command command_check = {
 	"lists those rules. A skipped rule doesn't cause the check to fail.\n\nTo accept a "
 	"finding, list it in a file and pass that file to --ignore. Each line of the file contains "
 	"a rule name, a resource, and your reason for accepting the finding. Lines that begin with "
-	"# are comments. To ignore only the findings at or below a given severity, write the rule "
-	"name as RULE:SEVERITY. Write the resource name as it appears in the finding. For a key, "
-	"you can also use just the key reference or the label. Use * to match all resources. Other "
-	"wildcards aren't supported. Put the resource in quotes if it contains spaces. To limit an "
-	"entry to one cluster, write the resource as CLUSTER-ID/RESOURCE. Ignored findings are "
-	"still shown in the output, together with your reasons. If an entry in the ignore file "
-	"doesn't match any finding, the entry is reported as unused. Unused entries don't cause "
-	"the check to fail. An unused entry might still apply to a resource that wasn't checked. "
-	"In that case, the output advises you to keep the entry. All other unused entries are safe "
-	"to remove, and are marked as 'stale' in JSON output.",
+	"# are comments. To ignore only the findings at or below a given severity, add the "
+	"severity to the rule name, in the form RULE:SEVERITY. Write the resource name as it "
+	"appears in the finding. For a key, you can also use just the key reference or the label. "
+	"Use * to match all resources. Other wildcards aren't supported. Put the resource in "
+	"quotes if it contains spaces. To limit an entry to one cluster, write the resource as "
+	"CLUSTER-ID/RESOURCE. Ignored findings are still shown in the output, together with your "
+	"reasons. If an entry in the ignore file doesn't match any finding, the entry is reported "
+	"as unused. Unused entries don't cause the check to fail. An unused entry might still "
+	"apply to a resource that wasn't checked. In that case, the output advises you to keep the "
+	"entry. All other unused entries are safe to remove, and are marked as 'stale' in JSON "
+	"output.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

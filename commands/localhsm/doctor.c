@@ -269,9 +269,9 @@ const struct command command_doctor = {
 	"then run 'localhsm doctor' again.\n\n'localhsm doctor' doesn't create a simulated "
 	"account, write logs, log in, or print secrets. It uses the network only if your simulated "
 	"account is stored in a PostgreSQL database. Like every localhsm command, 'localhsm "
-	"doctor' first completes any simulated operations that are due to finish. For example, it "
-	"might finish creating an HSM. If an older version of localhsm created your local data "
-	"files, the command upgrades them to the current format.",
+	"doctor' first completes any simulated operations that are due to finish. For example, a "
+	"simulated HSM that you created earlier might become active. If an older version of "
+	"localhsm created your local data files, the command upgrades them to the current format.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

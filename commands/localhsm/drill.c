@@ -52,16 +52,16 @@ enum option {
 
 /* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
 static const struct option_choice verdicts[] = {
-    {"recovered",
-	"The drill passes only if the command succeeds in every test case without being rerun"},
-    {"stuck", "The drill fails if the command produces a wrong result, hangs, or doesn't recover "
-	      "when it is rerun"},
-    {"silent", "The drill fails if the command produces a wrong result, causes damage, or hangs"},
-    {"lost", "The drill fails only if key material is lost"},
-    {"never", "The drill reports problems, but doesn't fail because of them"},
+    {"recovered", "Require the command to succeed on the first attempt in every test case"},
+    {"stuck", "Make the drill fail if the command produces a wrong result, hangs, or doesn't "
+	      "recover when it is rerun"},
+    {"silent",
+	"Make the drill fail if the command produces a wrong result, causes damage, or hangs"},
+    {"lost", "Make the drill fail only if key material is lost"},
+    {"never", "Report problems, but don't let them make the drill fail"},
 };
 static_assert(ARRAY_LENGTH(verdicts) == DRILL_VERDICTS - DRILL_RECOVERED + 1,
-    "The number of --fail-on choices doesn't match the number of result types");
+    "The 'verdicts' array must have one entry for each value of the --fail-on option");
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
 
@@ -78,10 +78,10 @@ static const struct option_spec options[] = {
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help =
-	    "A JSON file that describes the resources that must exist at the start of each run. By "
-	    "default, the drill creates these resources in an empty simulated AWS account. If you "
-	    "also specify --snapshot, the drill adds them to a temporary copy of the snapshot"},
+	.help = "A JSON file that describes the resources that must exist at the start of each "
+		"run. By default, the drill creates these resources in an empty simulated AWS "
+		"account. If you also specify --snapshot, the drill creates the resources in a "
+		"temporary copy of the snapshot"},
     [OPT_JOBS] = {.name = "jobs",
 	.type = OPTION_U64,
 	.metavar = "N",
@@ -92,7 +92,7 @@ static const struct option_spec options[] = {
     [OPT_ALL] = {.name = "all",
 	.type = OPTION_FLAG,
 	.help = "Test every request. By default, when the command sends many requests of one type, "
-		"the drill tests only the first, middle, and last of them"},
+		"the drill tests only three of them: the first, the last, and one in the middle"},
     [OPT_ONLY] = {.name = "only",
 	.type = OPTION_STRING,
 	.metavar = "TRIAL",
@@ -116,8 +116,8 @@ static const struct option_spec options[] = {
 		"a unit means seconds. The default limit is 10 minutes for the initial runs, which "
 		"have no injected faults. When the drill injects a fault, the default limit is 10 "
 		"times the command's normal running time, plus 10 seconds. If the command sleeps, "
-		"the drill adds the duration of the longest sleep to the default limit. At most "
-		"about one minute is added"},
+		"its longest sleep doesn't count toward the default time limit. This allowance for "
+		"sleeping is capped at 65 seconds"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -130,7 +130,8 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Test one API call, and make the drill fail only if key material is lost",
+    {"Test the command 'localhsm kms create-key', and make the drill fail only if key material is "
+     "lost",
 	"drill --fail-on lost -- localhsm kms create-key"},
     {"Reproduce one test case (a throttled CreateKey call), and show the output",
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
@@ -421,8 +422,9 @@ static void write_details(struct bytes *text)
 	    "runs, for example if they contain a timestamp. If standard input is not a terminal, "
 	    "every run receives the same input.",
 
-	    "Each trial has a name of the form TYPE:N:FAULT, which means that the fault is "
-	    "injected into the Nth request of that type. For example, in the trial "
+	    "The name of each test case (trial) has the form TYPE:N:FAULT. TYPE is the type of "
+	    "request, and FAULT is the fault to inject. N specifies which request of that type "
+	    "receives the fault, counting from 1. For example, in the trial "
 	    "'user-create:2:refuses', one HSM rejects the second 'user create' request. The drill "
 	    "tests each request that changes an HSM with six different faults. The 'unreachable' "
 	    "fault makes one HSM unreachable. The 'refuses' fault makes one HSM reject the change. "
@@ -435,44 +437,44 @@ static void write_details(struct bytes *text)
 	    "wrapping keys all count as read-only requests.",
 
 	    "localhsm makes assumptions about undocumented AWS behavior. If one of these "
-	    "assumptions affects your command, the drill adds a test case in which AWS behaves "
-	    "differently than assumed. The test case is named 'guess:NAME', where NAME identifies "
-	    "the assumption. The report has a separate section for the problems that these test "
-	    "cases find.",
+	    "assumptions affects your command, the drill adds a test case that simulates what "
+	    "happens if the assumption is wrong. The test case is named 'guess:NAME', where NAME "
+	    "identifies the assumption. The report has a separate section for the problems that "
+	    "these test cases find.",
 
-	    "If the command survives a fault without causing damage, the drill runs several "
-	    "variations of that test case (trial). Each variation adds a suffix to the name of the "
-	    "test case. Some variations inject the same fault, but reverse one of localhsm's "
-	    "assumptions about AWS. Their suffix is the name of the assumption, in uppercase. In "
-	    "the '+at-once' variation, the drill reruns the failed command immediately, while "
-	    "background operations are still in progress. In the '+rerun' variation, the drill "
-	    "runs the command twice, and injects a fault into a read request during the second "
-	    "run.",
+	    "If a test case finds no damage, the drill repeats the test case under different "
+	    "conditions. A suffix on the name of each repeated test case identifies the condition "
+	    "that changed. An uppercase suffix is the name of one of localhsm's assumptions about "
+	    "AWS. A test case with an uppercase suffix simulates what happens if that assumption "
+	    "is wrong. The suffix '+at-once' means that the drill reruns the failed command "
+	    "immediately, without waiting for background operations to finish. The suffix '+rerun' "
+	    "means that the drill first lets the command succeed, and then runs it again with a "
+	    "fault in a read request.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
-	    "hours so that background operations, such as key synchronization, can finish. Before "
-	    "the drill checks the final state, it advances the clock to twelve hours after the "
-	    "start of the run. A command that makes no changes for an unusually long time might be "
-	    "waiting for key synchronization. In that case, the drill advances the clock by six "
-	    "minutes. New HSMs and clusters are ready immediately unless you run 'localhsm set lag "
-	    "realistic' before the drill.",
+	    "hours so that background operations, such as key synchronization, can finish. The "
+	    "drill checks the final state twelve simulated hours after the run started. If the "
+	    "command pauses for much longer than usual, the drill assumes that it is waiting for "
+	    "key synchronization. The drill then advances the simulated clock by six minutes. By "
+	    "default, the command doesn't have to wait for new HSMs and clusters to become ready. "
+	    "To simulate those delays, run 'localhsm set lag realistic' before the drill.",
 
-	    "The drill reports a key as lost if a fault causes the command to destroy the last "
-	    "copy of the key. Some commands export keys and then delete them. A fault might cause "
+	    "If a fault causes the command to destroy the last copy of a key, the drill reports "
+	    "the key as lost. Some commands export keys and then delete them. A fault might cause "
 	    "the command to delete a key without exporting it. To detect this kind of loss, the "
 	    "drill checks whether the command exported fewer keys than it does without faults. The "
-	    "drill also notes which files the command normally writes in the working directory. If "
-	    "one of those files is missing or empty after the command reports success, the test "
-	    "case fails.",
+	    "drill also checks for the output files that the command normally writes to the "
+	    "working directory. If one of those files is missing or empty after the command "
+	    "reports success, the test case fails.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in temporary files, and in the directories that it "
-	    "copied for the run. It also searches the last lines of the command's output. The "
-	    "drill also considers a password safe if you passed it to the command in an argument "
-	    "or an environment variable. Some commands store an admin's password elsewhere, such "
-	    "as in a secrets manager. If the drill can't find an admin's password, it adds a note "
-	    "to the report. The drill then uses the result of the command's last login attempt to "
-	    "decide whether that admin is locked out.",
+	    "copied for the run. It also searches the last lines of the command's output. A "
+	    "password is never reported as lost if you passed it to the command in an argument or "
+	    "an environment variable. Some commands store an admin's password elsewhere, such as "
+	    "in a secrets manager. If an admin's password isn't in the command's files or output, "
+	    "the drill adds a note to the report. In that case, the drill checks for a lockout by "
+	    "looking at whether the command's last login as that admin succeeded.",
 
 	    "Each test case (trial) has a private copy of your simulated AWS account and client "
 	    "configuration. It also has copies of the working directory, your home directory, and "
@@ -492,19 +494,20 @@ static void write_details(struct bytes *text)
 	    "them causes an error. The drill uses Landlock, a Linux security feature, to prevent "
 	    "the command from writing to your original files or connecting to your own 'localhsm "
 	    "serve' process. If Landlock is not available, the drill checks your files after each "
-	    "run, and stops if one has changed. The drill checks every file in the working "
+	    "run, and stops if any file has changed. The drill checks every file in the working "
 	    "directory, and up to 20,000 files in each of the other copied directories. Landlock "
-	    "can't block changes to file permissions. To detect permission changes, the drill "
-	    "checks up to 2,000 files in each of the original directories after every run.",
+	    "can't block changes to file permissions. After every run, the drill therefore "
+	    "verifies that the permissions of your original files haven't changed. This check "
+	    "covers up to 2,000 files in each directory that the drill copied.",
 
 	    "The drill doesn't inject faults into signing operations on an HSM. It also doesn't "
 	    "inject faults into CloudHSM Classic (Luna) appliances, or into localhsm's own "
 	    "commands, such as 'localhsm up'. The drill doesn't check the command's output, or the "
 	    "contents of the files that the command writes. It also ignores session keys, logs, "
 	    "tags, grants, resource policies, automatic backups, and CloudHSM Classic resources. "
-	    "New keys are compared by label, owner, and attributes, but not by key material or ID. "
-	    "If the command sets up MFA for an admin, the drill doesn't check that the command "
-	    "saves the private key.",
+	    "When the drill compares new keys between runs, it checks their labels, owners, and "
+	    "attributes, but ignores their key material and IDs. If the command sets up MFA for an "
+	    "admin, the drill doesn't check that the command saves the private key.",
 
 	    "The drill sets AWS_MAX_ATTEMPTS to 1, so that the AWS SDKs don't hide faults by "
 	    "retrying. As a result, the drill doesn't test the SDKs' automatic retries. In "
@@ -526,8 +529,8 @@ const struct command command_drill = {
 	"expected result (the baseline). It then runs a series of test cases, called trials. Each "
 	"trial injects one fault into one request, reruns the command if it fails, and compares "
 	"the final state with the baseline.\n\n"
-	"Every run starts from a private copy of your simulated AWS account, and has no access to "
-	"your AWS credentials. The drill also copies the working directory, your home directory, "
+	"Every run starts from a private copy of your simulated AWS account, and can't access your "
+	"real AWS credentials. The drill also copies the working directory, your home directory, "
 	"and the directory of the script that you are testing. If the command changes files in any "
 	"other location, the drill doesn't undo those changes.\n\n"
 	"By default, localhsm accepts a few requests that AWS rejects. The drill turns on strict "

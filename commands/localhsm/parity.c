@@ -42,7 +42,7 @@ static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED,
-	.help = "The output file from running localhsm's probe script on a real cluster"},
+	.help = "The file that localhsm's probe script created when you ran it on a real cluster"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 

@@ -135,7 +135,7 @@ static void put_no_clusters(struct bytes *out, const struct status_view *view)
 		bytes_append_text(out, "no clusters");
 	else
 		bytes_append_format(out,
-		    "There are no clusters in %s, but other Regions have %zu cluster%s (try "
+		    "There are no clusters in Region %s, but other Regions have %zu cluster%s (try "
 		    "'localhsm status --region %s')",
 		    view->region, status->n_clusters, status->n_clusters == 1 ? "" : "s",
 		    status->clusters[0].region);
@@ -289,7 +289,8 @@ static void put_cluster(
 		bytes_append_text(out, "\n  This cluster is a local replica of a real cluster, and "
 				       "has only dummy keys");
 	if (*cluster->source_backup_id)
-		bytes_append_format(out, "\n  This clone of %s was restored from %s",
+		bytes_append_format(out,
+		    "\n  This cluster is a clone of %s\n  It was restored from backup %s",
 		    *cluster->source_cluster_id ? cluster->source_cluster_id : "an unknown cluster",
 		    cluster->source_backup_id);
 	if (!output_is_terminal())
@@ -305,7 +306,8 @@ static void put_cluster(
 static void put_item(struct bytes *out, const struct status_item *item)
 {
 	const struct status_cluster *cluster = item->cluster;
-	const char *verb = item->differs ? ", and is missing on" : " is missing on";
+	const char *also = item->is_key ? ". The key is missing on" : ". The user is missing on";
+	const char *verb = item->differs ? also : " is missing on";
 	struct bytes label = BYTES_INIT;
 
 	if (item->is_key)

@@ -85,7 +85,7 @@ class PageTest(lab.LabTest):
             self.browser.wait_for_text("#tokens", f"adminuser{self.cluster}")
         self.assertIn("partition1", self.browser.text("#luna"))
         set_fault(self.estate, self.browser.text("#luna td"), "tamper")
-        self.assertIn("(Luna) appliance needs attention", get(self.server.page).text)
+        self.assertIn("(Luna) appliance is unreachable or", get(self.server.page).text)
 
     def test_odd_labels_stay_text(self):
         self.open()

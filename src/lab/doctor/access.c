@@ -77,7 +77,7 @@ bool doctor_report_obstacle(struct doctor *doctor, const char *check, enum docto
 
 	doctor_report(doctor, check, result, "Cannot %s %s: %s%s",
 	    obstacle->needs_write ? "write" : "read", obstacle->path, strerror(obstacle->number),
-	    is_foreign ? ". The path belongs to another user" : "");
+	    is_foreign ? ". This file or directory is owned by another user" : "");
 	if (!can_repair(obstacle))
 		return false;
 	(void)snprintf(user, sizeof(user), "%u", (unsigned)geteuid());

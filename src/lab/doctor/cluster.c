@@ -124,7 +124,7 @@ static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
 		    "Mutual TLS is not configured correctly: %s", error->text);
 	else if (has_key)
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
-		    "Cluster %s rejects the client's mutual TLS certificate, because it has "
+		    "Cluster %s rejects the client's mutual TLS certificate. The certificate has "
 		    "expired or doesn't chain to a registered trust anchor",
 		    id);
 	else
@@ -235,7 +235,8 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 	const bool is_strict = estate_is_strict(doctor->estate);
 	const enum doctor_result result = is_strict ? DOCTOR_BROKEN : DOCTOR_WARNING;
 	const char *effect =
-	    is_strict ? "The client can't connect, because strict mode rejects this configuration"
+	    is_strict ? "The client can't connect, because localhsm is in strict mode and rejects "
+			"configurations that might not work on AWS"
 		      : "This configuration might not work on AWS. localhsm accepts it only while "
 			"strict mode is off";
 

@@ -94,8 +94,8 @@ static void check_login(struct doctor *doctor, const struct login_variables *log
 	} else if (user && causes[best]) {
 		doctor_report(doctor, CHECK,
 		    best == LOGIN_UNRELIABLE ? DOCTOR_WARNING : DOCTOR_BROKEN,
-		    "The environment variable %s specifies the %s %s. %s", login->variable,
-		    user_role_name(user->role), user->username, causes[best]);
+		    "The environment variable %s specifies user %s (role: %s). %s", login->variable,
+		    user->username, user_role_name(user->role), causes[best]);
 	} else {
 		if (best == LOGIN_NOT_CHECKED)
 			doctor_report(doctor, CHECK, DOCTOR_SKIPPED,

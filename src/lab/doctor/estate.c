@@ -144,9 +144,9 @@ static void report_lost(
 	else
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "%s. If you have a copy or a snapshot of your simulated AWS account, restore "
-		    "it. Otherwise, run the repair command to create a new account. The repair "
-		    "command keeps the damaged files, and adds the suffix '.broken' to the name of "
-		    "their directory",
+		    "it. Otherwise, run the suggested command to start over with a new simulated "
+		    "account. The command keeps the damaged directory, and renames it with the "
+		    "suffix '.broken'",
 		    error_fact(error).text);
 	if (needs_snapshot) {
 		doctor_localhsm(doctor, "snapshot", "load", "--replace");

@@ -209,7 +209,7 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 		doctor_step(doctor, "unset", kind->variable);
 	} else if (reading->has_module_path[id]) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
-		    "The configuration file %s specifies the path to the CloudHSM %s module",
+		    "The configuration file %s tells OpenSSL where to find the CloudHSM %s module",
 		    reading->path, kind->noun);
 	} else if (find_installed(doctor, id, installed)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,

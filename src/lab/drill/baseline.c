@@ -90,7 +90,9 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 		error_append(err,
 		    " This status usually means that a program was not found or is not executable");
 	else
-		error_append(err, " Make sure that the command succeeds under 'localhsm run'. %s",
+		error_append(err,
+		    " Make sure that the command succeeds when you run it with 'localhsm run -- "
+		    "COMMAND'. %s",
 		    obstacles_suggest(setup));
 	return ERR_RUN;
 }
@@ -104,10 +106,10 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 		    err, ERR_RUN, "The command failed before any fault was injected. %s", obstacle);
 	if (run->timed_out)
 		return error_raisef(err, ERR_RUN,
-		    "Before any fault was injected, the command ran for more than %u seconds or "
-		    "printed more than 64 MB. If it needs more time, increase --timeout. If it is "
-		    "waiting for input, pipe the input to the drill, or redirect standard input "
-		    "from /dev/null",
+		    "The drill stopped the command before injecting any faults. The command either "
+		    "ran for more than %u seconds or printed more than 64 MB of output. If it "
+		    "needs more time, increase --timeout. If it is waiting for input, pipe the "
+		    "input to the drill, or redirect standard input from /dev/null",
 		    setup->limit_ms / 1000);
 	if (setup->n_baseline_runs > 1)
 		return error_raisef(err, ERR_RUN,
@@ -235,14 +237,14 @@ static int check_baselines_match(
 		return rc;
 	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
 		bytes_append_format(explanation,
-		    "Two runs without faults ended in different states. After the second run, %s "
-		    "%s.\n",
+		    "Two runs without faults ended in different states. The second run differed "
+		    "from the first in this way: %s %s.\n",
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
 	    "Two runs without faults produced different results (differences found: %zu). The "
 	    "drill can't tell which result is correct. Change the command so that it creates the "
-	    "same resources in every run. The drill doesn't require the labels and names of those "
-	    "resources to match",
+	    "same resources in every run. Key labels and resource names are allowed to differ "
+	    "between runs",
 	    differences.count);
 }
 

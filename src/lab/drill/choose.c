@@ -120,8 +120,8 @@ static int add_first_round(const struct setup *setup, const struct drill_request
 	if (pool->failed || !request->only || drill->n_trials > n_before)
 		return pool_check(pool, err);
 	if (first)
-		example = pool_format(pool, ". An example of a trial name is %s:%u:%s", first->kind,
-		    first->ordinal,
+		example = pool_format(pool, ". For example, you can specify --only %s:%u:%s",
+		    first->kind, first->ordinal,
 		    trial_fault_name(first->is_read ? TRIAL_THROTTLED : TRIAL_KILLED));
 	return error_raisef(err, ERR_RUN,
 	    "There is no trial named '%s' for this command. Run the drill without --only, and "

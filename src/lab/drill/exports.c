@@ -78,15 +78,17 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 		return 0;
 	if (trial->n_wraps < setup->n_wraps)
 		detail = pool_format(setup->pool,
-		    "is lost. The command deleted a key that it hadn't exported. It exported only "
-		    "%zu key%s in this run, but it exports %zu when no fault is injected",
+		    "is lost. The command deleted a key that it hadn't exported. The command "
+		    "exported only %zu key%s in this run, compared with %zu in a run without "
+		    "faults",
 		    trial->n_wraps, plural(trial->n_wraps, "", "s"), setup->n_wraps);
 	else if (setup->n_saved > 0)
 		rc = count_saved(setup, number, &n_saved, err);
 	if (rc == 0 && !detail && n_saved < setup->n_saved)
 		detail = pool_format(setup->pool,
-		    "is lost. After the run, the command's files didn't contain an exported copy "
-		    "of the key. The drill found only %zu exported key%s, but expected %zu",
+		    "is lost. None of the files that the command wrote contains an exported copy "
+		    "of the key. The drill found only %zu exported key%s in those files, but "
+		    "expected %zu",
 		    n_saved, plural(n_saved, "", "s"), setup->n_saved);
 	if (!detail)
 		return rc;

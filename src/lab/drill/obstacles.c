@@ -78,9 +78,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 			return directory_is_public(parent)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
-					 "The drill blocked a write to %s. This system doesn't "
-					 "allow mount namespaces, so the drill write-protects the "
-					 "directory %s. This protection also prevents the command "
+					 "The drill blocked a write to %s. The drill "
+					 "write-protects the directory %s, because this system "
+					 "doesn't allow the mount namespaces that would isolate "
+					 "your files. This protection also prevents the command "
 					 "from creating files in any parent of that directory. "
 					 "Create the file in $TMPDIR or in the working directory "
 					 "instead.",
@@ -185,9 +186,9 @@ static const char *explain_cross_device_copy(const struct setup *setup, const ch
 {
 	return pool_format(setup->pool,
 	    "A rename or hard link failed with the message \"%s\". This system doesn't allow mount "
-	    "namespaces, so the command runs in a copy of the working directory. Files from other "
-	    "locations can't be renamed or linked into that copy. Use 'cp', or create the file in "
-	    "$TMPDIR.",
+	    "namespaces, so the command runs in a copy of the working directory. The command can't "
+	    "move or hard-link files into the copy from other directories. Use 'cp', or create the "
+	    "file in $TMPDIR.",
 	    obstacles_quote(setup->pool, line));
 }
 
@@ -199,8 +200,8 @@ static const char *explain_landlock_error(
 	if (strstr(line, "no new privileges"))
 		return "The command can't use sudo. The drill protects your files with Landlock, a "
 		       "Linux security feature that also prevents processes from gaining "
-		       "privileges. Remove sudo from the command, and run the drill itself as the "
-		       "required user.";
+		       "privileges. Remove sudo from the command, and run the whole drill as the "
+		       "user that the command needs to run as.";
 	if (setup->isolation->landlock.protects_ports)
 		explanation = explain_connection(setup, line);
 	if (!explanation &&
@@ -267,10 +268,10 @@ const char *obstacles_suggest(const struct setup *setup)
 	return setup->isolation->has_mounts
 		   ? "If the command succeeds outside the drill, check whether it uses a Unix "
 		     "socket or a named pipe. The drill copies several directories, such as the "
-		     "working directory and your home directory. Sockets and pipes in those copies "
-		     "aren't connected to programs outside the drill"
+		     "working directory and your home directory. The command can't reach other "
+		     "programs through a socket or pipe in a copied directory"
 		   : "If the command succeeds outside the drill, check whether it uses absolute "
-		     "paths to files in the working directory or your home directory. This system "
-		     "doesn't allow mount namespaces, so the drill's copies of those directories "
-		     "have different paths than the originals";
+		     "paths to files in the working directory or your home directory. The drill "
+		     "runs the command in copies of those directories. The copies can't appear at "
+		     "the original paths, because this system doesn't allow mount namespaces";
 }

@@ -174,8 +174,8 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	for (const struct json *name = first(guess, "steps"); name; name = json_next(name))
 		put_evidence(page, find(steps, "step", json_string(name)));
 	if (json_member(guess, "line")) {
-		page_say(page, "To correct this error message in localhsm's source code, use the "
-			       "following line in include/base/errors.def: ");
+		page_say(page, "To correct this error message in localhsm's source code, replace "
+			       "its entry in include/base/errors.def with the following line: ");
 		page_quote(page, json_text(guess, "line"));
 		page_end_block(page, PAGE_DETAIL);
 	}
@@ -236,8 +236,8 @@ static void put_other_guesses(struct page *page, const struct json *report)
 		return;
 	page_put(page, PAGE_HEADING, "Confirmed and open guesses");
 	page_put(page, PAGE_PARAGRAPH,
-	    "The following lists show the names of localhsm's assumptions about AWS. To see a "
-	    "description of each assumption, use --output json.");
+	    "localhsm's assumptions about AWS are listed below by name. To see a description of "
+	    "each assumption, use --output json.");
 	put_names(page, "The real cluster's output confirms these assumptions", guesses, "result",
 	    "confirmed", "name");
 	put_names(page, "The real cluster's output neither confirms nor refutes these assumptions",
@@ -265,16 +265,15 @@ static void put_facts(struct page *page, const struct json *report)
 	page_fact(page, "Cluster");
 	page_say(page, "%s",
 	    number(report, "level") == 1
-		? "The probe script ran at level 1, so it used only read-only commands and didn't "
-		  "log in"
-		: "The probe script ran at level 2, so it created and deleted test users and keys");
+		? "The probe script ran only read-only commands, and didn't log in (level 1)"
+		: "The probe script created and deleted test users and keys (level 2)");
 	page_fact(page, "Probe");
 	page_say(page, "%zu of %zu compared", number(report, "compared"), n_steps);
 	page_fact(page, "Steps");
 	if (json_bool(json_member(report, "self-check")))
 		page_say(page,
-		    "These results depend on %zu assumptions about AWS. To confirm the "
-		    "assumptions, run the probe script on a real cluster",
+		    "These results depend on %zu assumptions that localhsm makes about AWS. To "
+		    "confirm the assumptions, run the probe script on a real cluster",
 		    json_count(json_member(report, "guesses")));
 	else
 		page_say(page,

@@ -85,8 +85,8 @@ static int check_header(struct recording_reader *reader, const struct json *head
 		    reader, "The file doesn't start with the header that the probe script writes");
 	if (json_number(format) != FORMAT)
 		return error_raisef(reader->err, ERR_LAB,
-		    "File %s uses format %g, but this release of localhsm can read only format %d. "
-		    "Use the localhsm release that included your copy of the probe script",
+		    "File %s uses format version %g, but this release of localhsm can read only "
+		    "version %d. Use localhsm and the probe script from the same release",
 		    reader->path, json_number(format), FORMAT);
 	if (date && fnmatch("[0-9][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]", date, 0) != 0)
 		return raise_invalid_field(reader, &(struct json_fault){JSON_FAULT_VALUE, "date"});
@@ -124,8 +124,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    INVALID_RECORDING("The record that starts on this line isn't valid JSON. "
-				      "Within the record, the syntax error is at %s"),
+		    INVALID_RECORDING("A record in the file isn't valid JSON. Within the record, "
+				      "the syntax error is at %s"),
 		    reader->path, reader->line, reason);
 	if (!recording->header) {
 		recording->header = record;

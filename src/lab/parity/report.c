@@ -84,8 +84,8 @@ static void write_headline(
 	    diverged > 0 ? "failed" : "passed");
 	if (diverged > 0 && differing > 0)
 		bytes_append_format(&text,
-		    "%zu of %zu steps succeeded on one cluster but failed on the other, and "
-		    "another %zu printed different output",
+		    "%zu of %zu steps succeeded on one cluster but failed on the other. The output "
+		    "also differed in %zu of the remaining steps",
 		    diverged, compared, differing);
 	else if (diverged > 0)
 		bytes_append_format(&text,
@@ -93,8 +93,8 @@ static void write_headline(
 		    compared);
 	else if (differing > 0)
 		bytes_append_format(&text,
-		    "%zu of %zu steps had the same outcome (success or failure) on both clusters, "
-		    "but %zu of them printed different output",
+		    "%zu of %zu steps had the same outcome (success or failure) on both clusters. "
+		    "However, the output differed in %zu of them",
 		    compared, compared, differing);
 	else
 		bytes_append_format(&text, "%zu of %zu steps had the same outcome on both clusters",
@@ -177,8 +177,8 @@ static const char *const findings[FINDINGS] = {
     [KIND_USAGE] = "The exit status for usage errors differs between localhsm and the real cluster",
     [KIND_STARTUP_ERROR] = "The exit status for cloudhsm-cli startup errors differs between "
 			   "localhsm and the real cluster",
-    [KIND_SILENT] = "The exit status for commands that fail silently differs between localhsm and "
-		    "the real cluster",
+    [KIND_SILENT] = "When a command fails without printing a message, its exit status differs "
+		    "between localhsm and the real cluster",
     [EXTRA_OUTPUT] =
 	"The real cluster's output contains prompts or log lines that localhsm doesn't print",
 };
@@ -288,8 +288,8 @@ int parity_compare(const struct recording *local, const struct journal_report *j
 		return error_raise(err, ERR_MEMORY);
 	if (!list_steps(&comparison, local, journal, recorded))
 		rc = error_raise(err, ERR_INTERNAL,
-		    "Can't compare the results, because localhsm didn't log the same number of "
-		    "commands as the probe script ran. This is probably a bug in localhsm");
+		    "Can't compare the results, because localhsm's command history doesn't match "
+		    "the commands that the probe script ran. This is probably a bug in localhsm");
 	else if ((*report = make_report(&comparison, recorded)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)

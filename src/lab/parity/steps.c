@@ -34,16 +34,17 @@ const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
     [SKIP_UNKNOWN] = {"unknown to this version", "The following steps ran on the real cluster, but "
 						 "aren't in this version of the probe script"},
     [SKIP_CHANGED] = {"changed since the recording",
-	"These steps can't be compared, because the real cluster was tested with a different "
-	"version of their commands"},
+	"These steps can't be compared, because the probe script ran different commands on the "
+	"real cluster than it runs now"},
     [SKIP_TIMED_OUT] = {"timed out", "These steps timed out on at least one cluster"},
     [SKIP_DIVERGED] = {"needs a step with another outcome",
-	"These steps can't be compared, because they depend on a step that succeeded on only one "
-	"cluster"},
+	"These steps can't be compared, because a prerequisite step succeeded on one cluster but "
+	"failed on the other"},
     [SKIP_BLOCKED] = {"blocked",
 	"The probe script skipped these steps on one cluster, because a prerequisite step failed"},
-    [SKIP_BLOCKED_BOTH] = {"blocked on both sides", "The probe script skipped these steps on both "
-						    "clusters, because a prerequisite step failed"},
+    [SKIP_BLOCKED_BOTH] = {"blocked on both sides",
+	"The probe script skipped these steps on both the real cluster and the simulated cluster, "
+	"because a prerequisite step failed"},
 };
 
 /*

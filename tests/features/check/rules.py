@@ -752,7 +752,7 @@ class Rules(Case):
         self.assertEqual(check(self.estate)["counts"]["warning"], 0)
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))
-        self.repair(self.finds("no-quorum", "advice", says="could lower the number of approvals"))
+        self.repair(self.finds("no-quorum", "advice", says="could bypass the quorum"))
 
     def test_no_mtls_quorum(self):
         self.on("three")

@@ -359,7 +359,7 @@ class DoctorTest(LabTest):
         self.unprivileged("localhsm doctor")
         os.chown(self.estate.database(), 0, 0)
         finding = json.loads(self.as_nobody("localhsm doctor || :"))["data"]["checks"][0]
-        self.assertIn("belongs to another user", finding["message"])
+        self.assertIn("is owned by another user", finding["message"])
         self.assertEqual(finding["command"], f"sudo chown -h {NOBODY} {self.estate.database()}")
         self.type(finding["command"].removeprefix("sudo "))
         self.as_nobody(f"localhsm doctor && {KEY}")

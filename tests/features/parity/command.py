@@ -79,8 +79,8 @@ class ParityTest(LabTest):
             "needs-admin": "wording", "needs-user": "changed since the recording", "logout": "not recorded",
             "later": "unknown to this version"})
         self.assertEqual(report["summary"], f"Comparison failed: 2 of {self.count - 2} steps succeeded on one cluster "
-                                            "but failed on the other, and another 2 printed different output "
-                                            "(3 not compared)")
+                                            "but failed on the other. The output also differed in 2 of the remaining "
+                                            "steps (3 not compared)")
         self.assertEqual(next(step for step in report["steps"] if step["step"] == "hsm-info")["differences"], [
             {"path": "data.hsms[0].vendor", "here": '"Marvell Semiconductors, Inc."'},
             {"path": "data.hsms[1].colour", "there": '"blue"'}])
@@ -131,11 +131,11 @@ class ParityTest(LabTest):
                 (header, "no results, because"), (first, "line 1: The file doesn't start with the header"),
                 (gzip.compress(self.text.encode()), "decompress it"),
                 (header + first[:90] + "\n" + rest[0], "line 2: The JSON record on this line is incomplete"),
-                (header + "{step}", "line 2: The record that starts on this line isn't valid JSON"),
+                (header + "{step}", "line 2: A record in the file isn't valid JSON"),
                 (header + first + first, "line 3: The file contains two results"),
                 (self.text * 2, "more than one run of the probe"), (header + many, "more than 4000 commands"),
                 (header + " " * 2 ** 24, "too large"), (header + '{"step":"a"}', "missing the required field 'words'"),
-                (self.text.replace('"format":1', '"format":2'), "uses format 2"),
+                (self.text.replace('"format":1', '"format":2'), "uses format version 2"),
                 (self.text.replace('"simulated":true,', ""), "missing the required field 'simulated'"),
                 (self.text.replace('"hsms":2', '"hsms":29'), "'hsms' has an invalid value"),
                 (self.text.replace('"mode":"FIPS"', '"mode":"$(touch ran)"'), "'mode' has an invalid value"),

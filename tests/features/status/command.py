@@ -78,7 +78,7 @@ class StatusTest(LabTest):
         self.assertEqual([line.split()[:5] for line in screen.splitlines() if line.startswith("cluster-")],
                          [[self.cluster, "hsm2m.medium", "FIPS", "ACTIVE", "2"]])
         self.assertEqual(self.status("--region", "eu-west-1")["other-regions"][0]["clusters-not-ok"], 1)
-        self.assertIn("no clusters in eu-west-1, but other Regions have 1 cluster "
+        self.assertIn("no clusters in Region eu-west-1, but other Regions have 1 cluster "
                       "(try 'localhsm status --region us-east-1')\n",
                       self.screen("--region", "eu-west-1"))
         self.estate.shell(screen.split("To clear the fault: ")[1].splitlines()[0])
@@ -277,8 +277,8 @@ class StatusTest(LabTest):
                          [("eu-west-1", 1)])
         self.assertEqual(status["settings"], {"password-cost": "fast", "lag": "realistic"})
         self.assertEqual(status["clock"]["seconds-ahead"], 25 * 3600)
-        for text in (f"clone of {self.cluster} was restored from {backup}", "HSM is being created", "1d1h ahead",
-                     "eu-west-1"):
+        for text in (f"clone of {self.cluster}", f"was restored from backup {backup}", "HSM is being created",
+                     "1d1h ahead", "eu-west-1"):
             self.assertIn(text, screen)
         self.assertRegex(self.page(), rf"CreateHsm</td>\s*<td><code>{hsm}<")
         self.assertLessEqual(max(len(line) for line in screen.splitlines()[1:]), 100)

@@ -218,7 +218,7 @@ class Leniencies(LabTest):
                 self.assertFails(estate, "p11 --list-objects", "CKR_")
                 self.assertIn(refusal, logs(estate))
                 self.assertFails(estate, "LOCALHSM_ERROR_DETAIL=1 cloudhsm-cli user list", refusal)
-                self.assertFails(estate, "localhsm doctor", "strict mode rejects this configuration")
+                self.assertFails(estate, "localhsm doctor", "localhsm is in strict mode")
                 repair = next(check["command"] for check in estate.run("localhsm", "doctor").data["checks"]
                               if check["result"] == "broken")
                 self.assertWorks(estate, f"{repair}; cloudhsm-cli user list")

@@ -338,8 +338,8 @@ static void assess_dependents(
 		if (!spread->is_deleted && (spread->held_by & survivors) &&
 		    approvers_suffice(&users) && !approvers_suffice(&left) && count_item(effects))
 			bytes_append_format(&effects->text,
-			    " If you delete the affected HSMs now, too few users will remain to "
-			    "meet the quorum for key %s.",
+			    " If you delete the affected HSMs now, the remaining HSMs won't have "
+			    "enough approvers to meet the quorum for key %s.",
 			    key_reference_text(key->reference, reference));
 	}
 }
@@ -562,12 +562,15 @@ void repair_by_replacement(struct checker *checker)
 	    &impact.losses);
 	advise(checker, "%s", bytes_text(&impact.effects.text));
 	if (impact.effects.count > NAMES_MAX)
-		advise(checker, " Deleting the affected HSMs would also cause %zu other problem%s.",
+		advise(checker,
+		    " Deleting the affected HSMs would also cause %zu more problem%s (not listed "
+		    "here).",
 		    impact.effects.count - NAMES_MAX,
 		    plural(impact.effects.count - NAMES_MAX, "", "s"));
 	advise_names(checker,
-	    "An earlier deletion of some users or keys didn't reach the affected HSMs. Deleting "
-	    "those HSMs will permanently remove the last copies of the following users or keys:",
+	    "Some users or keys were deleted from the other HSMs, but still exist on the affected "
+	    "HSMs. Deleting those HSMs will permanently remove the last copies of the following "
+	    "users or keys:",
 	    &impact.leftovers);
 	if (count_losses(&impact) + impact.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");

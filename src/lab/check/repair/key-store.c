@@ -76,15 +76,15 @@ static const char *find_blocker(const struct checker *checker, const struct inve
 		return "First turn off mutual TLS enforcement, because KMS has no client "
 		       "certificate.";
 	if (user && (user->mfa_on != 0 || user->admin_on != 0))
-		return "KMS requires kmsuser to be a crypto user without MFA. First correct that "
-		       "user's role or MFA setting.";
+		return "KMS requires kmsuser to be a crypto user without MFA. Before you reconnect "
+		       "the key store, correct the role or the MFA setting of kmsuser.";
 	if (user && user->spread.is_deleted)
 		return "User kmsuser was deleted from some HSMs, but still exists on others. To "
 		       "keep using the key store, first re-create the user.";
 	if (user && user->quorum_on != 0 && user->is_inconsistent)
-		return "The kmsuser account differs between HSMs. The account's quorum signing key "
-		       "might also differ, and resetting the password wouldn't fix that. First "
-		       "make sure that kmsuser has the same signing key on every HSM.";
+		return "The kmsuser account differs between HSMs. The HSMs might have different "
+		       "quorum signing keys for kmsuser, which a password reset wouldn't fix. "
+		       "First make sure that kmsuser has the same signing key on every HSM.";
 	if (strcmp(state, "CONNECTED") != 0 && strcmp(state, "FAILED") != 0 &&
 	    strcmp(state, "DISCONNECTED") != 0)
 		return "First wait for the key store to finish connecting or disconnecting.";

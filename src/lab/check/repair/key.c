@@ -244,8 +244,9 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 	if (!repair_run_as_owner(checker, key, true))
 		return;
 	if (attributes & (ENDS_FALSE | ENDS_TRUE))
-		advise(checker, " This repair can't be undone. It permanently restricts how the "
-				"key can be exported or modified on all HSMs.");
+		advise(checker,
+		    " This repair can't be undone. It permanently restricts your ability "
+		    "to export or modify the key, and it applies to every HSM.");
 	set_shares(checker, key, model_hsm, has_quorum);
 	set_shares(checker, key, model_hsm, !has_quorum);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
@@ -298,10 +299,10 @@ static bool can_make_consistent(
 		    "first. " NEXT_CHECK,
 		    user);
 	else if (attributes == 0 && shares == 0)
-		advise(checker,
-		    "No repair command is shown, because this key reference identifies different "
-		    "keys on different HSMs. To keep one of these keys, replace every HSM that "
-		    "doesn't have that key. If you don't need any of the keys, delete them.");
+		advise(checker, "Different HSMs store different keys under this key reference. No "
+				"repair command is shown, because you must decide which key to "
+				"keep. After you choose a key, replace the HSMs that store a "
+				"different one. If you don't need any of the keys, delete them.");
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
 		 is_false_on_any_hsm(key, spread, ATTR_MODIFIABLE))
 		advise_unmodifiable(checker, spread);
@@ -313,11 +314,11 @@ static bool can_make_consistent(
 		    "intended value.",
 		    key->owner);
 	else if (breaks_quorum(checker->cluster, key, model))
-		advise(checker,
-		    "A user's access to the key was removed on some HSMs, but not on others. "
-		    "Removing the user's access on all HSMs would leave too few approvers to meet "
-		    "the key's quorum. For that reason, no repair command is shown. First share "
-		    "the key with another user who can approve quorum requests.");
+		advise(checker, "A user's access to the key was removed on some HSMs, but not on "
+				"others. Removing the user's access on all HSMs would leave too "
+				"few approvers to meet the key's quorum. For that reason, no "
+				"repair command is shown. To keep enough approvers, first share "
+				"the key with another user who can approve quorum requests.");
 	else
 		return true;
 	return false;

@@ -71,8 +71,8 @@ static const char *find_blocker(const struct checker *checker, enum quorum_servi
 		       "a signing key.";
 	if (cluster->is_strict && !respects_quorum_order(cluster, service))
 		return "No repair command is shown, because AWS would reject the new quorum value. "
-		       "The quorum value for the 'user' service can't exceed the value for the "
-		       "'quorum' service.";
+		       "Managing users (the 'user' service) can't require more approvals than "
+		       "changing quorum values (the 'quorum' service).";
 	if (service == QUORUM_USER && value < QUORUM_MIN && repair_may_change_users(checker) &&
 	    access_can_manage_users(cluster, cluster->serving))
 		return "First fix the reported problems with user accounts. " NEXT_CHECK;
@@ -108,8 +108,7 @@ void repair_quorum_value(struct checker *checker, enum quorum_service service)
 		advise(checker, "Set the quorum value again while all HSMs are reachable.");
 	else
 		advise(checker,
-		    "Set the quorum value to %s on all HSMs, because that is the value that was "
-		    "set most recently.",
+		    "Set the quorum value to %s on all HSMs, to match the most recent change.",
 		    value);
 	if (blocker)
 		advise(checker, " %s", blocker);

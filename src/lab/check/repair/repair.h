@@ -12,8 +12,8 @@
 
 #define NEXT_CHECK "Then run 'localhsm check' again to see the next step."
 #define ASK_THE_HSMS                                                                               \
-	"The inventory doesn't show which HSMs are up to date. While all HSMs are reachable, "     \
-	"repeat the last change that you made to this user or key."
+	"The inventory doesn't show which HSMs received the latest change. While all HSMs are "    \
+	"reachable, repeat the last change that you made to this user or key."
 #define EARLIER_BACKUP                                                                             \
 	"AWS can't restore your access to the cluster. To recover, create a new cluster from a "   \
 	"backup that was made before the lockout."

@@ -110,15 +110,16 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 
 	if (helper->is_locked)
 		advise(checker,
-		    "Admin %s can unlock user %s. However, admin %s is locked on some HSMs and "
-		    "can't log in. To bypass the lock, use 'localhsm fault set' to make those HSMs "
-		    "temporarily unreachable.",
+		    "Admin %s can unlock user %s. However, admin %s can't log in, because some "
+		    "HSMs have locked that admin's account too. A lock has no effect while its HSM "
+		    "is unreachable. To let the admin log in, use 'localhsm fault set' to make "
+		    "those HSMs temporarily unreachable.",
 		    helper->name, user->name, helper->name);
 	else
 		advise(checker,
-		    "Admin %s can create user %s on the HSMs where that user is missing. The "
-		    "admin's login might fail if the admin's account is also missing from some "
-		    "HSMs. If the login fails, run the command again.",
+		    "Admin %s can create user %s on the HSMs where that user is missing. If some "
+		    "HSMs don't have that admin's account either, the login might fail. In that "
+		    "case, run the command again.",
 		    helper->name, user->name);
 	advise(
 	    checker, " When you are prompted, enter the current password for user %s.", user->name);
@@ -155,12 +156,13 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 	    checker, "User %s was deleted from some HSMs, but still exists on others.", user->name);
 	if (key) {
 		advise(checker, " The user still owns key %s.", checker_key_name(checker, key));
-		advise(checker,
-		    check_key_spread(checker->cluster, key)->is_deleted
-			? " An earlier attempt to delete the user's key didn't reach all HSMs. "
-			  "Delete the remaining copies of the key first. " NEXT_CHECK
-			: " If you need the user's keys, create the user again. Otherwise, delete "
-			  "the keys while you are logged in as that user.");
+		advise(
+		    checker, check_key_spread(checker->cluster, key)->is_deleted
+				 ? " The user's key was also deleted from only some of the HSMs. "
+				   "Delete the remaining copies of the key first. " NEXT_CHECK
+				 : " If you still need the user's keys, restore the account by "
+				   "running 'user create' again. Otherwise, delete the keys while "
+				   "you are logged in as that user.");
 		return;
 	}
 	advise(checker, " Delete the user again.");
@@ -172,9 +174,9 @@ static void repair_missing(struct checker *checker, const struct inventory_user 
 {
 	if (checker->cluster->is_from_lists) {
 		advise(checker,
-		    "Either 'user create' or 'user delete' didn't reach all HSMs, but the "
-		    "inventory doesn't show which command it was. To keep the user, run 'user "
-		    "create' again as an admin. To remove the user, run 'user delete' instead.");
+		    "The user was either created or deleted on only some of the HSMs. The "
+		    "inventory doesn't show which of these happened. To keep the user, run 'user "
+		    "create' as an admin. To remove the user, run 'user delete' instead.");
 		return;
 	}
 	if (user->spread.is_deleted) {
@@ -220,8 +222,8 @@ static void repair_own_password(struct checker *checker, const struct inventory_
 	    "changes the password only on the HSMs that accept your login. If the HSMs have "
 	    "different old passwords, log in with each old password in turn and run the command. "
 	    "Finally, log in with the new password and run the command once more. Specify the same "
-	    "new password every time you run the command. Each rejected login counts toward "
-	    "locking the account.",
+	    "new password every time you run the command. Be careful, because an HSM locks the "
+	    "account after too many failed logins.",
 	    user->name);
 	if (repair_drops_quorum(user) && is_needed_for_quorum(checker, user))
 		return;

@@ -105,19 +105,20 @@ void rule_duplicates(struct checker *checker)
 		finding_begin_key(checker, key);
 		if (duplicates[i].user[0] != '\0')
 			say(checker,
-			    "User %s has access to %zu %s keys that have the same '%s' attribute. "
-			    "An application that searches by that attribute might find the wrong "
-			    "key.",
+			    "User %s has access to %zu %s keys that have the same value for the "
+			    "'%s' attribute. An application that searches by that attribute might "
+			    "find the wrong key.",
 			    duplicates[i].user, duplicates[i].count,
 			    key->class == KEY_CLASS_SECRET ? "secret" : "private",
 			    key_attribute_name(attribute));
 		else
 			say(checker,
-			    "The cluster has %zu public keys that have the same '%s' attribute. "
-			    "Any user who searches by that attribute might find the wrong key.",
+			    "The cluster has %zu public keys that have the same value for the '%s' "
+			    "attribute. Any user who searches by that attribute might find the "
+			    "wrong key.",
 			    duplicates[i].count, key_attribute_name(attribute));
 		advise(checker,
-		    "Decide which key your applications should find. Then change the '%s' "
+		    "Decide which of these keys your applications should use. Then change the '%s' "
 		    "attribute of each remaining key to a unique value. Only a key's owner can "
 		    "make that change.",
 		    key_attribute_name(attribute));

@@ -27,11 +27,11 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	advise(checker, "Clear the injected fault.");
 	if (locked) {
 		advise(checker,
-		    " No repair command is shown, because a user would be locked out as soon as "
-		    "the HSMs became reachable again. The account of user %s is locked on the "
-		    "following HSMs: %s. The lock has no effect while those HSMs are unreachable, "
-		    "but it will block the user's logins after you clear the fault. Run 'localhsm "
-		    "fault clear' when an admin is available to unlock the account. " NEXT_CHECK,
+		    " No repair command is shown, because clearing the fault would lock out a "
+		    "user. User %s is locked on the following HSMs: %s. The lock has no effect "
+		    "while those HSMs are unreachable, but it will block the user's logins after "
+		    "you clear the fault. Before you run 'localhsm fault clear', make sure that an "
+		    "admin can unlock the account. " NEXT_CHECK,
 		    locked->name, checker_hsm_names(checker, locked->locked_on));
 		return;
 	}
@@ -129,8 +129,8 @@ static void examine_listed_hsms(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const size_t active = check_count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
 
-	checker_note_limit(checker,
-	    "Slow responses and failed writes on an HSM can't be detected from a saved inventory.");
+	checker_note_limit(checker, "A saved inventory doesn't show whether an HSM responds slowly "
+				    "or fails to store changes.");
 	if (inventory_is_partly_listed(cluster)) {
 		finding_begin(checker, NULL);
 		say(checker,
@@ -220,9 +220,10 @@ void rule_key_availability(struct checker *checker)
 	}
 	if (!cluster->client.is_known) {
 		checker_note_limit(checker,
-		    "Only one HSM is available. Clients must disable the key availability check to "
-		    "use keys on a single HSM. localhsm can't tell whether the check is disabled, "
-		    "because this host's client isn't configured for the cluster.");
+		    "Only one HSM is available. Clients must disable the key availability "
+		    "check to use keys on a single HSM. localhsm can't tell whether the "
+		    "key availability check is disabled, because this host's client isn't "
+		    "configured for the cluster.");
 		return;
 	}
 	finding_begin(checker, NULL);

@@ -177,18 +177,19 @@ static void examine_key_access(
 	if (check_count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "The password for user %s might differ between the HSMs that have this key. "
-		    "The user can use the key only if at least two of those HSMs accept the same "
-		    "password.",
+		    "User %s might have different passwords on the HSMs that store this key. To "
+		    "use the key, the user must be able to log in to at least two of those HSMs "
+		    "with the same password.",
 		    key->owner);
 		repair_user(checker, owner);
 		return;
 	}
-	say(checker, usable_on != 0
-			 ? "The key's owner can access the key on only one reachable HSM. The "
-			   "other reachable HSMs are missing either the key or the owner's "
-			   "account. By default, the client needs two HSMs to use a key."
-			 : "Every reachable HSM is missing either the key or its owner's account.");
+	say(checker,
+	    usable_on != 0
+		? "Only one of the reachable HSMs has both this key and the account of the user "
+		  "who owns it. By default, the client needs two HSMs to use a key."
+		: "None of the reachable HSMs has both this key and the account of the user who "
+		  "owns it.");
 	if (spread->missing_on != 0)
 		load_key_repair(checker, spread);
 	else

@@ -257,9 +257,9 @@ static void examine_kms_key(
 		    "HSM key %s, which backs this KMS key, no longer exists. KMS can't decrypt "
 		    "data that was encrypted with this KMS key.",
 		    reference);
-		advise(checker,
-		    "Create a cluster from a backup that has the HSM key. Then associate the key "
-		    "store with the new cluster by using 'kms update-custom-key-store'.");
+		advise(checker, "Create a cluster from a backup that still contains the missing "
+				"key. Then associate the key store with the new cluster by using "
+				"'kms update-custom-key-store'.");
 	} else if (!(spread->held_by & reached)) {
 		say(checker,
 		    "HSM key %s, which backs this KMS key, exists only on HSMs that KMS can't "

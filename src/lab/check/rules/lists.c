@@ -116,9 +116,9 @@ static void note_unlisted_users(struct checker *checker)
 	}
 	if (cluster->lists.relies_on_admin)
 		checker_note_limit(checker,
-		    "The inventory is missing the 'key list' output for some users. The "
-		    "admin's 'key list' output shows no keys that belong to these users, "
-		    "so localhsm assumes that they own none.");
+		    "The inventory is missing the 'key list' output for some users. "
+		    "localhsm assumes that these users don't own any keys, because the "
+		    "admin's 'key list' output shows no keys for them.");
 	checker->rule = RULE_MISSING_LIST;
 }
 

@@ -13,8 +13,9 @@ bool checker_require_admins(struct checker *checker, unsigned facts)
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
 			checker_note_missing(checker, "users",
-			    "The inventory is missing the lock status or the signing key status of "
-			    "at least one admin.");
+			    "The inventory has incomplete data for at least one admin. localhsm "
+			    "needs to know whether each admin is locked, and whether each admin "
+			    "has registered a signing key.");
 			return false;
 		}
 	}
@@ -75,10 +76,11 @@ void rule_admins_locked(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_any_missing |= cluster->users[i].admin_on != 0 && !cluster->users[i].is_locked;
 	finding_begin(checker, NULL);
-	say(checker, is_any_missing ? "No admin can log in to all of the cluster's HSMs, because "
-				      "their accounts are locked or missing on some HSMs. As a "
-				      "result, you can't make cluster-wide changes to users."
-				    : "Every admin is locked, so nobody can manage users.");
+	say(checker, is_any_missing
+			 ? "No admin can log in to all of the cluster's HSMs, because their "
+			   "accounts are locked or missing on some HSMs. As a result, you can't "
+			   "create, change, or delete a user on all HSMs."
+			 : "Every admin is locked, so nobody can manage users.");
 	if (admin && refused_on(cluster, admin) != cluster->serving)
 		say(checker,
 		    " The account of admin %s is locked or missing on %s, but is usable on the "
@@ -100,9 +102,9 @@ void rule_admin_password(struct checker *checker)
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "Each admin who can still log in had a password change that didn't reach some "
-		     "HSMs. To manage users on the whole cluster, you need an admin whose password "
-		     "is the same on all HSMs.");
+	say(checker, "Every admin who can still log in has a new password on some HSMs and an old "
+		     "password on others. To manage users on the whole cluster, you need an admin "
+		     "whose password is the same on all HSMs.");
 	repair_user(checker, admin);
 }
 

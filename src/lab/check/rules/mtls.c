@@ -90,9 +90,9 @@ void rule_mtls_anchor(struct checker *checker)
 		if (anchor->is_inconsistent) {
 			finding_begin(checker, NULL);
 			say(checker,
-			    "Mutual TLS is enforced, but a trust anchor is missing from %s. A "
-			    "client that relies on this trust anchor can connect only to the HSMs "
-			    "that have it.",
+			    "Mutual TLS is enforced, but a trust anchor is missing from %s. If a "
+			    "client's certificate chains to this trust anchor, the client can "
+			    "connect only to the HSMs where the anchor is registered.",
 			    checker_hsm_names(checker, cluster->serving & ~anchor->held_by));
 			advise(checker, "As an admin, register the trust anchor again while all "
 					"HSMs are reachable.");
@@ -142,9 +142,9 @@ void rule_mtls_client(struct checker *checker)
 			"anchor on all HSMs. " INSTALL_CERTIFICATE);
 	if (locked)
 		advise(checker,
-		    " After you install the certificate, user %s won't be able to log in. That "
-		    "user's account is locked on the following HSMs: %s. The lock has no effect "
-		    "yet, because the client can't connect to those HSMs.",
+		    " Note that user %s is locked on the following HSMs: %s. The user can still "
+		    "log in for now, because the client can't connect to those HSMs. After you "
+		    "install the certificate, those HSMs will reject the user's logins.",
 		    locked->name, checker_hsm_names(checker, locked->locked_on));
 }
 

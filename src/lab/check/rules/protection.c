@@ -24,9 +24,9 @@ void rule_no_quorum(struct checker *checker)
 			     "another admin's approval.");
 	else
 		say(checker,
-		    "Managing users requires %u approvals, but a quorum value can be changed with "
-		    "fewer approvals (%u). As a result, a few admins could lower the number of "
-		    "approvals that user management requires.",
+		    "Managing users requires %u approvals, but changing that requirement needs "
+		    "only %u. As a result, a smaller group of admins could bypass the quorum by "
+		    "lowering its value.",
 		    value, quorum[QUORUM_QUORUM]);
 	/*
 	 * Suggest the command that sets a quorum only if there are more approvers than the quorum
@@ -365,12 +365,13 @@ static void report_usage(struct checker *checker, const struct key_record *key,
 		    "user can therefore obtain other keys in plaintext.",
 		    checker_key_name(checker, paired));
 	if (trusted)
-		say(checker, " Setting 'wrap-with-trusted' to true doesn't protect a key from this "
-			     "attack, because the wrapping key is trusted.");
+		say(checker, " Because the wrapping key is trusted, it can even expose keys that "
+			     "have 'wrap-with-trusted' set to true.");
 	(void)advise_change(checker, key,
 	    "Find out which of the 'wrap' and 'decrypt' attributes your applications need. Set the "
 	    "unneeded attribute to false with 'key set-attribute'. No repair command is shown, "
-	    "because turning off the wrong attribute would break key exports or decryption.");
+	    "because localhsm can't tell whether your applications use the key for wrapping or for "
+	    "decryption.");
 }
 
 /*
@@ -444,10 +445,10 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 	if (!can_export && is_trusted_unwrapping_key(checker, key) &&
 	    !key_flag(key, ATTR_UNWRAP_TEMPLATE)) {
 		(void)advise_change(checker, key,
-		    "First make sure that the key has an unwrap template, or set its 'unwrap' "
-		    "attribute to false. Then set the key's 'modifiable' attribute to false. No "
-		    "repair command is shown, because you can't change the 'unwrap' attribute "
-		    "after you make the key unmodifiable.");
+		    "If the key has no unwrap template, first set its 'unwrap' attribute to false. "
+		    "Then set the key's 'modifiable' attribute to false. No repair command is "
+		    "shown, because you can't change the 'unwrap' attribute after you make the key "
+		    "unmodifiable.");
 	} else if (!can_export) {
 		if (advise_change(checker, key,
 			"Set the key's 'modifiable' attribute to false. " IRREVERSIBLE) &&
@@ -490,10 +491,11 @@ static void examine_unwrap(struct checker *checker, const struct key_record *key
 	}
 	finding_begin_key(checker, key);
 	say_trusted(checker, key);
-	say(checker, " This key can unwrap other keys, but has no unwrap template. A user could "
-		     "copy a protected key by wrapping it and then unwrapping it. Without a "
-		     "template, the user can set 'wrap-with-trusted' to false on the copy. The new "
-		     "copy can then be exported with any wrapping key.");
+	say(checker,
+	    " This key can unwrap other keys, but has no unwrap template. A user could copy a "
+	    "protected key by wrapping it and then unwrapping it. Without a template, nothing "
+	    "stops a user from setting 'wrap-with-trusted' to false on the unwrapped key. The "
+	    "unwrapped key can then be exported with any wrapping key.");
 	advise(checker, "Use PKCS #11 to create a replacement key whose CKA_UNWRAP_TEMPLATE sets "
 			"CKA_WRAP_WITH_TRUSTED to true. Alternatively, if you never need to unwrap "
 			"with this key, set its 'unwrap' attribute to false.");
@@ -510,8 +512,8 @@ static void examine_transport(struct checker *checker, const struct key_record *
 	if (!key_knows(key, ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) || !plan_is_transport_key(key))
 		return;
 	finding_begin_key(checker, key);
-	say(checker, "The key's label and ID identify it as a temporary wrapping key from a "
-		     "migration script.");
+	say(checker, "The key's label and ID identify it as a temporary wrapping key that "
+		     "localhsm's migration script created.");
 	if (may_be_false(checker->cluster, key, ATTR_DESTROYABLE)) {
 		advise(checker,
 		    "The key can't be deleted while its 'destroyable' attribute is false.");

@@ -124,8 +124,8 @@ static void downgrade_if_uncertain(struct checker *checker, enum quorum_service 
 	checker->severity = SEVERITY_WARNING;
 	say(checker, " Some HSMs are missing an approver's account or signing key. An HSM can't "
 		     "accept an approval unless it has the approver's account and signing key. "
-		     "Each HSM stores its own quorum value, so the quorum might not be enabled on "
-		     "the affected HSMs. In that case, the quorum can still be met.");
+		     "However, each HSM has its own quorum setting, so those HSMs might not "
+		     "require approvals at all. If they don't, you can still meet the quorum.");
 	checker_note_limit(checker, "The inventory doesn't show each HSM's own quorum value.");
 }
 
@@ -208,8 +208,9 @@ void rule_key_quorum(struct checker *checker)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)
 		checker_note_missing(checker, "keys",
-		    "The inventory doesn't show the quorum values of every key, or doesn't show "
-		    "which users have registered a signing key.");
+		    "The inventory doesn't have enough data to check key quorums. This check needs "
+		    "each key's quorum values, and a list of the users who have registered a "
+		    "signing key.");
 	checker_for_each_key(checker, 0, examine_key);
 }
 

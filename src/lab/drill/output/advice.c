@@ -25,14 +25,14 @@
 #define RETRY "for try in 1 2 3; do step && break\n[ $try != 3 ] || exit 1; sleep 1; done\n"
 
 #define FAILED_READ                                                                                \
-	"failed-read", "A failed query is treated as an empty result",                             \
+	"failed-read", "The command treats a failed query as an empty result",                     \
 	    "Stop the script if a login or a list command fails. A failed query doesn't mean "     \
 	    "that the resource is missing."
 #define SECOND_RUN                                                                                 \
 	"second-run", "The command can't resume after a failure",                                  \
 	    "Skip each step that is already complete, so that a rerun can finish the remaining "   \
 	    "work."
-#define LAG "lag", "The command fails to wait for operations that an earlier run started"
+#define LAG "lag", "The command doesn't wait for operations that an earlier run started"
 #define DUPLICATE "doubled", "Retrying the command creates a duplicate resource"
 #define COVERAGE "coverage", "The command's change isn't applied to every HSM"
 
@@ -51,13 +51,13 @@ static const struct row {
 	    "Don't parse error messages. Check the current state with a list command instead.",
 	    CREATE_IF_MISSING}},
     {PROBLEM_ORDER, RESOURCE_OTHER,
-	{"order", "The command relies on the order in which resources are listed",
+	{"order", "The command relies on the order of the items in a list response",
 	    "Select items by label or ID, not by their position in a list.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {PROBLEM_GUESS, RESOURCE_OTHER,
-	{"guess", "The command relies on behavior that might be different on AWS",
-	    "Verify the result of each step with a list command, so that the script doesn't depend "
-	    "on this behavior.",
+	{"guess", "The command relies on localhsm behavior that AWS might not share",
+	    "Verify the result of each step with a list command, so that the script works even if "
+	    "AWS behaves differently from localhsm.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {PROBLEM_NOT_INJECTED, RESOURCE_OTHER,
 	{"shared-state", "The command behaves differently from one run to the next",
@@ -79,8 +79,8 @@ static const struct row {
     {PROBLEM_OUTPUT, RESOURCE_OTHER,
 	{"missing-output", "The command reports success without writing its output file",
 	    "Check that each step succeeded before you save its output, because a shell pipeline "
-	    "can hide a failure. Make sure that the script writes its output files even when it "
-	    "skips steps that are already complete.",
+	    "can hide a failure. If a rerun skips a completed step, make sure that the script "
+	    "still writes that step's output file.",
 	    CHECK_RESPONSE}},
     {PROBLEM_LAG, RESOURCE_KEY,
 	{LAG,
@@ -97,7 +97,7 @@ static const struct row {
     {PROBLEM_READ, RESOURCE_KMS, {FAILED_READ, LIST_KMS_KEYS}},
     {PROBLEM_READ, RESOURCE_OTHER, {FAILED_READ, CREATE_IF_MISSING}},
     {PROBLEM_DELETED, RESOURCE_OTHER,
-	{"deleted-early", "A key is deleted before its copy has been verified",
+	{"deleted-early", "The command deletes a key without checking that it was copied",
 	    "Before you delete the original key, use 'key list' to confirm that the new copy "
 	    "exists on every HSM.",
 	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
@@ -129,8 +129,8 @@ static const struct row {
 	    "After you change a user, run 'user list', and repeat the change if the user is "
 	    "inconsistent. The output of 'user list' doesn't show whether a password change "
 	    "reached every HSM. To be safe, run each password change twice. To change an admin's "
-	    "password, log in as a different admin. That way, you can still log in if the change "
-	    "doesn't reach some HSMs.",
+	    "password, log in as a different admin. If the change fails on some HSMs, the second "
+	    "admin can still log in to all of them and retry it.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {PROBLEM_COVERAGE, RESOURCE_POLICY,
 	{COVERAGE,
@@ -145,25 +145,25 @@ static const struct row {
 	    "wasn't applied to every HSM.",
 	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
     {PROBLEM_IGNORED, RESOURCE_OTHER,
-	{"ignored-failure", "The command ignores a failed step",
+	{"ignored-failure", "The command continues after one of its operations fails",
 	    "Stop as soon as a step fails. Check each response, because a pipeline or an "
 	    "interactive session can exit with status 0 after an error.",
 	    CHECK_RESPONSE}},
     {PROBLEM_LEFT_OVER, RESOURCE_OTHER,
-	{"left-over", "A temporary resource is left behind",
+	{"left-over", "The command doesn't clean up a temporary resource",
 	    "Use fixed names for temporary resources. At the start of the script, delete any "
 	    "temporary resources that an earlier run left behind.",
 	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},
     {PROBLEM_SKIPPED, RESOURCE_OTHER,
-	{"skipped-step", "When the command is rerun, it wrongly skips unfinished steps",
+	{"skipped-step", "A rerun skips work that the first run didn't finish",
 	    "Before each step, check whether that step is already complete. An earlier run might "
 	    "have stopped between two steps.",
 	    "has_key || make_key\n"
 	    "is_shared || share_key\n"}},
     {PROBLEM_GAP, RESOURCE_OTHER,
-	{"gap", "A resource is removed before its replacement exists",
-	    "Create the replacement before you delete the original. If the script stops after it "
-	    "creates the replacement, a rerun must still delete the original.",
+	{"gap", "The command deletes a resource before creating its replacement",
+	    "Create the new resource before you delete the old one. If the script stops between "
+	    "these two steps, a rerun must still delete the old resource.",
 	    "has_new || make_new\n"
 	    "if has_new && has_old; then remove_old; fi\n"}},
     {PROBLEM_SECOND_RUN, RESOURCE_USER, {SECOND_RUN, FIND_USER}},

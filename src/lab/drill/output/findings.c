@@ -58,9 +58,9 @@ static const char *title_of(const struct drill_trial *trial)
 		return trial->verdict == DRILL_RECOVERED
 			   ? "The command failed, but a rerun produced the correct result"
 			   : drill_advice(trial)->title;
-	return trial->was_injected
-		   ? "The command produced the correct result"
-		   : "The command didn't send the request, so no fault was injected";
+	return trial->was_injected ? "The command produced the correct result"
+				   : "No fault was injected, because the command never sent the "
+				     "request that was supposed to fail";
 }
 
 /*
@@ -88,8 +88,8 @@ static void put_guess(struct page *page, enum guess_id guess)
 	page_say_visible(page, guess_text(guess));
 	page_fact(page, "Assumption");
 	page_say_visible(page, guess_alternative(guess));
-	page_say(page,
-	    " This test case simulated what happens if localhsm's assumption about AWS is wrong.");
+	page_say(page, " This test case simulated the possible AWS behavior instead of localhsm's "
+		       "default behavior.");
 	if (is_probed(guess))
 		page_say(page, " To check how AWS behaves, run the script share/localhsm/probe "
 			       "against a real cluster, as described in localhsm-probe(7).");
@@ -179,12 +179,12 @@ static void put_differences(struct page *page, const struct drill_differences *a
 		put_difference(page, &all->items[i], i == 0 ? "Final state" : "Also");
 	if (all->count > max) {
 		page_say(page,
-		    "To see the remaining differences (%zu more), run the drill again with --only "
-		    "and this trial's name.",
+		    "To see the remaining differences (%zu), run the drill again, and pass the "
+		    "name of this test case to --only.",
 		    all->count - max);
 		page_fact(page, "Also");
 	} else if (all->count == 0) {
-		page_say(page, "The final state is the same as after a run without faults.");
+		page_say(page, "The final state matches that of a run without faults.");
 		page_fact(page, "Final state");
 	}
 }
@@ -194,12 +194,11 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 	if (trial->verdict != DRILL_STUCK)
 		return;
 	if (drill_has_damage(trial))
-		page_say(page,
-		    "The command caused damage, such as a duplicate, deleted, or "
-		    "inaccessible resource. Rerunning the command didn't undo the damage.");
+		page_say(page, "The command caused damage: a resource was duplicated, deleted, or "
+			       "made inaccessible. Rerunning the command didn't undo the damage.");
 	else if (trial->differences.count > 0)
-		page_say(page, "The command didn't finish its work, but no resource was "
-			       "duplicated, deleted, or made inaccessible.");
+		page_say(page, "The command made only some of its intended changes, but no "
+			       "resource was duplicated, deleted, or made inaccessible.");
 	else
 		page_say(
 		    page, "The final state is correct, but the command never reported success.");
@@ -384,8 +383,8 @@ static void put_section(
 		page_put(page, PAGE_HEADING,
 		    "Problems that could occur if AWS behaves differently from localhsm");
 	else if (count > 0 && count < numbering->total)
-		page_put(page, PAGE_HEADING,
-		    "Problems that occur if AWS behaves the same way as localhsm");
+		page_put(
+		    page, PAGE_HEADING, "Problems found with localhsm's default simulation of AWS");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
 		const unsigned severity = page->is_screen ? rank : DRILL_LOST - rank;
 

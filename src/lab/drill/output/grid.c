@@ -45,7 +45,8 @@ static const struct mark {
 	"inaccessible."},
     [MARK_HANG] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
     [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
-	"The command didn't send the request, so no fault was injected."},
+	"No fault was injected, because the command never sent the request that was supposed to "
+	"fail."},
     [MARK_NONE] = {"-", "-", PAGE_NEUTRAL,
 	"A dash means that the fault was not tested for that request."},
 };
@@ -57,7 +58,7 @@ static const char *const fault_meanings[TRIAL_FAULTS] = {
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
     [TRIAL_THROTTLED] =
-	"The request fails with a throttling error, as if the client had run out of retries.",
+	"The request fails with a throttling error, and the client doesn't retry it.",
     [TRIAL_KILLED] = "The command is killed right after the change takes effect.",
 };
 
@@ -339,18 +340,19 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 		has_at_once = has_at_once || trials[i].variant == VARIANT_AT_ONCE;
 		has_rerun = has_rerun || trials[i].variant == VARIANT_RERUN;
 	}
-	page_say(page, "Some trials were repeated with a variation, such as different timing. Each "
-		       "variation adds a suffix to the trial's name.");
+	page_say(page,
+	    "Some test cases were repeated under different conditions, such as different "
+	    "timing. A suffix on the name of the test case shows what was different.");
 	if (has_guess)
 		page_say(page,
-		    " Some variations show what happens if one of localhsm's assumptions about AWS "
-		    "is wrong. Their suffix is the name of the assumption, in uppercase.");
+		    " An uppercase suffix names one of localhsm's assumptions about AWS. The "
+		    "test case shows what happens if that assumption is wrong.");
 	if (has_at_once)
-		page_say(page, " In a trial with the suffix '+at-once', the command is rerun "
-			       "immediately, while background operations such as key "
+		page_say(page, " If the name of a test case ends in '+at-once', the command is "
+			       "rerun immediately, while background operations such as key "
 			       "synchronization are still in progress.");
 	if (has_rerun)
-		page_say(page, " In a trial with the suffix '+rerun', the command runs "
+		page_say(page, " If the name of a test case ends in '+rerun', the command runs "
 			       "successfully once, and the fault is injected into a second run.");
 	page_end_block(page, PAGE_PARAGRAPH);
 }

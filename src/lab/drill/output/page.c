@@ -67,12 +67,12 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 	put_caveats(page, drill);
 	if (n_missed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "In %zu %s, no fault was injected, because the command didn't send the request "
-		    "that the drill was targeting.%s",
+		    "No fault was injected in %zu %s, because the command never sent the request "
+		    "that was supposed to fail.%s",
 		    COUNTED(n_missed, "trial"),
 		    drill_count_untested(drill) > 0
-			? " Check whether the command keeps state in a "
-			  "location that all trials share, such as /var."
+			? " Check whether the command saves state between runs in a directory that "
+			  "the drill doesn't reset, such as /var."
 			: "");
 }
 
@@ -90,12 +90,12 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "These failures occurred only when the drill simulated AWS behavior that is "
-		    "possible but unconfirmed.");
+		    "These failures occurred only when the drill simulated a possible difference "
+		    "between AWS and localhsm.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "%zu of these failures occurred only when the drill simulated AWS behavior "
-		    "that is possible but unconfirmed.",
+		    "%zu of these failures occurred only when the drill simulated a possible "
+		    "difference between AWS and localhsm.",
 		    n_guessed);
 }
 
@@ -107,7 +107,7 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "In the test cases that are marked 'stuck', the command and its rerun both "
-		    "failed, but caused no damage. To treat these test cases as failures, add "
+		    "failed, but caused no damage. To make the drill fail in such cases, add "
 		    "'--fail-on stuck'.");
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
@@ -156,7 +156,7 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 		page_put(&page, PAGE_PARAGRAPH,
 		    "Each trial is a test case that injects one fault. If the command fails, the "
 		    "drill reruns it. The drill then compares the users, keys, and clusters with "
-		    "those from a baseline run that had no faults.");
+		    "those from a run without faults.");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);
@@ -169,8 +169,8 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 	page_put(&page, PAGE_PARAGRAPH, "%s", drill_protection(view->drill));
 	if (view->drill->has_input)
 		page_put(&page, PAGE_PARAGRAPH,
-		    "Every run received the same standard input. To reproduce a trial, provide "
-		    "that input again.");
+		    "Every run received the same standard input. To reproduce a test case, pipe "
+		    "the same input to the drill.");
 	if (page.is_screen)
 		put_banner(&page, view);
 	page_end(&page);

@@ -107,7 +107,8 @@ static void describe_trials(
 		    result, count, COUNTED(drill->n_trials, "trial"));
 	else if (!are_all_severe)
 		bytes_append_format(out,
-		    "Drill %s: the command didn't finish its work correctly in %zu of %zu %s",
+		    "Drill %s: the command produced a wrong result or failed again when rerun in "
+		    "%zu of %zu %s",
 		    result, count, COUNTED(drill->n_trials, "trial"));
 	else if (n_hung == count)
 		bytes_append_format(out, "Drill %s: the command timed out in %zu of %zu %s", result,
@@ -130,14 +131,14 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 		describe_trials(drill, "failed", view->fail_on, out);
 		bytes_append_char(out, '.');
 	} else if (!has_injected_fault(view)) {
-		bytes_append_text(out, "Drill failed: the command was not tested, because the "
-				       "drill couldn't inject a fault into any of its requests.");
+		bytes_append_text(out, "Drill failed: no faults could be injected into the "
+				       "command's requests, so the command was not tested.");
 	} else {
 		const size_t n_untested = drill_count_untested(drill);
 
 		bytes_append_format(out,
-		    "Drill failed: %zu request%s could not be tested, because your command sends "
-		    "different requests each time it runs.",
+		    "Drill failed: a fault could not be injected into %zu request%s, because your "
+		    "command sends different requests each time it runs.",
 		    n_untested, plural(n_untested, "", "s"));
 	}
 }
@@ -234,8 +235,9 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 
 	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
-		    "The command locks all admins out of cluster '%s', even when no fault is "
-		    "injected. The drill therefore doesn't report admin lockouts in that cluster.",
+		    "Your command locks all admins out of cluster '%s', even when no fault is "
+		    "injected. The drill assumes that the lockout is intentional, and doesn't "
+		    "report admin lockouts in that cluster.",
 		    drill->locked_clusters.items[index]);
 	else if (user < drill->untraced_users.count)
 		bytes_append_format(out,
@@ -246,7 +248,7 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 		bytes_append_format(out,
 		    "The results may be incomplete. The drill restricts file and network access, "
 		    "which caused one of the command's operations to fail. The command ignored the "
-		    "error. %s",
+		    "failure and continued. %s",
 		    drill->obstacle);
 	else
 		bytes_append_text(out,

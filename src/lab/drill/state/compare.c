@@ -101,8 +101,8 @@ static void report_pair(
 		bytes_append_text(&c->detail, *is ? is : "is consistent across HSMs");
 		if (*was)
 			bytes_append_format(&c->detail,
-			    ". A run without faults leaves this resource inconsistent across HSMs. "
-			    "After that run, the resource %s",
+			    ". By comparison, when no fault is injected, this resource ends up "
+			    "inconsistent because it %s",
 			    was);
 		report(c, *was ? DIFF_CHANGED : DIFF_INCONSISTENT, item,
 		    classify_change(c, baseline, item));

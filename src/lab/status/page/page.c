@@ -60,9 +60,11 @@ static bool say_other_problems(struct page *page, const struct status *status)
 	for (size_t i = 0; i < status->n_appliances; i++)
 		has_bad_appliance |= is_out_of_use(&status->appliances[i].luna);
 	if (has_bad_store)
-		page_say(page, " A KMS key store needs attention.");
+		page_say(page,
+		    " A KMS key store has a connection error, or its cluster has been deleted.");
 	if (has_bad_appliance)
-		page_say(page, " A CloudHSM Classic (Luna) appliance needs attention.");
+		page_say(page,
+		    " A CloudHSM Classic (Luna) appliance is unreachable or isn't initialized.");
 	return has_bad_store || has_bad_appliance;
 }
 

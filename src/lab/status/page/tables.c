@@ -123,9 +123,11 @@ void status_page_tokens(struct page *page, const struct status *status)
 		if (token->is_sdk3) {
 			page_put(page, PAGE_CELL, "%u", token->approvals);
 			page_put(page, PAGE_CELL,
-			    "The HSM keeps this quorum token until it needs space for new tokens");
+			    "This quorum token doesn't expire until the HSM needs space for new "
+			    "tokens");
 		} else {
-			page_put(page, PAGE_CELL, "Approvals are stored in the quorum token file");
+			page_put(page, PAGE_CELL,
+			    "To count the approvals, look in the quorum token file");
 			put_time(page, token->expires);
 		}
 	}

@@ -212,10 +212,10 @@ START_TEST(a_pass_needs_a_fault_at_each_change)
 {
 	ck_assert(!drill_passes(&view));
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME)->was_injected = false;
-	find(page(PAGE_TEXT), "Drill failed: the command was not tested");
+	find(page(PAGE_TEXT), "Drill failed: no faults could be injected");
 	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_SAME)->was_injected = false;
 	add("user-create:2:killed", 1, TRIAL_KILLED, DRILL_SAME);
-	find(page(PAGE_TEXT), "Drill failed: 1 request could not be tested");
+	find(page(PAGE_TEXT), "Drill failed: a fault could not be injected into 1 request");
 	trials[0].was_injected = true;
 	ck_assert(drill_passes(&view));
 	drill.n_trials = 0;
@@ -262,7 +262,7 @@ START_TEST(it_says_what_it_did_not_try)
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK)->runs[1].timed_out = true;
 	drill.n_skipped = 3;
 	find(page(PAGE_TEXT), "a sample of 1 of the command's 4 requests.");
-	find(page(PAGE_TEXT), "In 1 trial, no fault was injected");
+	find(page(PAGE_TEXT), "No fault was injected in 1 trial");
 	find(page(PAGE_TEXT), " missed ");
 	find(page(PAGE_MARKDOWN),
 	    "was killed. The second run was stopped because it took more than 20 seconds");
