@@ -56,8 +56,9 @@ static const struct row rows[] = {
 };
 
 /*
- * Returns true if this error would come from an HSM rather than from the client. HSM errors form
- * one range in errors.def, but that range also contains three errors about local files.
+ * Returns true if, on AWS, the error would come from an HSM rather than from the client. The HSM
+ * errors have consecutive codes (see errors.def). Three errors about local files fall in the same
+ * range, so we exclude them.
  */
 static bool is_hsm_error(int rc)
 {

@@ -1,4 +1,7 @@
-/* Prints HSM information and quorum tokens, and saves certificates, for both Client SDK 3 tools. */
+/*
+ * Declares functions that key_mgmt_util and cloudhsm_mgmt_util share. The functions print HSM
+ * information, print quorum tokens, and save certificates.
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_HSM_H
 #define LOCALHSM_COMMANDS_SDK3_HSM_H
 
@@ -26,7 +29,10 @@ extern const struct option_choice sdk3_certificates[SDK3_CERTIFICATES];
 MUST_CHECK int sdk3_save_certificate(
     struct connection *connection, int choice, const char *path, struct error *err);
 
-/* The number of quorum services for crypto officers, and the total number of quorum services. */
+/*
+ * A quorum service is a category of operations that can require quorum approval, such as user
+ * management. There are four services, and the first two apply to crypto officers.
+ */
 enum { SDK3_CO_SERVICES = 2, SDK3_SERVICES = 4 };
 /*
  * The number ('value') and name ('help') of each quorum service. The services for crypto officers

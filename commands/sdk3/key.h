@@ -1,6 +1,7 @@
 /*
- * Formats key attributes and key users for both Client SDK 3 tools. A key handle is the Client SDK
- * 5 key reference, written in decimal.
+ * Formats a key's attributes and users for key_mgmt_util and cloudhsm_mgmt_util. These tools
+ * identify a key by its handle. In localhsm, the handle is the same number as the key reference
+ * that cloudhsm-cli shows, but it is printed in decimal.
  */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_H

@@ -23,12 +23,18 @@
 	"LOCALHSM_CLIENT\tThe directory to use instead of /opt/cloudhsm for the client's "         \
 	"configuration and logs."
 
-/* The state that both tools have. It must be the first field of each tool's own state. */
+/*
+ * The state that is common to key_mgmt_util and cloudhsm_mgmt_util. Each tool must embed this
+ * struct as the first field of its own state.
+ */
 struct sdk3_app {
 	struct host host;
 	const char *name; /* The program's name. */
 	char *history_path;
-	/* The release to simulate, which is read once when the tool connects. */
+	/*
+	 * Selects whether to simulate older or newer releases of Client SDK 3. This setting is read
+	 * once, when the tool connects.
+	 */
 	enum sdk3_dialect dialect;
 };
 ASSERT_HOST_FIRST(struct sdk3_app);
@@ -37,12 +43,12 @@ void sdk3_init(struct sdk3_app *app, const char *name);
 void sdk3_done(struct sdk3_app *app);
 
 /*
- * Loads the configuration and opens the client (app->host.client), unless it is already open.
- * Returns the same errors as host_open_sdk3().
+ * Loads the client configuration and opens app->host.client. Does nothing if the client is already
+ * open. Returns the same errors as host_open_sdk3().
  *
- * If 'file' is NULL, the configuration is read from cloudhsm_client.cfg, which describes one
- * cluster. Otherwise, 'file' is the path of a cloudhsm_mgmt_util.cfg file, which lists individual
- * HSMs. Each of those HSMs is loaded as a separate cluster with its own CA file.
+ * 'file' is the path of a cloudhsm_mgmt_util.cfg file, or NULL to use cloudhsm_client.cfg. A
+ * cloudhsm_mgmt_util.cfg file can specify a different CA file for each HSM, so we treat each HSM in
+ * that file as a separate cluster.
  */
 MUST_CHECK int sdk3_open(struct command_context *context, const char *file, struct error *err);
 

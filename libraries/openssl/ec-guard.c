@@ -17,9 +17,10 @@ static int (*compute_key_unguarded)(
     unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key);
 
 /*
- * Returns true if the key's public point matches its private scalar. If the key was loaded from a
- * file without a public point, returns false. In that case, OpenSSL computed the point from the
- * scalar, so a match would prove nothing.
+ * Returns true if the key's public point matches its private scalar.
+ *
+ * Always returns false if the key file had no public point. OpenSSL computes a missing point from
+ * the scalar, so that point would always match.
  */
 static bool has_matching_public_key(const EC_KEY *key)
 {
@@ -47,9 +48,9 @@ static bool has_matching_public_key(const EC_KEY *key)
 }
 
 /*
- * A key that refers to an HSM key stores a 64-bit ID as its private scalar. Some real keys, such as
- * test vectors, also have small scalars. So we also check that the public point doesn't match the
- * scalar.
+ * A reference to an HSM key stores a 64-bit key ID in place of the private scalar. However, some
+ * real keys, such as test vectors, also have small scalars. To tell them apart, we check the public
+ * point, which matches the scalar only in a real key.
  */
 bool ec_is_reference(const EC_KEY *key, uint64_t *number)
 {

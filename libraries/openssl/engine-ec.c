@@ -1,6 +1,6 @@
 /*
- * This file implements the engine's EC method. The method is copied from the one in ec-guard.c, so
- * it also rejects ECDH with HSM keys.
+ * This file implements the OpenSSL engine's EC_KEY_METHOD. It is based on the method in ec-guard.c,
+ * and inherits that method's check that rejects ECDH with HSM keys.
  */
 #include "libraries/openssl/engine.h"
 

@@ -63,9 +63,9 @@ static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key
 }
 
 /*
- * Checks the result of a raw RSA decryption. In strict mode, the engine allows raw decryption only
- * for TLS key exchange. OpenSSL also requests raw decryption for OAEP, so we inspect the block's
- * padding to tell the two cases apart.
+ * Checks whether a raw (unpadded) RSA decryption is allowed, given the decrypted block. A TLS
+ * premaster secret, which we recognize by its padding, is always allowed. AWS's engine rejects OAEP
+ * and might reject other uses, so those fail if localhsm's strict mode is on.
  */
 static int check_raw_block(const unsigned char *block, size_t len, struct error *err)
 {
@@ -74,7 +74,10 @@ static int check_raw_block(const unsigned char *block, size_t len, struct error 
 
 	if (is_tls)
 		return 0;
-	/* An OAEP-encoded block always starts with a zero byte. */
+	/*
+	 * Choose the error to report. If the block starts with a zero byte, as every OAEP block
+	 * does, assume that the application is using OAEP.
+	 */
 	return leniency_check(
 	    block[0] == 0 ? LENIENCY_ENGINE_OAEP : LENIENCY_ENGINE_NO_PADDING, err);
 }
@@ -93,8 +96,8 @@ static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *
 }
 
 /*
- * Fills in an RSA key in the format of a reference PEM file. The private exponent contains the key
- * reference, and the other private components are zero.
+ * Makes 'key' a reference to a key in the HSM, using the same format as a reference PEM file. The
+ * private exponent stores the HSM key's ID, and the other private components are zero.
  */
 static int set_reference_components(
     const struct key_view *generated, const BIGNUM *exponent, RSA *key, struct error *err)
@@ -120,8 +123,9 @@ static int set_reference_components(
 }
 
 /*
- * Returns true if this thread is running the simulated HSM's own code, in any localhsm library.
- * That code uses a private OpenSSL context (see crypto-context.h).
+ * Returns true if the caller is localhsm's HSM simulator rather than the application. We can tell
+ * because the simulator switches the thread to a private OpenSSL library context (see
+ * crypto-context.h).
  */
 static bool is_inside_hsm(void)
 {

@@ -20,9 +20,9 @@ unsigned long v_check(unsigned long version);
 int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *functions);
 
 /*
- * Sets an error that explains why OpenSSL tried to use an HSM key without this engine. One possible
- * cause is that the engine failed to start, which OpenSSL may silently ignore. So we first check
- * whether an HSM is reachable.
+ * Explains why OpenSSL tried to use an HSM key without this engine, and stores the explanation in
+ * 'err'. If no HSM is reachable, we report the connection error. The engine can't start in that
+ * case, and OpenSSL may have silently continued without it.
  */
 static int explain_bypass(struct error *err)
 {
@@ -124,8 +124,9 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 		CRYPTO_set_mem_functions(functions->mem_fns.malloc_fn,
 		    functions->mem_fns.realloc_fn, functions->mem_fns.free_fn);
 	/*
-	 * Call ec_guard_install() before the steps that might fail. Even if the engine doesn't
-	 * start, OpenSSL must not sign with an HSM key's ID as if it were the private key.
+	 * Install the EC guard as early as possible, so that it is active even if the engine fails
+	 * to start. The guard stops OpenSSL from mistaking an HSM key's ID for a private key and
+	 * signing with it.
 	 */
 	if (!hsm_start(is_foreign ? print_error : NULL) || !ec_guard_install() ||
 	    (id && strcmp(id, ENGINE_ID) != 0))
@@ -136,9 +137,10 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 	    !ENGINE_set_EC(engine, ec_method))
 		return 0;
 	/*
-	 * If the application has its own copy of OpenSSL, start the engine even if no HSM is
-	 * reachable, and report connection errors for each request. Without the engine, the
-	 * application's OpenSSL would sign with an HSM key's ID as if it were the private key.
+	 * If the application has its own copy of OpenSSL (is_foreign), start the engine without
+	 * checking that an HSM is reachable. Each request reports connection errors instead. If the
+	 * engine failed to start, that copy of OpenSSL would mistake an HSM key's ID for a private
+	 * key, and produce invalid signatures.
 	 */
 	return is_foreign || (ENGINE_set_init_function(engine, initialize) &&
 				 ENGINE_set_destroy_function(engine, destroy) && probe(engine));

@@ -1,9 +1,10 @@
 /*
  * This header declares the RSA and EC methods of the OpenSSL engine.
  *
- * When this is the default engine, it receives every RSA and EC key in the process, including the
- * keys inside the simulated HSM. Each method therefore passes software keys on to OpenSSL before it
- * takes any lock.
+ * If this is the default engine, OpenSSL calls it for every RSA and EC operation in the process.
+ * That includes the operations that the simulated HSM performs while it handles one of our
+ * requests. To avoid a deadlock, each method must pass software keys back to OpenSSL without taking
+ * any lock.
  */
 #ifndef LOCALHSM_LIBRARIES_OPENSSL_ENGINE_H
 #define LOCALHSM_LIBRARIES_OPENSSL_ENGINE_H

@@ -27,8 +27,9 @@
 static struct application application;
 static bool is_started;
 /*
- * True if an error should be printed when localhsm's database disappears. This flag is set at
- * startup if the database exists, and is cleared after the error is printed.
+ * Ensures that we print only one error if localhsm's database is deleted while the process is
+ * running. The flag is set at startup if the database exists, and cleared when the error is
+ * printed.
  */
 static bool should_report_missing_estate;
 static int error_library;
@@ -87,8 +88,8 @@ bool hsm_start(report_fn *report)
 	if (report)
 		report_to_application = report;
 	/*
-	 * Load OpenSSL's configuration outside pthread_once(), because the configuration may load
-	 * this library again, which would deadlock.
+	 * Loading OpenSSL's configuration file can load this library again and reenter this
+	 * function. Do it outside pthread_once() to avoid a deadlock.
 	 */
 	crypto_context_load_config();
 	pthread_once(&once, start);
@@ -122,9 +123,9 @@ int hsm_probe(struct error *err)
 	if (rc == 0 && !application.is_usable) {
 		rc = explain_open(application_open(&application, err), err);
 		/*
-		 * Close the database, so that forked worker processes don't inherit the connection.
-		 * Closing the database also closes the log, so skip this step if there is an error
-		 * to log.
+		 * If the database opened successfully, close it again so that forked worker
+		 * processes don't inherit the connection. After an error, skip this step. It would
+		 * also close the log, which we need for reporting the error.
 		 */
 		if (rc == 0)
 			application_reset(&application);
@@ -134,7 +135,10 @@ int hsm_probe(struct error *err)
 	return rc;
 }
 
-/* Calls application_enter(), and then logs in if necessary. The mutex is held even on failure. */
+/*
+ * Locks the mutex in 'application', connects to the cluster, and logs in if necessary. The caller
+ * must unlock the mutex even if this function fails.
+ */
 static int enter_as_user(struct error *err)
 {
 	int rc = explain_open(application_enter(&application, err), err);
@@ -150,8 +154,8 @@ static int enter_as_user(struct error *err)
 typedef int job_fn(void *job, struct error *err);
 
 /*
- * The arguments and result of the current job. They are thread-local because makecontext() can't
- * portably pass pointers.
+ * The function that run_job() calls, along with its arguments and result. We use a thread-local
+ * variable because run_job() may be started by makecontext(), which can't portably pass pointers.
  */
 static _Thread_local struct call {
 	job_fn *work;
@@ -161,8 +165,9 @@ static _Thread_local struct call {
 } call;
 
 /*
- * Runs the current job. If the database was replaced, for example by loading a snapshot, the job is
- * retried once with the new database.
+ * Calls the function that is stored in the thread-local variable 'call'. If it fails because
+ * localhsm's database was replaced, for example by restoring a snapshot, retries once with the new
+ * database.
  */
 static void run_job(void)
 {
@@ -177,8 +182,8 @@ static void run_job(void)
 }
 
 /*
- * Runs the current job on a separate stack. An OpenSSL async job has only 32 KiB of stack, and
- * logging in alone needs 27 KiB.
+ * Calls run_job() on a separate, larger stack. OpenSSL gives an async job only 32 KiB of stack,
+ * which is too little because an HSM login alone needs 27 KiB.
  */
 static bool run_job_on_stack(void *stack)
 {
@@ -200,8 +205,9 @@ static int run(job_fn *work, void *job, struct error *err)
 	if (call.rc != 0)
 		return call.rc;
 	/*
-	 * Switch to a larger stack inside an async job. If the application has its own copy of
-	 * OpenSSL, we can't detect its async jobs, so we always switch.
+	 * OpenSSL's async jobs have small stacks, so switch to a larger stack if we are in such a
+	 * job. If the application has its own copy of OpenSSL, we can't detect async jobs, so we
+	 * always switch.
 	 */
 	if (!report_to_application && !ASYNC_get_current_job())
 		run_job();
@@ -319,8 +325,8 @@ int hsm_sign_ecdsa(const struct reference *key, const unsigned char *hash, size_
 	int rc;
 
 	/*
-	 * OpenSSL doesn't tell an engine which hash function was used, so infer it from the digest
-	 * length. The HSM needs it to reject weak hash functions.
+	 * The HSM needs to know the hash function so that it can reject weak ones. OpenSSL doesn't
+	 * pass the hash function to an engine, so infer it from the digest length.
 	 */
 	while (*function < HASH_SHA512 && digest_length(*function) != len)
 		++*function;
@@ -391,9 +397,9 @@ static void advise(struct error *err)
 }
 
 /*
- * Reports a failure to 'localhsm run', and records it in localhsm's command history. Don't call
- * this function directly. Pass it to run(), which provides the OpenSSL context and the large stack
- * that it needs.
+ * Records a failure in localhsm's command history. If the application was started by 'localhsm
+ * run', also notifies that command. Call this function only through run(), which sets up the
+ * OpenSSL context and a large enough stack.
  */
 static int report_failure(void *failure, struct error *err UNUSED)
 {
@@ -410,8 +416,8 @@ int hsm_result(int rc, struct error *err)
 	if (rc == 0)
 		return 1;
 	/*
-	 * Take the exclusive lock only if the log has to be opened, because that lock blocks all
-	 * other threads.
+	 * Opening the log requires the exclusive lock, which blocks all other threads. Start with
+	 * the shared lock, and switch to the exclusive lock only if the log isn't open yet.
 	 */
 	application_begin(&application);
 	if (!application.host.log) {

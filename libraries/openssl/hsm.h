@@ -36,9 +36,10 @@ extern const struct front_end front_end;
 
 typedef void report_fn(const char *format, ...);
 /*
- * Initializes the library. Call this function each time OpenSSL loads the library. An application
- * that has its own copy of OpenSSL can't see our error queue, so it receives errors through
- * 'report'. For other applications, pass NULL.
+ * Initializes this library. Call this function each time OpenSSL loads the library.
+ *
+ * 'report' is normally NULL. If the application has its own copy of OpenSSL, it can't see our error
+ * queue. In that case, pass a callback that delivers errors to the application.
  */
 MUST_CHECK bool hsm_start(report_fn *report);
 /* Checks that an HSM is reachable, without logging in. */

@@ -10,8 +10,8 @@ struct error;
 /* Sets up the shared login state. Call this function once, before the process forks its workers. */
 MUST_CHECK int login_start(struct error *err);
 /*
- * Logs in with CLOUDHSM_PIN. Returns the same errors as client_login(), or ERR_LAB if the variable
- * is missing or malformed.
+ * Logs in with the credentials in the CLOUDHSM_PIN environment variable. Fails if the variable is
+ * missing or malformed (ERR_LAB), or if client_login() fails.
  */
 MUST_CHECK int login_from_environment(struct connection *connection, struct error *err);
 

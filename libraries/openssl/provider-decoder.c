@@ -34,8 +34,8 @@ static void *new_pem_decoder(void *provider)
 }
 
 /*
- * Reads only one PEM block, as OpenSSL's own decoder does, because the file may also contain
- * certificates.
+ * Decodes a PEM block that contains a reference to an HSM key. Like OpenSSL's own decoder, this
+ * function reads only one block, so that any certificates that follow can still be read.
  */
 static int decode_pem(void *data, OSSL_CORE_BIO *in, int selection UNUSED, OSSL_CALLBACK *callback,
     void *context, OSSL_PASSPHRASE_CALLBACK *passphrase_callback UNUSED,
@@ -82,9 +82,9 @@ static bool read_number(const unsigned char **at, const unsigned char *end, uint
 }
 
 /*
- * Decodes a DER-encoded reference to an HSM key. Returns NULL for any other input, such as a
- * certificate. Unlike a certificate, every private key format is a SEQUENCE that starts with an
- * integer version number.
+ * Decodes a DER-encoded reference to an HSM key. Returns NULL for any other input. To rule out
+ * certificates quickly, we first check that the input is a SEQUENCE that starts with a version
+ * number, as all private key formats do.
  */
 static struct provided_key *read_key(enum kind kind, const unsigned char *der, long len)
 {

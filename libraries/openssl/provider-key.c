@@ -221,7 +221,10 @@ static int match(const void *one, const void *other, int selection)
 	    a->software, b->software, software_selection(a, software_selection(b, selection)));
 }
 
-/* The provider generates all keys in software, including ephemeral ECDHE keys. */
+/*
+ * Starts a key generation operation by delegating to OpenSSL's default provider. All keys,
+ * including ephemeral ECDHE keys, are generated in software rather than in the HSM.
+ */
 static void *begin_generation(enum kind kind, int selection, const OSSL_PARAM *params)
 {
 	return operation_new(kind,

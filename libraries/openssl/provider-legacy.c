@@ -1,9 +1,10 @@
 /*
- * This file handles legacy EC_KEY objects that are wrapped in an EVP_PKEY.
+ * This file lets applications sign in the HSM with a legacy EC_KEY that is wrapped in an EVP_PKEY.
  *
- * OpenSSL passes such a key to a provider only if the key uses the built-in EC method. Because
- * ec-guard.c replaces that method, these keys never reach our provider. So we intercept the signing
- * call instead, and sign in the HSM if our provider is OpenSSL's preferred provider for ECDSA.
+ * OpenSSL passes an EC_KEY to a provider only if the key uses the built-in EC_KEY_METHOD. We
+ * replace the built-in method (see ec-guard.c), so these keys never reach our provider. Instead, we
+ * intercept ECDSA_sign(). We send the request to the HSM only if our provider is OpenSSL's first
+ * choice for ECDSA.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED /* OpenSSL 3 deprecates the EC_KEY functions. */
 

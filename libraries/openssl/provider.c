@@ -196,9 +196,9 @@ static OSSL_FUNC_core_new_error_fn *_Atomic new_error;
 static OSSL_FUNC_core_vset_error_fn *_Atomic set_error;
 
 /*
- * Adds an error to the application's OpenSSL error queue. We pass NULL for the provider handle,
- * because the handle may have been freed. OpenSSL doesn't need the handle if the reason code
- * includes a library number.
+ * Adds an error to the application's OpenSSL error queue. Our provider handle may already have been
+ * freed, so we pass NULL instead. OpenSSL allows this if the reason code includes a library number,
+ * such as ERR_LIB_PROV.
  */
 static void raise_in_application(const char *format, ...)
 {
@@ -211,9 +211,11 @@ static void raise_in_application(const char *format, ...)
 }
 
 /*
- * Checks whether the application uses a different copy of OpenSSL than this library does. If so,
- * returns a function that reports errors to the application's copy. Otherwise, returns NULL. We
- * identify the application's copy by the shared object that contains the dispatch table 'in'.
+ * If the application has its own copy of OpenSSL, returns a function that reports errors to that
+ * copy. Returns NULL if the application and this library share one copy.
+ *
+ * The dispatch table 'in' comes from the application's OpenSSL, so we check whether it is in the
+ * same shared object as our OpenSSL.
  */
 static report_fn *choose_report(const OSSL_DISPATCH *in)
 {
@@ -234,8 +236,9 @@ static report_fn *choose_report(const OSSL_DISPATCH *in)
 static void tear_down(void *provider)
 {
 	/*
-	 * If the application has its own copy of OpenSSL, the copy that we link with may already
-	 * have shut down. In that case, it isn't safe to free the context.
+	 * If the application has its own copy of OpenSSL, our copy may already have shut down. In
+	 * that case, skip freeing the provider's library context, because calling OpenSSL is no
+	 * longer safe.
 	 */
 	if (!set_error || !crypto_context_is_gone())
 		OSSL_LIB_CTX_free(provider);

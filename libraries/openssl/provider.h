@@ -85,8 +85,8 @@ extern struct software software;
 struct wrappers {
 	const OSSL_DISPATCH *shared;
 	/*
-	 * Functions that need a separate version for each key type, because their arguments don't
-	 * identify the type.
+	 * One dispatch table for each key type. These tables contain the functions that can't
+	 * determine the key type from their arguments.
 	 */
 	const OSSL_DISPATCH *by_kind[KINDS];
 };
@@ -103,10 +103,12 @@ struct provided_key {
 	size_t signature_max;
 };
 /*
- * Creates a provider key object that refers to a key in the HSM. 'source' supplies the public key,
- * and *number is the HSM key's ID. If 'number' is NULL, the ID is read from the private part of
- * 'source', where reference PEM files store it. Returns NULL on failure, or if 'source' is an
- * ordinary software key.
+ * Creates a provider key object that refers to a key in the HSM. The public key is taken from
+ * 'source'.
+ *
+ * 'number' points to the HSM key's ID. It can be NULL if 'source' was read from a reference PEM
+ * file, which stores the ID in place of the private key. Returns NULL on failure, or if 'source' is
+ * an ordinary software key.
  */
 struct provided_key *provided_key_from(
     enum kind kind, const EVP_PKEY *source, const uint64_t *number);
@@ -149,8 +151,9 @@ void operation_free(void *data);
 /* Returns the default provider's context, or NULL if 'operation' is NULL. */
 void *operation_software(const struct operation *operation);
 /*
- * Resets the operation and sets its key. Returns the underlying key object of OpenSSL's default
- * provider. If 'key' is NULL, keeps the previous key and returns NULL.
+ * Resets the operation and sets its key. Returns the corresponding key object of OpenSSL's default
+ * provider (key->software). If 'key' is NULL, the operation keeps its current key, and the function
+ * returns NULL.
  */
 void *operation_begin(struct operation *operation, const struct provided_key *key);
 

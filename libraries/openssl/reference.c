@@ -39,8 +39,8 @@ bool reference_read(const BIGNUM *private_number, uint64_t *number)
 bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uint64_t *number)
 {
 	/*
-	 * A real RSA prime is odd. A reference PEM file stores 0 in place of the prime, and a Java
-	 * key store file stores 2.
+	 * The primes of a real RSA key are odd, so an even value indicates a reference to an HSM
+	 * key. Reference PEM files use the value 0, and Java key store files use 2.
 	 */
 	return (!prime || !BN_is_odd(prime)) && reference_read(private_exponent, number);
 }
@@ -81,8 +81,9 @@ static int read_spki(
 }
 
 /*
- * Returns true if the public key is available as a separate attribute (the modulus or the EC
- * point). For other key types, it must be extracted from the end of the SubjectPublicKeyInfo.
+ * Returns true if the key has an attribute that contains its raw public key (the RSA modulus or the
+ * EC point). If this returns false, the caller must extract the public key from the
+ * SubjectPublicKeyInfo.
  */
 static bool view_has_public_key(const struct key_view *key)
 {
@@ -228,8 +229,9 @@ int reference_find(struct application *application, const struct reference *refe
 	int rc = 0;
 
 	/*
-	 * The cache entry is stale, so look the key up again. Work on a copy, because the lookup
-	 * may release the mutex, and another thread could then reuse the entry.
+	 * If the database has changed since the key was cached, look the key up again. Work on a
+	 * copy of the cache entry, because refresh() may release the mutex, and another thread
+	 * could then reuse the entry.
 	 */
 	if (!revision_equal(&lookup->revision, &application->revision)) {
 		struct lookup fresh = *lookup;

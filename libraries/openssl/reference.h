@@ -48,8 +48,8 @@ struct referred_key {
 	enum key_curve curve;
 };
 /*
- * Finds the HSM key that a key file refers to. The caller must have called application_enter().
- * Returns ERR_LAB if the user can't access a private key that matches the file's public key.
+ * Finds the HSM key that a key file refers to. Fails if the user has no access to a private key
+ * that matches the file's public key. Call application_enter() before this function.
  */
 MUST_CHECK int reference_find(struct application *application, const struct reference *reference,
     struct referred_key *key, struct error *err);

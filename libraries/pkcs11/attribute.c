@@ -34,8 +34,9 @@ enum {
 	UNWRAPPING = EC_PRIV | RSA_PRIV | CIPHER,
 	ALL = KIND(KEY_TYPES, false) - 1,
 	/*
-	 * Use these two values instead of a mask if no template may set the attribute. They cause
-	 * CKR_ATTRIBUTE_READ_ONLY and CKR_ATTRIBUTE_TYPE_INVALID, respectively.
+	 * If no template may set an attribute, use one of these values instead of a bit mask of key
+	 * types. Setting the attribute then fails with CKR_ATTRIBUTE_READ_ONLY or
+	 * CKR_ATTRIBUTE_TYPE_INVALID.
 	 */
 	READ_ONLY,
 	TYPE_INVALID,
@@ -57,7 +58,7 @@ enum form {
 	FORM_CURVE,
 	FORM_POINT,
 	FORM_LENGTH,
-	FORM_SECRET, /* The value is never returned. */
+	FORM_SECRET, /* The value is secret, so applications can't read it. */
 };
 
 struct rule {
@@ -65,7 +66,8 @@ struct rule {
 	enum form form;
 	unsigned readable; /* The set of keys that have the attribute. */
 	/*
-	 * For each way of creating a key, the set of keys whose template may contain the attribute.
+	 * Bit masks of the key types whose templates may contain the attribute. There is one mask
+	 * for each way of creating a key, such as generating or importing it.
 	 */
 	unsigned allowed[ORIGINS];
 };
@@ -73,8 +75,8 @@ struct rule {
 #define NEVER READ_ONLY, READ_ONLY, READ_ONLY, READ_ONLY
 
 /*
- * A Boolean attribute needs a row in this table only if AWS's library treats it differently from
- * the defaults in find_rule().
+ * The rules for reading and setting each key attribute. Boolean attributes that aren't listed here
+ * use the default rules in find_rule().
  */
 static const struct rule rules[] = {
     {CKA_CLASS, FORM_CLASS, ALL, {ALWAYS}},
@@ -104,8 +106,8 @@ static const struct rule rules[] = {
     {CKA_UNWRAP_TEMPLATE, FORM_SECRET, UNWRAPPING, {UNWRAPPING, UNWRAPPING, 0, 0}},
     {CKA_SENSITIVE, FORM_FLAG, SIGNING, {SIGNING, SIGNING & ~ML, ALL, ALL}},
     /*
-     * We allow CKA_EXTRACTABLE in a public key's template. AWS's documentation doesn't allow it,
-     * but programs that are known to work on AWS set it.
+     * We allow CKA_EXTRACTABLE in a public key's template. AWS's documentation says that this is
+     * not allowed, but some programs do it and are known to work on AWS.
      */
     {CKA_EXTRACTABLE, FORM_FLAG, ALL, {ALL, ALL & ~ML, ALL, ALL}},
     {CKA_NEVER_EXTRACTABLE, FORM_FLAG, SIGNING | ML_PUB, {NEVER}},
@@ -185,8 +187,9 @@ static void append_point(struct bytes *value, const struct key_view *key)
 #define WRAP_INSTEAD "To export a key, wrap it with C_WrapKey"
 
 /*
- * Rejects an attempt to read secret key material. If the key is extractable and not sensitive, this
- * also logs a warning, because other PKCS #11 tokens would return the value.
+ * Rejects an attempt to read secret key material. If the key is extractable and not sensitive, also
+ * logs a warning. The failure might surprise the user in that case, because other PKCS #11 tokens
+ * allow reading such a key.
  */
 static struct result refuse_secret(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
 {
@@ -323,8 +326,8 @@ struct result attribute_check_allowed(
 		    attribute_name(type).text, verbs[origin], key_kind_name(key_type, class).text,
 		    other_key_hint(rule->allowed[origin], key_type, class));
 	/*
-	 * A generic secret key can't encrypt or decrypt, but pkcs11-tool sets these attributes
-	 * anyway. Accept them, except in strict mode.
+	 * AWS rejects CKA_ENCRYPT and CKA_DECRYPT for a generic secret key, but pkcs11-tool sets
+	 * them anyway. We accept them unless the user has turned on strict mode.
 	 */
 	if (key_type == KEY_GENERIC_SECRET && (type == CKA_ENCRYPT || type == CKA_DECRYPT))
 		return refuse_if_strict(LENIENCY_PKCS11_SECRET_ENCRYPTS, CKR_TEMPLATE_INCONSISTENT);

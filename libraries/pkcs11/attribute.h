@@ -15,9 +15,9 @@
 struct result attribute_read(
     const struct key_view *key, CK_ATTRIBUTE_TYPE type, struct bytes *value);
 
-/* Returns true if keys of this type and class have the attribute. Nothing is logged. */
+/* Returns true if the attribute applies to keys of this type and class. */
 bool attribute_applies_to(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
-/* Returns true if the key has the attribute and its value is not secret. Nothing is logged. */
+/* Returns true if the key has the attribute and its value is not secret. */
 bool attribute_is_readable(const struct key_view *key, CK_ATTRIBUTE_TYPE type);
 
 /* The ways to create a key. Each way allows different attributes in the template. */

@@ -77,9 +77,9 @@ struct result cache_open_key(const struct session *session, struct operation *op
 }
 
 /*
- * Returns true if PKCS #11 defines no return code for this error once an operation has started. For
- * example, C_Encrypt can't report an invalid key. Only the signing and decryption functions can
- * report that no user is logged in.
+ * Returns true if PKCS #11 doesn't allow this error to be returned after the operation's Init call.
+ * For example, C_EncryptInit can report an invalid key, but C_Encrypt can't. Similarly, a missing
+ * login can be reported after the Init call only for signing and decryption.
  */
 static bool has_no_return_code(enum key_purpose purpose, enum error_code cause)
 {
@@ -111,9 +111,9 @@ struct result cache_recheck_key(const struct session *session, struct operation 
 	if (operation->deferred)
 		return cache_refuse_deferred(operation);
 	/*
-	 * Skip the check if the operation doesn't use a key, as when hashing. Also skip it if the
-	 * key cache hasn't been cleared since the key was loaded, because the key can't have
-	 * changed.
+	 * Skip validation if the operation has no key, as when hashing. Also skip it if the cache
+	 * generation is unchanged, because the key then can't have been modified since it was
+	 * loaded.
 	 */
 	if ((!operation->use && !operation->cipher) ||
 	    operation->cache_generation == module.cache_generation)

@@ -4,8 +4,8 @@
 #include <pthread.h>
 
 /*
- * Takes the mutex and refreshes the connections to the clusters. Unreachable HSMs are not an error
- * here, because the call might not need an HSM.
+ * Locks the library's mutex and refreshes the connections to the clusters. An unreachable HSM is
+ * not an error here, because some PKCS #11 functions work without an HSM.
  */
 static struct result refresh(enum call_kind kind)
 {
@@ -20,7 +20,10 @@ static struct result refresh(enum call_kind kind)
 	    refuse_error(&err), err.code == ERR_MEMORY ? CKR_HOST_MEMORY : CKR_DEVICE_ERROR);
 }
 
-/* Takes the application's outer read-write lock. Returns true if the library is initialized. */
+/*
+ * Acquires the library's read-write lock, which must be taken before the mutex. Returns true if the
+ * library is initialized in this process.
+ */
 static bool begin(enum call_kind kind)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;

@@ -11,14 +11,15 @@
 
 enum call_kind {
 	CALL_EXCLUSIVE,    /* The call initializes or finalizes the library. */
-	CALL_LOCAL,        /* The call doesn't need the current state of the clusters. */
-	CALL_REQUEST,      /* The call needs the current state of the clusters. */
+	CALL_LOCAL,        /* The call can run without refreshing the cluster connections. */
+	CALL_REQUEST,      /* The cluster connections must be refreshed before the call. */
 	CALL_CONTINUATION, /* The call continues an operation that is already active. */
 };
 
 /*
- * Takes the locks and checks that the library is initialized. The locks are held even if the check
- * fails. After fork(), the child process must initialize the library again.
+ * Acquires the library's locks, and fails if the library isn't initialized. The caller must release
+ * the locks even on failure. After fork(), the library counts as uninitialized until the child
+ * process calls C_Initialize.
  */
 struct result call_enter(enum call_kind kind);
 /*

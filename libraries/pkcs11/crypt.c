@@ -102,8 +102,8 @@ static struct result refuse_data(
 }
 
 /*
- * Performs the checks that are common to all calls that pass data. A failure terminates the
- * operation, unless the application only called the functions in the wrong order.
+ * Validates a call that passes data to encrypt or decrypt, such as C_Encrypt or C_EncryptUpdate.
+ * Most errors terminate the operation, but calling functions in the wrong order does not.
  */
 static struct result check_call(
     struct session *session, enum key_purpose purpose, size_t len, bool is_single_part)

@@ -10,7 +10,10 @@
 /* Implements C_EncryptInit and C_DecryptInit. */
 struct result crypt_init(struct session *session, enum key_purpose purpose,
     const CK_MECHANISM *given, CK_OBJECT_HANDLE key);
-/* Implements C_Encrypt and C_Decrypt. The mutex may be released while the data is processed. */
+/*
+ * Implements C_Encrypt and C_Decrypt. This function may release the library's mutex while it
+ * processes the data.
+ */
 struct result crypt_single_part(struct session *session, enum key_purpose purpose, const void *data,
     size_t len, unsigned char *out, CK_ULONG *out_len);
 /* Implements C_EncryptUpdate and C_DecryptUpdate. */

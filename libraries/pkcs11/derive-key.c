@@ -130,9 +130,9 @@ static struct result derive(struct session *session, const CK_MECHANISM *mechani
 }
 
 /*
- * In strict mode, rejects an attempt to derive a non-extractable key with ECDH and CKD_NULL. AWS
- * has been seen to reject this only with CKD_NULL, so other KDFs are not checked. This check must
- * come before the check for a missing key length.
+ * AWS has been seen to reject ECDH derivation of a non-extractable key, but only if the KDF is
+ * CKD_NULL. This function rejects such a request if localhsm's strict mode is on. Call it before
+ * checking for a missing key length.
  */
 static struct result check_extractable(
     const CK_MECHANISM *mechanism, const struct template *template)

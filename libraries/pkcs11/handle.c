@@ -1,9 +1,10 @@
 /*
  * This file keeps a hash table of the object handles that the application is using.
  *
- * By default, a handle equals the object's ID. In strict mode, the ID is XORed with a random mask
- * that changes at each C_Initialize, so a handle that was saved from an earlier run is invalid.
- * Issued handles remain valid when strict mode is turned on or off.
+ * By default, a handle equals the object's ID, so it stays valid across runs. On AWS, a handle is
+ * valid for only one run. To simulate that, localhsm's strict mode XORs the ID with a random mask
+ * that changes at each C_Initialize. Turning strict mode on or off doesn't invalidate existing
+ * handles.
  */
 #include "libraries/pkcs11/handle.h"
 
@@ -17,8 +18,8 @@
 #include <stdlib.h>
 
 /*
- * In strict mode, a handle is an object ID XORed with a random mask. The top two bits of such a
- * handle are 01, which distinguishes it from a plain object ID (00).
+ * Marks handles that have been randomized by XORing the object ID with a mask. The top two bits are
+ * 01 in a randomized handle, and 00 in a plain object ID.
  */
 #define MARK_SHIFT 62
 #define MARK (UINT64_C(1) << MARK_SHIFT)
@@ -27,14 +28,14 @@ struct entry {
 	struct hash_link link; /* Link in the hash table, whose key is the handle. */
 	size_t slot;
 	/*
-	 * True if the library returned this handle to the application. False if the application
-	 * obtained the value elsewhere, for example by saving it from an earlier run. Strict mode
-	 * rejects such handles.
+	 * True if the library returned this handle to the application. False if the application got
+	 * the value elsewhere, for example from an earlier run. A handle from elsewhere works only
+	 * if localhsm's strict mode is off.
 	 */
 	bool is_issued;
 	/*
-	 * The value of module.cache_generation when this handle was last validated. A handle that
-	 * the library didn't issue is validated again when that value changes.
+	 * The value of module.cache_generation when this handle was last validated. If the counter
+	 * has changed and 'is_issued' is false, the handle must be validated again.
 	 */
 	uint64_t cache_generation;
 };
@@ -43,7 +44,10 @@ static struct table {
 	struct hash_table entries;
 	uint64_t mask;
 	bool is_strict;
-	/* The database revision when 'is_strict' was last read, used to detect changes. */
+	/*
+	 * The database revision at which 'is_strict' was cached. When the revision changes, the
+	 * setting is read from the database again.
+	 */
 	struct revision revision;
 } table;
 
@@ -140,8 +144,8 @@ struct result handle_resolve(const struct session *session, CK_OBJECT_HANDLE *ha
 	if (entry && (entry->is_issued || entry->cache_generation == module.cache_generation))
 		return RESULT_OK;
 	/*
-	 * If the object doesn't exist, skip the strict mode check. The caller will report the
-	 * missing object, which is the more useful error.
+	 * The library didn't issue this handle, so strict mode would reject it. But if the object
+	 * doesn't exist, let the caller report that instead, because it is the more useful error.
 	 */
 	if (!object_exists(session, *handle, code == CKR_OBJECT_HANDLE_INVALID))
 		return RESULT_OK;

@@ -1,7 +1,7 @@
 /*
  * This file parses the CK_PRF_DATA_PARAM array, which describes the input to the SP 800-108 counter
- * KDF. The input has either a fixed layout or a custom layout. A custom layout can use either AWS's
- * field type constants or those of PKCS #11 3.0.
+ * KDF. The application can either use a fixed order of fields or specify its own order. In the
+ * second case, we accept the field type constants of both AWS and PKCS #11 3.0.
  */
 #include "libraries/pkcs11/kdf-fields.h"
 
@@ -117,9 +117,11 @@ static const CK_PRF_DATA_PARAM *find_field(
 }
 
 /*
- * Detects whether the application uses AWS's KDF field type constants or those of PKCS #11 3.0.
- * Only AWS uses type 2, and only PKCS #11 3.0 uses type 4. Both use type 3, but only in PKCS #11
- * 3.0 does that field contain a length structure.
+ * Detects whether the application uses the KDF field type constants of AWS or of PKCS #11 3.0:
+ *
+ * - Type 2 exists only in AWS's header.
+ * - Type 4 exists only in PKCS #11 3.0.
+ * - Type 3 is a byte array in AWS's header, but a length structure in PKCS #11 3.0.
  */
 static const struct numbering *numbering_of(const CK_PRF_DATA_PARAM *list, CK_ULONG count)
 {
@@ -191,7 +193,9 @@ static struct result read_fixed_layout(
 		result = read_bytes_field(context, input);
 	if (is_ok(result))
 		result = read_length_field(length, input);
-	/* Extra fields are ignored by default, but strict mode rejects them. */
+	/*
+	 * AWS might reject extra fields. We ignore them, unless the user has turned on strict mode.
+	 */
 	if (is_ok(result) && count > 2U + (label != NULL) + (context != NULL))
 		result = refuse_if_strict(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
 	return result;

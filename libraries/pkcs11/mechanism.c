@@ -31,7 +31,10 @@
 #define EC(number, function) SIGNS_HASH(number, EC_MIN, EC_MAX, SIGN_ECDSA, function)
 #define DIGEST(number, function)                                                                   \
 	{.type = (number), .uses = USE_DIGEST, .hashes = true, .hash = (function), NO_ALGORITHM}
-/* HMAC mechanisms report only CKF_SIGN, although they also support verification. */
+/*
+ * Defines an HMAC mechanism. C_GetMechanismInfo reports CKF_SIGN but not CKF_VERIFY for these
+ * mechanisms, although they also support verification.
+ */
 #define HMAC(number, high, function, limit)                                                        \
 	{.type = (number), .uses = USE_SIGN, .min = 1, .max = (high),                              \
 	    .flags = CKF_HW | CKF_SIGN, .signs = NO_SIGNATURE, .hash = (function),                 \

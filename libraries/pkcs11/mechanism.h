@@ -74,11 +74,11 @@ struct result parameter_sign(const struct mechanism *mechanism, const CK_MECHANI
 /* The parsed parameters of an encryption, decryption, or MAC operation. */
 struct cipher_request {
 	struct cipher_parameters parameters;
-	/* The application's buffer that receives the IV that the HSM generates for GCM, or NULL. */
+	/* For GCM encryption, the application's buffer for the HSM-generated IV. May be NULL. */
 	unsigned char *iv;
 	/*
-	 * An error in the parameters that is not reported until C_Encrypt is called, or RESULT_OK
-	 * if there is none.
+	 * If the parameters are invalid, C_EncryptInit can save the error here so that C_Encrypt
+	 * returns it later. The value is RESULT_OK if there is no such error.
 	 */
 	struct result refusal;
 	/* Maximum number of bytes that encryption adds to a message, such as padding or a tag. */

@@ -67,7 +67,8 @@ struct result module_open(void)
 	struct error err = ERROR_INIT;
 
 	/*
-	 * Discard any state inherited through fork(), because the child's environment may differ.
+	 * In a forked child, discard the parent's configuration and connections. The child's
+	 * environment variables might select a different configuration.
 	 */
 	application_close(&module.application);
 	module.lost_logins = 0;
@@ -77,7 +78,10 @@ struct result module_open(void)
 		module.is_open = true;
 		return handles_open();
 	}
-	/* AWS's library returns CKR_GENERAL_ERROR for any initialization failure. */
+	/*
+	 * AWS's library returns CKR_GENERAL_ERROR for any initialization failure. We do the same,
+	 * unless we ran out of memory.
+	 */
 	return with_code(
 	    refuse_error(&err), err.code == ERR_MEMORY ? CKR_HOST_MEMORY : CKR_GENERAL_ERROR);
 }

@@ -39,8 +39,8 @@ struct operation {
 	const struct mechanism *mechanism; /* NULL if the operation is not active. */
 	struct key_wanted wanted;          /* Identifies the key and what it will be used for. */
 	/*
-	 * The value of module.cache_generation when the key was loaded. If that value changes, the
-	 * key must be checked again.
+	 * The value of module.cache_generation when the key was loaded. If the counter has changed
+	 * since then, the key might have been modified or deleted, and must be validated again.
 	 */
 	uint64_t cache_generation;
 	struct key_use *use;   /* The loaded key, for signing or verification. */
@@ -54,11 +54,11 @@ struct operation {
 	 * the first call that passes data, such as C_Encrypt.
 	 */
 	struct result refusal;
-	/* The saved message for the postponed error in 'refusal', or NULL. */
+	/* The error message that belongs to the 'refusal' field above, or NULL. */
 	struct error *refusal_cause;
 	/*
-	 * If key validation failed in the Init function but the error was postponed, the error is
-	 * saved here. Otherwise, this is NULL.
+	 * The error from validating the key, or NULL. With --disable-validate-key-at-init,
+	 * functions such as C_SignInit save the error here, and a later call returns it.
 	 */
 	struct error *deferred;
 	/*
@@ -113,10 +113,10 @@ struct module {
 	struct hash_table open;       /* The open sessions, indexed by slot. */
 	struct hash_table owned_keys; /* The session keys of all sessions, indexed by object ID. */
 	/*
-	 * These fields track logins that were lost because localhsm's database was reopened, for
-	 * example after a snapshot was loaded. 'n_lost' is the number of logged-in sessions that
-	 * were lost, and 'lost_logins' has one bit for each affected slot. Until the application
-	 * closes the lost sessions, it might wrongly assume that it is still logged in.
+	 * When localhsm's database is reopened, for example after a snapshot is restored, all
+	 * sessions and logins are lost. We track the lost logins, because the application might
+	 * assume that it is still logged in. 'n_lost' counts the lost sessions that were logged in.
+	 * 'lost_logins' has one bit for each affected slot.
 	 */
 	uint64_t n_lost, lost_logins;
 	struct key_cache last_key;
@@ -200,8 +200,8 @@ struct result cache_recheck_key(const struct session *session, struct operation 
  */
 struct result cache_refuse_deferred(struct operation *operation);
 /*
- * Clears the cached keys and certificates. Call this function for changes that aren't detected
- * automatically, such as a login or a change to a session key.
+ * Clears the cached keys and certificates. Most changes to the cluster clear the cache
+ * automatically. A login or an update to a session key does not, so call this function afterward.
  */
 void cache_clear(void);
 

@@ -21,9 +21,9 @@ static bool is_certificate(const struct session *session, CK_OBJECT_HANDLE objec
 }
 
 /*
- * Returns true if an error about a missing login should be treated as "key not found". That is the
- * case if the application simply hasn't logged in. If its login was lost in an outage, we report
- * the error instead, so that the application doesn't conclude that its keys were deleted.
+ * Returns true if a "not logged in" error should be reported as "key not found". We do this only if
+ * the application hasn't logged in. An application that lost its login in an outage gets the
+ * original error, so that it doesn't conclude that its keys were deleted.
  */
 static bool hides_keys(const struct session *session, enum error_code cause)
 {
@@ -53,8 +53,9 @@ static const struct key_view *load(
 	if (cache->is_valid && cache->slot == session->slot && cache->view.reference == handle)
 		return &cache->view;
 	/*
-	 * Read into a local variable, because other threads can use the cache while key_get() waits
-	 * for the key to become available.
+	 * key_get() can release the library's mutex while it waits for the key to become available.
+	 * Other threads might use the cache during that time, so read the key into a local variable
+	 * first.
 	 */
 	if (key_get(session_connection(session), KEY_HANDLE(handle), &view, err) != 0)
 		return NULL;
@@ -277,8 +278,9 @@ struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle)
 }
 
 /*
- * A search passes up to three conditions to the HSM: label, ID, and class. The library compares all
- * other attributes itself. explain_absence() may add a fourth condition.
+ * Maximum number of conditions in a key search. The HSM filters by label, ID, and class, and the
+ * library compares all other attributes itself. explain_absence() may add a fourth condition, for
+ * CKA_TOKEN.
  */
 #define CONDITIONS_MAX 4
 
@@ -415,8 +417,9 @@ static struct result search_keys(
 		return RESULT_OK;
 	}
 	/*
-	 * Search again to compare the remaining attributes. New keys may have been created since
-	 * the search above, so stop after 'n_candidates' keys to avoid overflowing session->found.
+	 * The template has attributes that the search above didn't check, so search again and
+	 * compare them. session->found has room for only 'n_candidates' keys, so stop at that
+	 * number in case new keys were created in the meantime.
 	 */
 	if (rc == 0)
 		rc = key_search_each(
@@ -450,8 +453,8 @@ static struct result search_certificates(
 }
 
 /*
- * Logs the likely reason why a search found no keys. Only simple searches are explained: those by
- * label or ID, and those that specify only CKA_CLASS and CKA_TOKEN.
+ * Logs the likely reason why a search found no keys. Does nothing unless the search is by label or
+ * ID, or uses only CKA_CLASS and CKA_TOKEN.
  */
 static void explain_absence(const struct session *session, struct search *search,
     const CK_ATTRIBUTE *template, CK_ULONG count)
@@ -483,8 +486,9 @@ static void explain_absence(const struct session *session, struct search *search
 			return;
 	}
 	/*
-	 * If the application searched for session keys, the explanation shouldn't blame token keys
-	 * that the user can't access. Explain the empty result only for a search by label or ID.
+	 * The application searched for session keys (CKA_TOKEN is false). Explain the empty result
+	 * only if the search specified a label or an ID. Add CKA_TOKEN to the filter, so that the
+	 * explanation doesn't mention unrelated token keys.
 	 */
 	if (token && token->ulValueLen > 0 && *(const CK_BBOOL *)token->pValue == CK_FALSE) {
 		if (!is_named)

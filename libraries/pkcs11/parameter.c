@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#define GCM_TAG_MIN 64 /* Tag lengths are in bits. */
+#define GCM_TAG_MIN 64 /* Minimum length of a GCM tag, in bits. */
 #define GCM_TAG_MAX 128
 #define CTR_BITS_MAX 128
 #define AES_BLOCK_LEN 16
@@ -175,8 +175,8 @@ static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 
 /*
  * Checks the IV buffer for encrypting or wrapping with CKM_AES_GCM. The buffer must contain zeros,
- * because the HSM generates the IV. ulIvBits can be either 0 or the IV's length in bits, because
- * Go's PKCS #11 bindings always set that field.
+ * because the HSM generates the IV. ulIvBits is normally 0. We also accept the IV's length in bits,
+ * because Go's PKCS #11 bindings always pass that value.
  */
 static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 {
@@ -319,8 +319,9 @@ static struct result read_gcm_wrap(
 }
 
 /*
- * Checks the IV parameter for AES key wrap, which always uses the default IV. An application may
- * pass the default IV of RFC 3394 explicitly. Any other IV is ignored, or rejected in strict mode.
+ * Checks the IV parameter for AES key wrap. The HSM always uses the default IV from RFC 3394, which
+ * the application may pass explicitly. Any other IV is ignored by default, but causes an error if
+ * localhsm's strict mode is on.
  */
 static struct result check_wrap_iv(const struct mechanism *mechanism, const CK_MECHANISM *given)
 {

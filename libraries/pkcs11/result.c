@@ -98,7 +98,7 @@ static const struct translation {
     {ERR_LIBRARY, CKR_MECHANISM_INVALID},
 };
 
-/* Default advice for the user, which is shown if an error has no more specific hint. */
+/* Advice to show to the user if an error has no hint of its own. */
 static const struct {
 	enum error_code error;
 	const char *advice;
@@ -168,8 +168,8 @@ static PRINTF_LIKE(2, 0) void format_cause(bool is_harmless, const char *format,
 	error_raise(&cause, ERR_LAB, message);
 	error_set_hint(&cause, fix ? fix : "");
 	/*
-	 * If the hint tells the user to run the configure tool, adapt it to the current setup. The
-	 * tool might not be able to edit the configuration file that is in use.
+	 * If the advice tells the user to run configure-pkcs11, adjust it for the configuration
+	 * file that is in use. configure-pkcs11 might not be able to edit that file.
 	 */
 	if (hint_names_tool(&cause))
 		application_fit_hint(&module.application, &cause);
@@ -220,7 +220,10 @@ void log_error(const struct error *err)
 	}
 	if (advice)
 		error_set_hint(&fitted, advice);
-	/* Also keep the original hint, which explains why the login failed. */
+	/*
+	 * For a failed login, append the error's original hint to our advice, because that hint
+	 * explains why the login failed.
+	 */
 	if (err->code == ERR_CREDENTIALS && err->hint[0] != '\0') {
 		error_add_hint(&fitted, ". ");
 		error_add_hint_of(&fitted, err);

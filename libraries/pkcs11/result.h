@@ -88,8 +88,8 @@ static inline struct result with_code(struct result result, CK_RV code)
 	refuse(CKR_ARGUMENTS_BAD, "%s must not be NULL" FIX "Pass a valid pointer", (argument))
 
 /*
- * Returns the PKCS #11 return code for an internal error. If the error means that the database
- * connection was lost, the next call reconnects.
+ * Returns the PKCS #11 return code for an internal error. As a side effect, if the connection to
+ * localhsm's database was lost, arranges for the next PKCS #11 call to reconnect.
  */
 CK_RV result_code_for_error(const struct error *err);
 /* Logs an internal error, along with advice for PKCS #11 users. */
@@ -100,8 +100,9 @@ void log_error(const struct error *err);
 #pragma GCC poison logged_code
 
 /*
- * Like refuse_error(), but the message identifies the key. 'usage' is the attribute that must be
- * true for the operation, such as CKA_SIGN.
+ * Logs an error about a key, and converts it to a PKCS #11 result. Unlike refuse_error(), this
+ * function identifies the key in the message. 'usage' is the attribute that the operation requires,
+ * such as CKA_SIGN.
  */
 struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_TYPE usage);
 /* Logs that the handle doesn't refer to any object that the user can access, and returns 'code'. */

@@ -116,8 +116,8 @@ struct result session_own(struct session *session, uint64_t handle)
 	if (!key)
 		return refuse_memory();
 	/*
-	 * Remove any stale entry with the same ID. Such an entry can remain if an earlier session
-	 * key disappeared when its HSM failed.
+	 * The hash table might still contain an older session key with the same ID, if that key was
+	 * lost when its HSM failed. Remove the stale entry first.
 	 */
 	session_disown(session->slot, handle);
 	key->session = session;

@@ -1,6 +1,7 @@
 /*
- * This file implements signing, verification, and hashing. The library hashes messages itself. It
- * releases the mutex while it signs or verifies, so that threads can work in parallel.
+ * This file implements signing, verification, and hashing. Messages are hashed in the library, not
+ * in the HSM. The library's mutex is released while a signature is computed or verified, so that
+ * threads can work in parallel.
  */
 #include "libraries/pkcs11/sign.h"
 
@@ -11,7 +12,10 @@
 
 #include <assert.h>
 
-/* Returns true for MACs and raw RSA, which are implemented through the cipher interface. */
+/*
+ * Returns true for MAC and raw RSA mechanisms. They are implemented with the cipher functions, such
+ * as cipher_add(), instead of the signature functions.
+ */
 static bool is_cipher(const struct mechanism *mechanism)
 {
 	return mechanism->signs == NO_SIGNATURE;
@@ -85,7 +89,10 @@ static int add_to_digest(
 	return rc == 0 && len > 0 ? digest_add(operation->digest, data, len, err) : rc;
 }
 
-/* Adds data to a MAC. The output is discarded, because a MAC produces none before C_SignFinal. */
+/*
+ * Adds data to a MAC computation. cipher_add() requires an output buffer, but a MAC produces no
+ * output until C_SignFinal, so the buffer is discarded.
+ */
 static int add_to_cipher(
     struct operation *operation, const void *data, size_t len, struct error *err)
 {
@@ -97,9 +104,9 @@ static int add_to_cipher(
 }
 
 /*
- * Checks the length of one part of a multi-part message. For HMACs, AWS might apply the length
- * limit to the whole message rather than to each part. In strict mode, we therefore also check the
- * total length.
+ * Checks that one part of a multi-part message is within the mechanism's length limit. For HMACs,
+ * AWS might apply the limit to the whole message. If localhsm's strict mode is on, we also check
+ * the total length.
  */
 static struct result check_part_length(struct operation *operation, size_t len)
 {
@@ -153,9 +160,9 @@ struct result operation_update(struct operation *operation, const void *data, si
 	struct result result;
 
 	/*
-	 * If key validation failed in the Init function, report that error now for a MAC, because a
-	 * MAC update needs the key. Other mechanisms only hash the data at this point, so the error
-	 * can wait.
+	 * C_SignInit or C_VerifyInit may have postponed an error about an invalid key. A MAC needs
+	 * the key for every update, so return the error now. Other mechanisms don't use the key
+	 * until the final call.
 	 */
 	if (operation->deferred && is_cipher(operation->mechanism))
 		return cache_refuse_deferred(operation);
@@ -217,8 +224,8 @@ static size_t signature_length(const struct operation *operation)
 }
 
 /*
- * Moves the operation's state out of the session, so that no other thread can access the state
- * after the mutex is released.
+ * Moves the operation's state out of the session. Other threads then can't access the state while
+ * we use it without holding the library's mutex.
  */
 static struct operation detach(struct operation *operation)
 {
@@ -228,7 +235,7 @@ static struct operation detach(struct operation *operation)
 	return detached;
 }
 
-/* Computes a signature or MAC. The mutex isn't held during this call. */
+/* Computes a signature or MAC. This function runs without the library's mutex. */
 static int compute_signature(const struct operation *operation, const void *data, size_t len,
     bool is_single_part, struct bytes *signature, struct error *err)
 {
@@ -239,8 +246,9 @@ static int compute_signature(const struct operation *operation, const void *data
 }
 
 /*
- * Translates a signing error. Raw RSA signing is implemented as decryption, but a message about
- * decryption would confuse the user.
+ * Converts an internal signing error to a PKCS #11 error. Raw RSA signing is implemented as
+ * decryption, so it can fail with a decryption error. That message would confuse the user, so we
+ * replace it.
  */
 static struct result refuse_signing(const struct error *err)
 {

@@ -65,9 +65,9 @@ static void describe(const struct hsm_info *hsm, CK_TOKEN_INFO *info)
 }
 
 /*
- * Returns the token's label, which is TOKEN_LABEL by default. The label on AWS is unconfirmed, so
- * the user can choose the cluster ID instead. That choice has no effect if the client was
- * configured with an IP address, because the cluster ID is then unknown.
+ * Returns the token's label. We assume that AWS always uses "hsm1" (TOKEN_LABEL), but it might use
+ * the cluster ID instead. The user can configure localhsm to simulate either behavior. If the
+ * client configuration has no cluster ID, the label is always "hsm1".
  */
 static const char *token_label(size_t slot)
 {

@@ -1,7 +1,7 @@
 /*
- * This file returns CKA_WRAP_TEMPLATE and CKA_UNWRAP_TEMPLATE to applications. The value of each is
- * an array of attributes. An application first passes an array to get the types and lengths, and
- * then calls again with a buffer for each element.
+ * This file implements C_GetAttributeValue for CKA_WRAP_TEMPLATE and CKA_UNWRAP_TEMPLATE, whose
+ * values are arrays of attributes. An application first gets the type and length of each element.
+ * It then allocates a buffer for each element, and calls again to get the values.
  */
 #include "libraries/pkcs11/template.h"
 

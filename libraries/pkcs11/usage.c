@@ -25,9 +25,9 @@ static bool permits(const struct key_view *key, CK_ATTRIBUTE_TYPE usage)
 }
 
 /*
- * Returns true if at least one of the key's usage attributes is true. For AES and 3DES keys,
- * CKA_SIGN and CKA_VERIFY are ignored, because they are true by default and few applications need
- * them.
+ * Returns true if the key permits at least one operation. For AES and 3DES keys, signing and
+ * verification don't count. Those operations are enabled by default, and are rarely what the
+ * application wants the key for.
  */
 static bool has_intended_usage(const struct key_view *key)
 {

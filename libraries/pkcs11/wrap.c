@@ -7,8 +7,8 @@
 #include <string.h>
 
 /*
- * The application's output buffers for C_WrapKey. If the wrapped key doesn't fit, the operation is
- * canceled, so that the key isn't recorded as exported.
+ * The application's output buffers for C_WrapKey. If the buffer is too small, we cancel the wrap
+ * operation, so that localhsm doesn't record an export that never happened.
  */
 struct wrap_output {
 	unsigned char *out, *iv;

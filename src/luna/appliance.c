@@ -98,9 +98,14 @@ int luna_appliance_list(
 }
 
 /*
- * Returns 2 if 'name' is NULL or matches the appliance's serial number or address, 1 if it matches
- * the label, and 0 otherwise. Labels rank lower because a user could set a label to another
- * appliance's serial number or address.
+ * Scores how well 'name' identifies an appliance:
+ *
+ * - 2: 'name' is the serial number or the address, or is NULL.
+ * - 1: 'name' is the label.
+ * - 0: 'name' doesn't match.
+ *
+ * Labels score lower because a user could set a label to another appliance's serial number or
+ * address.
  */
 static int match_score(const struct luna_appliance *appliance, const char *name)
 {

@@ -96,8 +96,8 @@ static bool has_host(const struct luna_client *client, const char *host)
 }
 
 /*
- * Rejects a client whose host or name is already registered. The host is checked first, because
- * existing scripts look for that error message to detect a repeated registration.
+ * Rejects a client whose host or name is already registered. If both are, we report the duplicate
+ * host, because existing scripts look for that message to detect a repeated registration.
  */
 static int check_unique(const struct luna_client *all, size_t count, const char *name,
     const char *host, struct error *err)

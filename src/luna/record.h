@@ -55,7 +55,10 @@ MUST_CHECK int luna_partition_load(struct store *store, const struct luna_applia
     uint64_t serial, struct partition_record *partition, struct error *err);
 MUST_CHECK int luna_partition_save(
     struct store *store, struct partition_record *partition, struct error *err);
-/* Returns ERR_ESTATE_ALTERED if decoding a record failed. */
+/*
+ * Checks that a stored record was decoded successfully. Returns ERR_ESTATE_ALTERED if the record is
+ * corrupt.
+ */
 MUST_CHECK int luna_record_check(const struct bytes_reader *reader, struct error *err);
 
 /* A transaction on one appliance and, optionally, one of its partitions. See transaction.c. */
@@ -109,8 +112,9 @@ struct luna_lister {
 	    struct error *err);
 };
 /*
- * Lists the database rows that belong to the appliance with this serial number. If 'serial' is 0,
- * lists the rows that have no parent, such as appliances. The caller must free() *items.
+ * Lists the records of one type, such as partitions or clients, that belong to the appliance with
+ * this serial number. To list the appliances themselves, pass 0 for 'serial'. The caller must
+ * free() *items.
  */
 MUST_CHECK int appliance_txn_list(struct store *store, uint64_t serial,
     const struct luna_lister *lister, void **items, size_t *count, struct error *err);
@@ -131,7 +135,7 @@ MUST_CHECK int luna_domain_digest(
 
 /* Erases the security officer, the label, the cloning domain, and all partitions. */
 MUST_CHECK int luna_zeroize(struct appliance_txn *txn, struct error *err);
-/* Deletes the transaction's partition, and revokes it from all clients. */
+/* Deletes the partition in txn->partition, and revokes all clients' access to it. */
 MUST_CHECK int luna_partition_erase(struct appliance_txn *txn, struct error *err);
 /*
  * Revokes a partition from all clients of the appliance. If 'partition' is 0, revokes all
@@ -140,8 +144,8 @@ MUST_CHECK int luna_partition_erase(struct appliance_txn *txn, struct error *err
 MUST_CHECK int luna_clients_revoke(
     const struct appliance_txn *txn, uint64_t partition, struct error *err);
 /*
- * Adds a line to the syslog. If the appliance is restarting, the line is dated at the end of the
- * restart.
+ * Adds a line to the appliance's syslog. If the appliance is restarting, the line's timestamp is
+ * the time at which the restart will finish.
  */
 MUST_CHECK int luna_syslog_add(
     const struct appliance_txn *txn, const char *text, struct error *err);

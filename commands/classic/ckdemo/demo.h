@@ -132,8 +132,8 @@ void ask_mechanism(
 
 /* data.c */
 /*
- * Loads the input file and the OAEP source data into form->call. 'path' is NULL if there is no
- * input file.
+ * Reads the input file at 'path' into form->call, unless 'path' is NULL. If the user specified a
+ * file that contains an OAEP label (source data), also reads that file.
  */
 MUST_CHECK int demo_read_files(struct form *form, const char *path, struct error *err);
 /* Writes form->out to a file, and prints a confirmation. */

@@ -18,15 +18,14 @@ static const struct {
 };
 
 /*
- * The prompts for a new key's Boolean attributes. For a key pair, each answer sets one attribute on
- * the private key and one on the public key. For a secret key, the answer sets both attributes on
- * that key.
+ * The prompts for a new key's Boolean attributes. One answer can set two attributes, such as
+ * CKA_SIGN on the private key and CKA_VERIFY on the public key. A secret key gets both attributes.
  */
 static const struct {
 	const char *question;
 	/*
-	 * If a prompt doesn't apply to public keys, 'public_attribute' is set to the placeholder
-	 * value LUNA_ATTRIBUTES.
+	 * The attributes that the answer sets. If the prompt doesn't apply to public keys,
+	 * 'public_attribute' is LUNA_ATTRIBUTES, which means "none".
 	 */
 	enum luna_attribute private_attribute, public_attribute;
 } flags[] = {

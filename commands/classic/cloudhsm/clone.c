@@ -1,8 +1,9 @@
 /*
  * Implements the clone-hsm and clone-hapg commands.
  *
- * AWS's tools put the source and destination partitions in a temporary high-availability group, so
- * objects are copied in both directions.
+ * Objects are copied in both directions, not just from the source HSM to the destination HSM. This
+ * matches AWS's tools, which clone by synchronizing the partitions in a temporary high-availability
+ * group.
  *
  * We log in to the HSMs before starting the database transaction. Otherwise, rolling back the
  * transaction would erase the record of a failed login.
@@ -90,8 +91,8 @@ static int clone_hapg(struct tool *tool)
 struct copy {
 	const struct luna_partition *original;
 	/*
-	 * ARN of the high-availability group that the source partition is named after, or NULL if
-	 * there is no such group.
+	 * ARN of the source partition's high-availability group, or NULL if it has none. The group
+	 * is identified from the partition's name.
 	 */
 	const char *hapg;
 	char name[LUNA_NAME_MAX + 1];
@@ -212,9 +213,9 @@ static int assign_copies(
 }
 
 /*
- * Registers a client on the destination HSM, and assigns the cloned partitions to it. AWS's tools
- * get the client's certificate from the CloudHSM Classic API. If the API doesn't list the client,
- * we therefore print a warning and skip the client.
+ * Registers a client on the destination HSM, and assigns the cloned partitions to it. If the client
+ * is unknown to the CloudHSM Classic API, prints a warning and skips the client. AWS's tools can't
+ * register such a client, because they get its certificate from that API.
  */
 static int copy_client(
     struct tool *tool, const struct cloning *cloning, const struct luna_client *client)

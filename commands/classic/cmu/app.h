@@ -29,7 +29,10 @@ struct cmu_action {
 	int (*run)(struct cmu_call *call);
 };
 
-/* Allowed values of options. The index of a Boolean or class choice is also its PKCS #11 value. */
+/*
+ * The allowed values of Boolean, object class, and key type options. In the first two arrays, each
+ * element's index equals its PKCS #11 value.
+ */
 extern const struct option_choice cmu_booleans[2], cmu_classes[5], cmu_key_types[4];
 
 /* clang-format off */

@@ -16,8 +16,8 @@ static bool has_zeroized(const struct lunash_app *app)
 }
 
 /*
- * Returns the reason to print for a failure. Only a few of Luna's return codes are known, so other
- * errors use localhsm's own message.
+ * Returns the error text to print for a failed command. If we know the return code that a real Luna
+ * appliance prints for the error, returns that code. Otherwise, returns localhsm's own message.
  */
 static const char *reason(const struct lunash_app *app, const struct error *err)
 {

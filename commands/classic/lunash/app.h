@@ -26,8 +26,8 @@ struct lunash_app {
 	struct host host;
 	struct store *store;
 	/*
-	 * The HSM Administrator's login state. It also stores the appliance's serial number, so
-	 * that all commands in a shell session use the same appliance.
+	 * The HSM Administrator's login state, and the serial number of the appliance that this
+	 * shell session is connected to.
 	 */
 	struct luna_so so;
 

@@ -46,7 +46,7 @@ void cmu_done(struct cmu_app *app);
 /* Flag for the 'roles' field of struct command. Any logged-in user can run the command. */
 #define CMU_ANY_LOGIN (1U << 8)
 
-/* These functions are callbacks for struct program. */
+/* The command-line framework calls these functions through struct program. */
 int cmu_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void cmu_prompt(void *app, char *buffer, size_t size);
@@ -76,7 +76,7 @@ struct cmu_call {
 	void *data; /* Command-specific data for the callback that runs on each server. */
 	/* Output for cmu_for_each_server_to(). Untrusted text must already be escaped. */
 	struct bytes out;
-	/* The remaining fields are updated for each server. */
+	/* cmu_for_each_server() updates the following fields as it runs the command on each HSM. */
 	const struct cmu_server *server;
 	struct connection *connection;
 	struct hsm_status status;
@@ -101,8 +101,8 @@ struct cmu_step {
 	bool skips_faults;
 	enum cmu_recovery recovery;
 	/*
-	 * True if AWS documents which choices, such as Retry or Abort, the user gets when this
-	 * command fails.
+	 * True if AWS's documentation confirms the prompt that follows a failure of this command,
+	 * such as "Retry/Ignore/Abort?". False if the prompt is our assumption.
 	 */
 	bool is_recovery_known;
 	/*

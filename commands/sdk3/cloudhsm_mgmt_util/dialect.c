@@ -29,8 +29,8 @@ static const char *late_ask_to_sign(struct reply *reply, const char *path, bool 
 }
 
 /*
- * Prints an HSM error in the format of older releases. If the HSM's message would be the generic
- * "invalid input", prints localhsm's more specific message instead.
+ * Prints an HSM error in the format of older cloudhsm_mgmt_util releases. The generic "invalid
+ * input" message is replaced with localhsm's own message, which explains the cause.
  */
 static void early_print_error(
     struct reply *reply, const struct sdk3_code *code, const struct error *refusal)

@@ -29,9 +29,9 @@ struct cmu_dialect {
 	/* True if createUser and changePswd print a success message for each server. */
 	bool prints_password_success;
 	/*
-	 * Selects when createUser and changePswd validate the user type, name, and password. If
-	 * true, each server validates them after the confirmation prompt. If false, the tool
-	 * validates them before the prompt.
+	 * True if the HSMs validate the arguments of createUser and changePswd, after the user
+	 * confirms the command. False if cloudhsm_mgmt_util validates the arguments itself, before
+	 * it asks for confirmation.
 	 */
 	bool servers_check_input;
 	/* True if "Creating User ..." is printed before the -2fa prompt. */

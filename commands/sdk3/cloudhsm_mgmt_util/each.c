@@ -122,9 +122,9 @@ static int ask_recovery(const struct cmu_call *call, enum decision *decision, st
 }
 
 /*
- * Runs the command on one server, and retries if the user asks to. If this is the first server on
- * which the command fails, the error is saved in 'first'. Returns an error only if the command must
- * not continue on the remaining servers.
+ * Runs the command on one HSM. If the command fails, the user may be offered a retry. The HSM's
+ * error is saved in 'first', unless 'first' already contains an error. Returns nonzero only for a
+ * local error, which must stop the command on all remaining HSMs.
  */
 static int run_on_server(
     struct cmu_call *call, enum decision *decision, struct error *first, struct error *err)

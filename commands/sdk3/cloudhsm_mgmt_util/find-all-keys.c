@@ -54,8 +54,8 @@ static void note_key(void *context, const struct key_view *key)
 
 	bytes_append_format(&search->hashed, "\nkey %" PRIu64 " %s", key->reference, key->owner);
 	/*
-	 * Add the users that the key is shared with. Add them in ID order, so that the hash doesn't
-	 * depend on the order in which the key was shared.
+	 * Append the IDs of the users that the key is shared with. Use ascending order, so that the
+	 * same set of users always produces the same hash.
 	 */
 	for (size_t i = 0; key->n_sharees > 0 && i < search->n_users; i++) {
 		if (is_shared_with(key, &search->users[i]))

@@ -29,8 +29,8 @@ struct credentials {
 	struct secret password;
 	struct hsm_account *account; /* The user record with the new password. NULL for loginHSM. */
 	/*
-	 * If the user's input is invalid, 'account' is NULL and the validation error is saved here.
-	 * The error is then reported once for each server.
+	 * The error from validating the username, user type, or password, if any. It is saved so
+	 * that it can be printed once for each HSM. If there is an error, 'account' is NULL.
 	 */
 	struct error deferred_error;
 	struct authdata *authdata;

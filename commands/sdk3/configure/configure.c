@@ -199,8 +199,8 @@ static int set_servers(struct command_context *context, const char *address, boo
 	struct peers peers = {.address = address};
 	struct error unknown = ERROR_INIT;
 	/*
-	 * On AWS, 'configure -a' doesn't contact an HSM, so it accepts any address. If no HSM has
-	 * the address, we therefore print a hint instead of failing.
+	 * If no HSM has this address, 'configure -a' prints a hint instead of failing. AWS's tool
+	 * accepts any address, because it doesn't contact the HSM.
 	 */
 	int rc = find_peers(context->app, &peers, only_cmu ? err : &unknown);
 

@@ -86,9 +86,8 @@ void kmu_trailer(struct command_context *context, const struct command *command,
 	if (rc != 0)
 		print_code(app, reply, rc);
 	/*
-	 * Mark the error as already printed, so that it isn't printed again. Skip this for the
-	 * generic "invalid input" code, so that the specific cause is still printed to standard
-	 * error.
+	 * The return code was printed above, so suppress localhsm's own error message. Keep that
+	 * message if the code is the generic "invalid input", which doesn't explain the cause.
 	 */
 	if (rc != 0 && !sdk3_code_is_generic(code))
 		reply_refused(reply);

@@ -23,8 +23,9 @@
  */
 enum { KMU_CLUSTER = 1U << 0, KMU_SKIP_FAULTS = 1U << 1 };
 /*
- * Flags for the 'roles' field of struct command. A command that requires a role always connects to
- * the cluster.
+ * The user types that may run a command: crypto officer (CO) and crypto user (CU). Use these flags
+ * in the 'roles' field of struct command. Setting either flag implies KMU_CLUSTER, so the command
+ * connects to the cluster.
  */
 enum { KMU_CO = 1U << 0, KMU_CU = 1U << 1 };
 
@@ -34,7 +35,10 @@ enum kmu_layout {
 	KMU_NODES_NO_INDENT = 1U << 2, /* Don't indent the HSM status lines. */
 };
 
-/* The HSM API function that a command's output mentions, and the layout of that output. */
+/*
+ * Describes how a command prints its result. 'name' is the HSM API function to mention, such as
+ * Cfm3FindKey. 'layout' contains formatting flags (enum kmu_layout).
+ */
 struct kmu_call {
 	const char *name;
 	unsigned layout;

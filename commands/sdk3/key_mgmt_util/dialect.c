@@ -16,8 +16,8 @@ enum evidence { SEEN, GUESSED };
 
 /*
  * Maps the messages of older key_mgmt_util releases ('early') to those of newer releases ('late').
- * If the message is an API function name, 'late' also specifies whether "returned:" follows the
- * name.
+ * Older releases always print "returned:" after an API function name. Newer releases sometimes omit
+ * that word, so 'late' includes it where needed.
  */
 static const struct rewording {
 	const char *command, *early, *late;
@@ -60,8 +60,8 @@ static bool is_late_in(const struct kmu_app *app, const char *command)
 }
 
 /*
- * Translates a message from an older key_mgmt_util release to the wording of the simulated release.
- * Returns NULL if the wording is the same.
+ * Given a message that older key_mgmt_util releases print, returns the equivalent message in the
+ * release that we are simulating. Returns NULL if the message hasn't changed.
  */
 static const char *reword(const struct kmu_app *app, const char *early)
 {

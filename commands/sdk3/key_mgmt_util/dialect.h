@@ -10,9 +10,7 @@
 struct kmu_dialect {
 	const char *nodes_heading; /* Heading above the HSM status lines. */
 	const char *node_state;    /* Text between an HSM's node ID and its return code. */
-	/*
-	 * Output formatting flags (enum kmu_layout) that have no effect in the simulated release.
-	 */
+	/* The output formatting flags (enum kmu_layout) that this key_mgmt_util release ignores. */
 	unsigned ignored_layout;
 	const char
 	    *missing_key_call; /* API function named in deleteKey's error for a missing key. */
@@ -29,8 +27,8 @@ struct kmu_dialect {
 const struct kmu_dialect *kmu_dialect(const struct kmu_app *app);
 
 /*
- * Translates a message from the wording of older releases to the wording of the simulated release.
- * Returns 'early' itself if the wording is the same.
+ * Given a message that older key_mgmt_util releases print ('early'), returns the equivalent message
+ * in the release that we are simulating. Returns 'early' if the message hasn't changed.
  */
 const char *kmu_dialect_text(const struct kmu_app *app, const char *early);
 /* Prints "<function> returned: <number>" for app->call, in the format of the simulated release. */

@@ -216,7 +216,8 @@ static int gen_ecc(struct command_context *context, const struct args *args, str
 
 	/*
 	 * We assume that AWS rejects the binary curves (IDs 3 to 12) and accepts curves 13 and 15.
-	 * Record that the result depends on this unconfirmed assumption.
+	 * This is unconfirmed, so record the assumption. localhsm can then tell the user that the
+	 * result might differ on AWS.
 	 */
 	if ((id >= 3 && id <= 13) || id == 15)
 		guess_record(GUESS_KMU_CURVES);

@@ -138,7 +138,8 @@ int kmu_print_new_key(const struct kmu_app *app, const struct args *args, struct
 
 	kmu_print_success(app, reply);
 	/*
-	 * If a newer key_mgmt_util release has reworded the message, it always indents the message.
+	 * Some commands print this message without indentation. If the message has the wording of
+	 * newer key_mgmt_util releases (words != text), it is always indented.
 	 */
 	reply_print(
 	    reply, (app->call.layout & KMU_NO_INDENT) && words == text ? "\n%s" : "\n\t%s", words);

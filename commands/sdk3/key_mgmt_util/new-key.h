@@ -33,8 +33,8 @@ MUST_CHECK int kmu_await_servers(
     const struct kmu_app *app, const struct args *args, struct error *err);
 
 /*
- * Builds key->template from key->requested and the command's options. Then waits until the minimum
- * number of HSMs for creating a key is available.
+ * Builds the new key's template from key->requested and the command's options. Then waits until
+ * enough HSMs are available to create the key.
  */
 MUST_CHECK int kmu_new_key_as_requested(
     const struct kmu_app *app, const struct args *args, struct new_key *key, struct error *err);

@@ -1,7 +1,11 @@
 /*
- * Implements the header of wrapKey files. The header contains a magic number that includes the
- * format version, and the key's class, type, and flags. The GCM IV, the key ID, and the label
- * follow, each prefixed with its length. The rest is zero padding. Integers are big-endian.
+ * Reads and writes the header of the files that the wrapKey command creates. The header contains
+ * the following fields, with integers in big-endian order:
+ *
+ * - A magic number, which includes the format version
+ * - The key's class, type, and flags
+ * - The GCM IV, the key ID, and the label, each prefixed with its length
+ * - Zero padding
  */
 #include "commands/sdk3/key_mgmt_util/wrap-header.h"
 

@@ -11,8 +11,8 @@
 #define WRAP_HEADER_LEN 267
 
 /*
- * Writes the header to 'file', which must be empty. 'iv' must be WRAP_IV_LEN bytes long. Returns
- * ERR_KEY_LABEL if the key's label doesn't fit.
+ * Writes the header of a wrapped key file to the buffer 'file', which must be empty. 'iv' must be
+ * WRAP_IV_LEN bytes long. Returns ERR_KEY_LABEL if the key's label is too long for the header.
  */
 MUST_CHECK int kmu_header_write(
     const struct key_view *key, const unsigned char *iv, struct bytes *file, struct error *err);

@@ -108,8 +108,8 @@ int call_check(struct call *call)
 	if (bytes_reader_at_end(&call->request))
 		return 0;
 	/*
-	 * Our own Java code builds the request, so it can be malformed only if the application
-	 * passed a string that contains a NUL character.
+	 * The request is malformed. Our own Java code builds every request, so the only possible
+	 * cause is a NUL character in a string that the application passed.
 	 */
 	return error_raise(&call->err, ERR_USAGE,
 	    "Invalid argument: names, labels, and paths must not contain the character U+0000");

@@ -26,8 +26,8 @@ enum need {
 	/* The operation needs a connected session, and runs with the session's mutex held. */
 	NEEDS_CONNECTION,
 	/*
-	 * Like NEEDS_CONNECTION, but the call also counts as an HSM request, so injected faults
-	 * apply.
+	 * Like NEEDS_CONNECTION, but the operation also simulates a request to an HSM. It can
+	 * therefore fail if the user has injected a failure, such as throttling.
 	 */
 	NEEDS_REQUEST,
 };
@@ -83,8 +83,9 @@ static const struct operation {
 static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 
 /*
- * Returns true if the error just means that the key can't be exported, so Key.getEncoded() returns
- * null. We don't report this as a failure, because the JDK routinely calls getEncoded() on any key.
+ * Returns true if an attempt to export a key failed only because exporting the key isn't allowed.
+ * In that case, Key.getEncoded() returns null. We don't report this as a failure, because the JDK
+ * routinely calls getEncoded() on all keys.
  */
 static bool is_harmless_read(const struct operation *operation, int rc)
 {
@@ -114,8 +115,9 @@ static int run_in_session(const struct operation *operation, struct call *call)
 	if (rc != 0) {
 		application_lock(application);
 		/*
-		 * localhsm can vary the error messages whose wording on AWS is unknown. The
-		 * messages for failed logins are known to match AWS, so leave them unchanged.
+		 * If we don't know AWS's wording for an error, reword_refusal() can change the
+		 * message, so that users can test whether their code depends on it. Skip login
+		 * errors, because their messages are known to match AWS's.
 		 */
 		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
 			reword_refusal(&call->err);

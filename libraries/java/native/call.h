@@ -5,8 +5,8 @@
  * A request contains an operation name, a session number, and the operation's arguments.
  *
  * A successful response contains an empty string, followed by the results. An error response
- * contains the error's name, its message, a hint for the user, and a flag. The flag is set if the
- * text mentions the configure tool.
+ * contains the error's name, its message, a hint for the user, and a flag that indicates whether
+ * the error mentions the configure-jce tool.
  *
  * Numbers and blobs are encoded as in bytes.h. A string in a request is a NUL-terminated blob. A
  * list is a count followed by that many strings.
@@ -46,8 +46,9 @@ void call_end_all(void);
 /* Replaces the error's hint with advice for Java developers, or with "" if there is none. */
 void failure_advise(struct error *err);
 /*
- * Logs and reports a failed operation. The caller must hold the application's mutex, unless no
- * other thread can access 'application'.
+ * Writes a failed operation's error to the client log, and records it in localhsm's command
+ * history. The caller must hold the mutex in 'application' if other threads can access that
+ * structure.
  */
 void failure_report(
     struct application *application, const char *operation, const struct error *err);
@@ -74,7 +75,8 @@ unsigned call_read_choice(struct call *call, const char *const *names, size_t co
 enum hash_function call_read_hash(struct call *call);
 enum key_type call_read_type(struct call *call);
 enum key_class call_read_class(struct call *call);
-enum key_curve call_read_curve(struct call *call); /* An empty string means CURVE_NONE. */
+/* Reads the name of an elliptic curve from the request. Returns CURVE_NONE if the name is empty. */
+enum key_curve call_read_curve(struct call *call);
 /*
  * Reads a hash function, an IV, and additional authenticated data. A mechanism ignores the values
  * that it doesn't need.

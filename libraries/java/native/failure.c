@@ -34,7 +34,7 @@ static const struct advice {
     {ERR_KEY_AVAILABILITY, "Add an HSM, or run {configure} --disable-key-availability-check."},
 };
 
-/* Default advice for the user, which is shown if an error has no more specific hint. */
+/* Advice to show to the user if an error has no hint of its own. */
 static const struct advice fallbacks[] = {
     {ERR_KEY_NOT_EXTRACTABLE, "Create the key with KeyAttribute.EXTRACTABLE set to true."},
     {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the algorithm."},
@@ -67,8 +67,8 @@ void failure_advise(struct error *err)
 			error_add_hint_of(err, &original);
 	}
 	/*
-	 * hint_fit() adapts the error's hint to the JCE provider. If the error has no hint, it adds
-	 * a default one that is meant for cloudhsm-cli users. Remove that default hint.
+	 * Adapt the error's hint to the JCE provider. For an error without a hint, hint_fit() adds
+	 * a default hint that applies only to cloudhsm-cli, so remove that hint afterward.
 	 */
 	has_hint = err->hint[0] != '\0';
 	hint_fit(err, &(struct hint_reader){.component = CONFIG_JCE});

@@ -213,9 +213,9 @@ int run_agree_in_clear(struct call *call)
 }
 
 /*
- * Derives a key with the AES-CMAC KDF in counter mode. The first three arguments are the counter's
- * width in bits, the KDF input that precedes the counter, and the KDF input that follows it.
- * derive() reads the remaining arguments.
+ * Derives a key with the AES-CMAC KDF in counter mode. The Java code passes the counter's width in
+ * bits, the input bytes before the counter, and the input bytes after the counter. The base key and
+ * the new key's properties follow, and are read by derive().
  */
 int run_derive(struct call *call)
 {

@@ -18,9 +18,10 @@ static struct session {
 } * sessions;
 
 /*
- * Returns the directory in which localhsm is installed, or NULL. The path is fixed at build time,
- * because this library runs from a copy that is unpacked from a JAR file. We check for
- * bin/localhsm, because the directory might contain AWS's own client instead.
+ * Returns localhsm's installation directory, or NULL if localhsm isn't installed there. The path is
+ * fixed at build time. We can't derive it from this library's location, because the library is
+ * unpacked from a JAR file at run time. The check for bin/localhsm ensures that the directory isn't
+ * an installation of AWS's own client.
  */
 static char *find_prefix(void)
 {
@@ -28,8 +29,8 @@ static char *find_prefix(void)
 }
 
 /*
- * Returns whether the client has a cloudhsm-jce.cfg file. A leftover file whose database has been
- * deleted doesn't count.
+ * Tells the Java code whether the configuration file cloudhsm-jce.cfg exists. The file is ignored
+ * if the simulated AWS account that it refers to has been deleted.
  */
 int run_is_configured(struct call *call)
 {
@@ -47,8 +48,8 @@ int run_is_configured(struct call *call)
 /* The settings that an application passes in a CloudHsmProviderConfig. */
 struct settings {
 	/*
-	 * The HSM addresses. If this list is empty, the configuration file is loaded, and the
-	 * fields below override its settings. Otherwise, the file is ignored.
+	 * The HSM addresses. If the application specifies any addresses, the configuration file is
+	 * ignored. Otherwise, the file is loaded, and the fields below override its settings.
 	 */
 	struct list servers;
 	const char *ca_file;
@@ -99,9 +100,9 @@ static int configure(struct host *host, const struct settings *settings, struct 
 }
 
 /*
- * Applies the KEY_AVAILABILITY_CHECK option. Earlier localhsm releases disabled the key
- * availability check if this option was false. We keep that behavior for compatibility, except in
- * strict mode.
+ * Handles the KEY_AVAILABILITY_CHECK option. On AWS, the value true disables the key availability
+ * check. Earlier localhsm releases disabled the check for the value false. We still do that for
+ * compatibility, unless the user has turned on strict mode.
  */
 static int read_availability_option(
     struct application *application, const struct list *options, struct error *err)

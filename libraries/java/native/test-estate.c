@@ -22,8 +22,9 @@
 #define ADMIN_PASSWORD "Adm1n-pass!"
 
 /*
- * The path of a directory that marks a newly created cluster. While this directory exists, the next
- * login from any JVM first creates the crypto user that it logs in as.
+ * The path of a marker directory, which indicates that a new test cluster has no crypto user yet.
+ * If the marker exists, the next login first creates a crypto user with the supplied username and
+ * password.
  */
 struct marker {
 	char path[PATH_MAX];
@@ -144,8 +145,8 @@ int run_make_estate(struct call *call)
 }
 
 /*
- * Loads a snapshot, and configures the client for the snapshot's first cluster. The arguments are
- * the destination directory and the snapshot's path.
+ * Restores a simulated AWS account from a snapshot file, and configures the client to use the
+ * account's first cluster. The arguments are the directory to restore into and the snapshot's path.
  */
 int run_load_estate(struct call *call)
 {
@@ -242,9 +243,9 @@ int run_add_first_user(struct call *call)
 	if (rc == 0 && access(marker.path, F_OK) == 0) {
 		rc = add_user(call, directory);
 		/*
-		 * Creating the user fails if someone has already created it with cloudhsm-cli, or
-		 * has changed the admin password. Ignore both errors. If the user is unusable, the
-		 * login that follows will report that.
+		 * We can't create the user if it already exists or if someone has changed the admin
+		 * password. Ignore both errors. If the user is missing or has a different password,
+		 * the next login reports the problem.
 		 */
 		if (rc == ERR_USER_EXISTS || rc == ERR_CREDENTIALS) {
 			(void)rmdir(marker.path);
@@ -268,8 +269,9 @@ static int set_fault(void *context, const struct cluster_view *cluster, struct e
 	int rc = 0;
 
 	/*
-	 * If the failure affects all HSMs, inject it with one call. With one call per HSM, requests
-	 * from other threads could use up the failure on one HSM before it is injected on the next.
+	 * To simulate a failure of all HSMs, inject it for the whole cluster at once. If we
+	 * injected it one HSM at a time, other threads could send requests in between. A temporary
+	 * failure might then end on one HSM before it starts on the next.
 	 */
 	if (fault->hsms >= cluster->n_hsms)
 		return estate_fault_add(fault->estate, &request, err);
@@ -281,9 +283,12 @@ static int set_fault(void *context, const struct cluster_view *cluster, struct e
 }
 
 /*
- * Injects a simulated HSM failure. The arguments are the simulated account's directory, the type of
- * failure, an amount, and the number of HSMs to affect. Depending on the type, the amount is a
- * number of requests or a delay.
+ * Injects a simulated HSM failure. The arguments are:
+ *
+ * - The directory of the simulated AWS account
+ * - The type of failure
+ * - The delay in milliseconds (for SLOW), or the number of requests to affect
+ * - The number of HSMs to affect
  */
 int run_set_fault(struct call *call)
 {

@@ -60,8 +60,9 @@ static int verify(struct call *call, const struct key_use *use)
 }
 
 /*
- * Signs or verifies data. The arguments are the mechanism, data type, hash function, salt length,
- * purpose, and key. sign() or verify() reads the remaining arguments.
+ * Signs or verifies data. The Java code passes the mechanism, the input type (such as message or
+ * hash), the hash function, the salt length, the operation (sign or verify), and the key. The data
+ * follows, and is read by sign() or verify().
  */
 int run_signature(struct call *call)
 {
@@ -93,8 +94,8 @@ int run_signature(struct call *call)
 }
 
 /*
- * Reads the input data from the request. The response contains the output and the IV that was
- * generated for GCM.
+ * Encrypts or decrypts the data in the request, or computes its MAC. Appends the result to the
+ * response, followed by the IV that was generated for GCM.
  */
 static int transform(
     struct call *call, struct key_use *use, const struct cipher_parameters *parameters)

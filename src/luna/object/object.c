@@ -10,9 +10,9 @@
 #include <inttypes.h>
 
 /*
- * Computes an object's PKCS #11 handle. A copy that was cloned to another partition has a different
- * handle from the original. A session on a high-availability group always gets the original's
- * handle.
+ * Computes an object's PKCS #11 handle. The handle is even in the partition where the object was
+ * created, and odd for a clone in another partition. In a session on a high-availability group, the
+ * handle is always even.
  */
 static uint64_t handle_of(const struct luna_session *session, const struct luna_object *object)
 {

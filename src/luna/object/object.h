@@ -79,8 +79,9 @@ bool luna_is_fips(const struct luna_partition *partition);
 uint64_t luna_storage_size(const struct luna_object *object);
 
 /*
- * Call the database functions in record.c inside a transaction. The caller must free each output
- * object with luna_object_done(), even on failure.
+ * The following functions are defined in record.c. Those that access the database must be called
+ * inside a transaction. Free each returned object with luna_object_done(), even if the function
+ * fails.
  */
 
 void luna_object_done(struct luna_object *object);
@@ -99,7 +100,7 @@ MUST_CHECK int luna_object_erase(struct store *store, const struct luna_partitio
 MUST_CHECK int luna_check_capacity(
     struct store *store, const struct luna_partition *partition, struct error *err);
 
-/* Call the functions in clone.c inside a transaction. */
+/* The following functions, defined in clone.c, must be called inside a database transaction. */
 
 /*
  * Checks that 'object' can be cloned from the source partition to the target partition. If 'object'

@@ -1,4 +1,7 @@
-/* Stores Luna objects as database rows. Each row is named after the object's number. */
+/*
+ * Stores the objects of a Luna HSM, such as keys and certificates, in the database. Each object is
+ * one row, which is identified by the object's number.
+ */
 #include "luna/object/object.h"
 
 #include <inttypes.h>

@@ -265,7 +265,8 @@ uint64_t luna_storage_size(const struct luna_object *object)
 			size += object->attributes.values[i].len;
 	}
 	/*
-	 * An HSM stores only an EC key's private scalar, which is half as long as the public point.
+	 * For an EC private key, count only the private scalar. Estimate its size as half the size
+	 * of the public key.
 	 */
 	if (kind_of(&object->attributes) == OF_EC_PRIVATE)
 		return size + object->spki.len / 2;
