@@ -75,7 +75,10 @@ void input_texts_free(const char *const *values)
 {
 	void *array;
 
-	/* The array came from calloc(), so it is safe to discard the const qualifier. */
+	/*
+	 * Copy the pointer to drop its const qualifier without a cast. Freeing the array is safe,
+	 * because it was allocated with calloc().
+	 */
 	memcpy(&array, &values, sizeof(array));
 	free(array);
 }

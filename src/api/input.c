@@ -180,7 +180,8 @@ static int check_elements(const struct checker *checker, const struct api_shape 
 
 	for (const struct json *at = json_first(container); at && rc == 0; at = json_next(at)) {
 		/*
-		 * AWS includes the element's index in the path only if the list has a maximum size.
+		 * Build the element's path for validation errors. AWS includes the element's index
+		 * in the path only if the list has a maximum size.
 		 */
 		number++;
 		if (shape->max > 0)
@@ -199,8 +200,8 @@ static int check_elements(const struct checker *checker, const struct api_shape 
 }
 
 /*
- * Validates a JSON value and everything nested in it. This includes a type check, because the
- * earlier check in json_read_object() skips timestamps.
+ * Validates a JSON value and everything nested in it. The value's type is checked here because
+ * json_read_object() doesn't check the type of timestamp fields.
  */
 static int check_value(const struct checker *checker, const struct api_shape *shape,
     const struct json *value, const char *path)

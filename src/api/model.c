@@ -54,8 +54,8 @@ bool api_takes_secret(const struct api_operation *operation)
 }
 
 /*
- * Returns true if the operation's response can contain a secret, as with Decrypt. Such operations
- * are read-only, but their names don't start with Describe, Get, or List.
+ * Returns true if the operation's response might contain a secret. This applies to read-only
+ * operations such as Decrypt, whose names don't start with Describe, Get, or List.
  */
 static bool may_answer_secret(const struct api_operation *operation)
 {

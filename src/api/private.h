@@ -60,10 +60,14 @@ struct trail_call {
 	 * NULL if the operation name wasn't recognized. Only journal_add_call() allows NULL here.
 	 */
 	const struct api_operation *operation;
-	const struct json *input;  /* NULL if the request couldn't be parsed. */
-	const struct json *answer; /* NULL if the call failed. */
+	const struct json *input;  /* The request, or NULL if it couldn't be parsed. */
+	const struct json *answer; /* The response, or NULL if the call failed. */
 	const struct error *error;
-	uint64_t transactions; /* The database's transaction count when the call started. */
+	/*
+	 * Number of database transactions that had run before the call. It is used to detect
+	 * whether the call accessed the database.
+	 */
+	uint64_t transactions;
 };
 /*
  * Adds an API call to the current Region's CloudTrail log, unless the 'logs' setting excludes the
@@ -79,7 +83,9 @@ struct json *trail_input(const struct trail_call *call, struct redaction *redact
 
 /* The following two functions do nothing unless the journal (command history) is enabled. */
 
-/* Records which resource the call changed. Requires a write transaction. */
+/*
+ * Records in the command history which resource an API call changed. Requires a write transaction.
+ */
 MUST_CHECK int journal_note_call(
     struct estate *estate, const struct trail_call *call, struct error *err);
 /* Adds an API call to the command history, formatted as an AWS CLI command. */

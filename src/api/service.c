@@ -68,8 +68,9 @@ static int run(struct estate *estate, const struct api_caller *caller,
 }
 
 /*
- * AWS sends some exceptions without a message, but localhsm normally adds one. If the 'strict'
- * setting is on, this function moves the added message to the error's 'hint' field.
+ * AWS sends some exceptions without a message, and localhsm normally adds a helpful one. If the
+ * 'strict' setting is on, this function empties the message to match AWS, and keeps the helpful
+ * text in the error's 'hint' field.
  */
 static void move_advice_to_hint(
     struct estate *estate, const struct api_caller *caller, struct error *err)
@@ -84,9 +85,9 @@ static void move_advice_to_hint(
 }
 
 /*
- * Returns true if AWS's wording for this API error isn't known. For validation errors, the wording
- * is known only for KMS. Returns false for CloudHSM Classic errors, because errors.def already
- * flags their wording as assumed.
+ * Returns true if AWS's exact message for this API error isn't known. Validation messages are known
+ * only for KMS. Returns false for CloudHSM Classic errors, because errors.def already marks all of
+ * their messages as unconfirmed.
  */
 static bool is_guessed(const struct api_service *service, const struct error *err)
 {
@@ -166,8 +167,9 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	if (rc != 0)
 		error_fill(err, PLACEHOLDER_OPERATION, operation->name);
 	/*
-	 * localhsm can reword error messages, so that users can test whether their scripts depend
-	 * on the exact text. Don't reword errors from internal calls, which users never see.
+	 * If the user has asked for it, reword the error message. This lets users test whether
+	 * their scripts depend on the exact text. Errors from internal calls aren't reworded,
+	 * because users never see them.
 	 */
 	if (rc != 0 && !caller->is_internal && is_guessed(record.service, err))
 		reword_exception(err);
@@ -248,8 +250,8 @@ static void add_entry(struct estate *estate, const struct trail_call *record)
 	if (code == ERR_ESTATE_REPLACED || code == ERR_ESTATE_BUSY)
 		return;
 	/*
-	 * These two errors occur before the call has read the database. Reload the settings to find
-	 * out whether the command history is enabled.
+	 * Reload the settings, to find out whether the command history is enabled. A call that
+	 * fails with one of these two errors hasn't read the settings from the database yet.
 	 */
 	if (code == ERR_API_UNKNOWN_OPERATION || code == ERR_API_ENDPOINT)
 		rc = estate_settle(estate, &failure);

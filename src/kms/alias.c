@@ -114,8 +114,9 @@ int kms_alias_create(
 	int rc;
 
 	/*
-	 * Reject colons only in new aliases. The API model's pattern allows them, and aliases from
-	 * earlier releases may contain one.
+	 * A new alias can't contain a colon, although the API model's pattern allows one. Check
+	 * this only at creation, because earlier localhsm releases allowed colons and those aliases
+	 * must remain usable.
 	 */
 	if (strchr(name, ':'))
 		return error_raise_known(err, ERR_API_INVALID_REQUEST,

@@ -23,8 +23,8 @@ int kms_refuse_access(
 	if (rc != 0)
 		return rc;
 	/*
-	 * Use two format strings, because the {operation} placeholder is expanded only in the
-	 * format string and not in its arguments.
+	 * The {operation} placeholder is later replaced with the API operation's name. It must be
+	 * in the format string, because placeholders in arguments aren't replaced.
 	 */
 	return error_raise_known(err, ERR_API_ACCESS_DENIED,
 	    denied ? ACCESS_DENIED("%s") : ACCESS_DENIED("{operation} on %s"), caller.arn,

@@ -23,8 +23,8 @@
 #define TERMS_AT 8
 
 /*
- * Looks up a grant's JSON ('terms') in the index of grants. If there is no matching entry,
- * initializes a new one with entry->owner set to 0.
+ * Finds the index entry for a grant with the given principals, operations, and constraints
+ * ('terms', in JSON). If there is no such entry, initializes a new one with entry->owner set to 0.
  */
 static int look_up(struct store *store, const struct kms_key *key, const void *terms, size_t len,
     struct kms_row *entry, struct error *err)
@@ -60,9 +60,9 @@ static int add_to_index(
 	    store, key, grant->record.data + TERMS_AT, grant->record.len - TERMS_AT, &entry, err);
 
 	/*
-	 * Unnamed grants can be identical, so another grant may already own this index entry. In
-	 * that case, add a separate entry under the grant ID, so that later lookups don't try to
-	 * index this grant again.
+	 * Two unnamed grants can be identical, so the index entry that was found may belong to
+	 * another grant. In that case, create a separate entry that is named after this grant's ID.
+	 * Without an entry, every later lookup would try to index this grant again.
 	 */
 	if (entry.owner != 0) {
 		entry.number = 0;

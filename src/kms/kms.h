@@ -208,9 +208,9 @@ bool kms_is_primary(const struct kms_key *key);
  */
 const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME_SIZE]);
 /*
- * Call this after raising a multi-Region key error whose exception type AWS doesn't document. If
- * the user has chosen to test the alternative type (GUESS_KMS_MULTI_REGION_REFUSALS), this changes
- * the error to a ValidationException. Returns the final error code.
+ * For some multi-Region key errors, AWS doesn't document the exception type. Call this function
+ * after raising such an error. It changes the error to a ValidationException if the user has chosen
+ * to simulate that possibility (GUESS_KMS_MULTI_REGION_REFUSALS). Returns the final error code.
  */
 int kms_apply_exception_guess(struct error *err);
 /* Raises UnsupportedOperationException unless the key is a multi-Region primary key. */
@@ -263,9 +263,9 @@ MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *e
 /* Returns true if 'name' has the format of a single-Region or multi-Region key ID. */
 bool kms_is_key_id(const char *name);
 /*
- * Raises AccessDeniedException without revealing whether the resource exists. 'denied' is the text
- * that describes the action and resource in the message. If 'denied' is NULL, the message uses the
- * name of the current operation.
+ * Raises AccessDeniedException without revealing whether the resource exists. 'denied' is inserted
+ * into the message, and has the form "<action> on <resource>". If 'denied' is NULL, the message
+ * names the current operation.
  */
 MUST_CHECK int kms_refuse_access(
     struct store *store, const char *region, const char *denied, struct error *err);
@@ -340,9 +340,9 @@ MUST_CHECK int kms_check_origin(
 /* Key material (material.c). */
 
 /*
- * Computes a key material ID, which is a hash of the key ID and the material. The result doesn't
- * depend on the Region or the account. If an earlier localhsm release stored this material under a
- * different ID, returns that ID instead.
+ * Computes a key material ID, which is a hash of the key ID and the material. The ID doesn't depend
+ * on the Region or the account. If an earlier localhsm release stored this material under a
+ * different ID, the stored ID is used instead.
  */
 MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
     const struct secret *plain, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err);
@@ -350,8 +350,8 @@ MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
  * Adds key material to a stored key. The new material becomes the current material, unless
  * template->is_pending is set. The caller must then call kms_key_put().
  *
- * 'template' provides metadata, such as the expiration time, and can be NULL. To reimport deleted
- * material, pass its existing record as 'template'.
+ * 'template' supplies the material's metadata, such as its expiration time, and can be NULL. To
+ * reimport material that was deleted, pass the material's existing metadata as 'template'.
  */
 MUST_CHECK int kms_material_add(struct store *store, struct kms_key *key,
     const struct secret *plain, const struct kms_material *template, struct error *err);
@@ -369,14 +369,16 @@ MUST_CHECK int kms_material_open(struct store *store, const struct kms_material 
     struct secret *plain, struct error *err);
 /*
  * Deletes imported key material from this key, but not from related keys in other Regions. The
- * material's metadata is kept. As an exception, a single-Region key keeps no record of material
- * that was waiting for a rotation. The caller must then call kms_key_put().
+ * caller must then call kms_key_put().
+ *
+ * The material's metadata is normally kept. It is deleted only for a single-Region key whose
+ * material is in the PENDING_ROTATION state.
  */
 MUST_CHECK int kms_material_drop(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 /*
- * Deletes imported key material for DeleteImportedKeyMaterial. If the material was waiting for a
- * rotation and the key isn't a replica, the material's metadata is deleted too.
+ * Deletes key material for the DeleteImportedKeyMaterial operation. If the material is in the
+ * PENDING_ROTATION state, its metadata is also deleted, except on a replica key.
  */
 MUST_CHECK int kms_material_delete(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
@@ -451,7 +453,8 @@ MUST_CHECK int kms_alias_get(struct store *store, const char *region, const char
     struct kms_alias *alias, struct error *err);
 /*
  * Loads the key that an alias refers to. On success, the caller must call kms_key_done(). Raises
- * AccessDeniedException for a predefined alias that has no key yet.
+ * AccessDeniedException for an alias such as alias/aws/s3 if its AWS managed key hasn't been
+ * created yet.
  */
 MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const char *name,
     struct kms_key *key, struct error *err);

@@ -15,7 +15,7 @@
 
 static const struct service {
 	const char *alias; /* The part of the alias name after "alias/aws/". */
-	/* Resources that the key's description mentions, such as "EBS volumes". */
+	/* What the key protects, such as "EBS volumes". This text goes in the key's description. */
 	const char *protects;
 	const char *title; /* Service name to use in the Sid of the key policy. */
 	/* Service name in the key policy's kms:ViaService condition, such as "ec2". */

@@ -81,7 +81,10 @@ int kms_material_id(struct store *store, const struct kms_key *key, const struct
 	return rc == 0 && !is_old ? write_id(digest, id, err) : rc;
 }
 
-/* Stores the key material's row. Append new fields at the end of the record. */
+/*
+ * Writes one version of a key's material to the database. If you add a field to the record, add it
+ * at the end, so that older records remain readable.
+ */
 static int put(struct store *store, struct kms_material *material, struct error *err)
 {
 	struct kms_row row = {.number = material->number,

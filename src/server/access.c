@@ -109,8 +109,8 @@ static bool check_signature(const struct host *host, const struct secret *secret
 	if (verdict == SIGNATURE_VALID)
 		return true;
 	/*
-	 * Send the error in XML if the service uses XML, and otherwise in JSON or CBOR. Requests
-	 * that aren't API calls get the same HTTP status as XML errors.
+	 * Send the error in the format that the service uses: XML, JSON, or CBOR. A request that
+	 * isn't an AWS API call gets a JSON error, but with the HTTP status from 'xml_status'.
 	 */
 	if (!other_service_refuse(
 		request, refusal->xml_status, refusal->xml_code, check.reason, answer))
@@ -135,8 +135,9 @@ bool access_signed(const struct host *host, const struct server_access *access,
 }
 
 /*
- * A web page can send a same-origin GET request with a fake Authorization header and no Origin
- * header. To block DNS rebinding, check the Host header unless the server verifies signatures.
+ * With DNS rebinding, a malicious web page can send a GET request that has a fake Authorization
+ * header and no Origin header. Verifying the signature stops such a request. If the server doesn't
+ * verify signatures, check the Host header instead.
  */
 bool access_read(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)

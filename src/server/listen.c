@@ -67,8 +67,8 @@ static bool has_ipv4(const struct server_addresses *addresses, uint16_t port)
 
 /*
  * Opens a listening socket for one address. If no IPv4 socket uses the same port, the IPv6 wildcard
- * address (::) also accepts IPv4 connections. In that case, a machine without IPv6 listens on
- * 0.0.0.0 instead.
+ * address (::) gets a dual-stack socket. On a machine without IPv6, that socket falls back to
+ * 0.0.0.0.
  */
 static int open_address(
     struct listeners *listeners, struct server_address *address, bool has_no_ipv4_socket)

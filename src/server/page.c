@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * This Content Security Policy runs only the script that has the nonce, and allows connections only
- * to this server.
+ * The status page's Content Security Policy. It allows only the script that has the nonce to run,
+ * and allows connections only to this server.
  */
 #define POLICY                                                                                     \
 	"default-src 'none'; style-src 'unsafe-inline'; script-src 'nonce-%s'; connect-src "       \

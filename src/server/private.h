@@ -68,7 +68,10 @@ struct answer {
 	bool is_cbor;
 	/* True to close the connection without responding, which simulates a network failure. */
 	bool is_dropped;
-	/* The service that was called, or NULL. CBOR error names include its namespace. */
+	/*
+	 * The AWS service that was called, or NULL. In CBOR responses, error names are prefixed
+	 * with the service's namespace.
+	 */
 	const struct api_service *service;
 	bool is_page; /* True if the response is for a browser that requested the status page. */
 	char etag[STATUS_PAGE_VERSION_SIZE]; /* ETag of the status page, or "" if there is none. */
@@ -114,9 +117,9 @@ void answer_error(
 void answer_refuse(struct answer *answer, unsigned status, const char *type, const char *text);
 
 /*
- * A handler fills in the response, even on failure, and returns 0 or an error code. If it returns
- * ERR_ESTATE_REPLACED, the database is closed and the handler is called once more, so that it can
- * open the new database.
+ * A request handler fills in the response, even on failure, and returns 0 or an error code.
+ * ERR_ESTATE_REPLACED means that the database was replaced. The server then closes the old database
+ * and calls the handler once more.
  */
 typedef int handler_fn(struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer);
@@ -175,7 +178,7 @@ struct ec2_lookup {
 int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, const char *operation,
     const struct json *input, struct error *err);
 
-/* STS and unsimulated services (sts.c). */
+/* Requests for STS, and for AWS services that localhsm doesn't simulate (sts.c). */
 
 /* Returns true if a request is for STS or for a service that localhsm doesn't simulate. */
 bool other_service_matches(const struct request *request);

@@ -114,7 +114,7 @@ static const char *operation_of(const struct job *job)
 
 /*
  * Returns a free worker for the job, or NULL if the job must wait. Always picks the first free
- * worker, so that its caches and logins are reused.
+ * worker, so that the same worker's caches and HSM logins are reused as often as possible.
  */
 static struct worker *find_worker(struct server *server, const struct job *job)
 {
@@ -233,8 +233,9 @@ static void lower_priority(pid_t thread)
 }
 
 /*
- * Waits until a slow request blocks the event loop, so that this thread must take over the loop.
- * Also returns if the server is stopping.
+ * Runs on the standby thread, which watches the event loop. Returns when a slow request is blocking
+ * the loop, so that the standby thread can take the loop over. Also returns if the server is
+ * stopping.
  */
 static void stand_by(struct server *server)
 {

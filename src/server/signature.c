@@ -27,7 +27,7 @@
 
 /* A substring, which isn't necessarily NUL-terminated. */
 struct span {
-	const char *text; /* NULL if the value is missing. */
+	const char *text; /* The start of the substring, or NULL if there is none. */
 	size_t len;
 };
 
@@ -111,8 +111,9 @@ static bool read_header(
 			    check, "Authorization header requires '%s' parameter.", part_names[i]);
 	}
 	/*
-	 * Reject a second Credential parameter. Handlers read the Region from the first one, so the
-	 * signature must be verified against that same parameter.
+	 * Reject a header that has two Credential parameters. Otherwise, the signature would be
+	 * verified against the last one, while request handlers would read the Region from the
+	 * first.
 	 */
 	return signature->parts[CREDENTIAL].text == credential + strlen("Credential=") ||
 	       refuse(check, "Authorization header must have only one 'Credential' parameter.");

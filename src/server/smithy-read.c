@@ -35,7 +35,7 @@ struct token {
 		TOKEN_BREAK
 	} kind;
 	bool is_indefinite;
-	/* The length of a string or container, a tag number, or a Boolean value. */
+	/* Depending on 'kind', this is a length, a CBOR tag number, or a Boolean value. */
 	uint64_t argument;
 	double number;
 	const unsigned char *data;

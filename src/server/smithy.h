@@ -20,9 +20,9 @@ struct json;
 #define SMITHY_TAG_TIMESTAMP 1
 
 /*
- * Decodes a CBOR request into the equivalent JSON tree, omitting fields that aren't in 'shape'. No
- * memory is allocated until the whole body is known to be well formed and within the limits. On
- * failure, returns NULL and fills in 'reason' with the offset and the problem.
+ * Decodes a CBOR request into the equivalent JSON tree, omitting fields that aren't in 'shape'. The
+ * whole body is checked for syntax errors and size limits before any memory is allocated. On
+ * failure, returns NULL and writes the problem and its byte offset to 'reason'.
  */
 struct json *smithy_read(
     const struct bytes *body, const struct api_shape *shape, char *reason, size_t reason_size);

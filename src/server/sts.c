@@ -1,6 +1,6 @@
 /*
- * Implements STS GetCallerIdentity. Requests for other unsimulated operations and services are
- * rejected in the format that the client expects.
+ * Implements the STS GetCallerIdentity operation. Also rejects requests for other STS operations
+ * and for services that localhsm doesn't simulate, using the error format that the client expects.
  */
 #include "server/private.h"
 

@@ -1,6 +1,6 @@
 /*
  * Implements the CloudHSM Classic operations on Luna clients. These operations only store client
- * records. To register a client with an HSM appliance, users run the command-line tools.
+ * records. To register a client with an HSM appliance, users run the CloudHSM Classic CLI.
  */
 #include "api/classic/private.h"
 

@@ -99,8 +99,8 @@ static int write_partitions(const struct classic_call *call, const struct luna_g
 static int describe(struct classic_call *call)
 {
 	/*
-	 * These response fields are always empty, because no change to a partition group is ever
-	 * pending. The command-line tools apply each change directly to the HSMs.
+	 * These lists in the DescribeHapg response are always empty. No change to a partition group
+	 * is ever pending, because the CloudHSM Classic CLI changes the HSMs directly.
 	 */
 	static const char *const pending_lists[] = {
 	    "HsmsLastActionFailed", "HsmsPendingDeletion", "HsmsPendingRegistration"};

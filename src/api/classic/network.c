@@ -1,7 +1,9 @@
 /*
- * Assigns Availability Zones and IP addresses to CloudHSM Classic HSMs. The Classic API accepts
- * only 8-digit subnet IDs, but localhsm's built-in subnets have longer IDs. Therefore, any 8-digit
- * ID is accepted as a subnet, and its last digit determines the zone.
+ * Assigns Availability Zones and IP addresses to CloudHSM Classic HSMs.
+ *
+ * The Classic API requires 8-digit subnet IDs, so it can't use localhsm's built-in subnets, whose
+ * IDs are longer. Instead, every 8-digit ID is treated as an existing subnet. The last digit of the
+ * ID determines the subnet's Availability Zone.
  */
 #include "api/classic/private.h"
 

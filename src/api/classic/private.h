@@ -82,8 +82,8 @@ MUST_CHECK int classic_find(struct classic_call *call, enum luna_kind kind, cons
 MUST_CHECK int classic_search(
     struct classic_call *call, enum luna_kind kind, const char *member, const char *value);
 /*
- * Stores the current resource. If 'arn_member' isn't NULL, also writes the resource's ARN to the
- * response under that name.
+ * Saves call->resource to the database. If 'arn_member' isn't NULL, also writes the resource's ARN
+ * to the response field that 'arn_member' names.
  */
 MUST_CHECK int classic_save(struct classic_call *call, const char *arn_member);
 /*

@@ -44,8 +44,8 @@ static int check_not_reserved(const char *name, struct error *err)
 }
 
 /*
- * Rejects a reserved alias name in UpdateAlias or DeleteAlias. AWS's error message for these two
- * operations isn't known, so localhsm's message is flagged as an assumption.
+ * Rejects a reserved alias name (alias/aws/...) in UpdateAlias or DeleteAlias. AWS's error message
+ * for these operations isn't known, so the error's wording is marked as unconfirmed.
  */
 static int check_changeable(const char *name, struct error *err)
 {
@@ -99,8 +99,9 @@ static int delete_alias(struct estate *estate, const struct json *input,
 /* The ListAliases operation. */
 
 /*
- * First pagination marker for predefined aliases (alias/aws/...) that aren't in the database yet.
- * The value is large so that ListAliases returns them after all stored aliases.
+ * ListAliases returns the stored aliases first, and then the predefined aliases (alias/aws/...)
+ * that aren't stored yet. Pagination markers for the second group start at this value, which is
+ * larger than any database row ID.
  */
 #define PREDEFINED_START (INT64_C(1) << 60)
 
@@ -131,8 +132,9 @@ static int put_alias(struct store *store, const struct kms_alias *alias, struct 
 }
 
 /*
- * Writes up to 'remaining' predefined aliases (alias/aws/...) to a ListAliases response. Only
- * aliases that have no key yet are written. If there is another page, sets *last to its marker.
+ * Adds AWS's predefined aliases (alias/aws/...) to a ListAliases response, skipping those that are
+ * already in the database. Writes at most 'remaining' aliases. If more aliases are left, sets *last
+ * to the pagination marker for the next page.
  */
 static int put_predefined(struct estate *estate, int64_t after, uint64_t remaining,
     struct json_writer *answer, int64_t *last, struct error *err)

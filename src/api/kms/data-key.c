@@ -65,8 +65,8 @@ static int make_data_key(struct estate *estate, const struct json *input, const 
 	int rc = open_wrapping_key(estate, input, operation, &key, &material, err);
 
 	/*
-	 * Report errors in this order: a KMS key that wasn't found, an invalid data key size, and
-	 * then a wrong key usage or key state.
+	 * If the request has several errors, a missing KMS key is reported first. An invalid data
+	 * key size takes precedence over a wrong key usage or key state.
 	 */
 	if (rc == 0 || rc == ERR_KMS_KEY_USAGE || rc == ERR_KMS_STATE || rc == ERR_KMS_DISABLED)
 		rc = read_size(input, &size, err) != 0 ? ERR_API_INVALID_REQUEST : rc;

@@ -159,8 +159,9 @@ static int find_named(struct estate *estate, const char *name, const struct step
 		return rc;
 	*number = named.number;
 	/*
-	 * Skip the key usage check for a ciphertext from a symmetric key. In that case, specifying
-	 * the wrong key must cause IncorrectKeyException instead.
+	 * Skip the key usage check if the ciphertext came from a symmetric key. Decrypting such a
+	 * ciphertext with the wrong key must cause IncorrectKeyException, not
+	 * InvalidKeyUsageException.
 	 */
 	if (!kms_is_blob(blob))
 		rc = kms_check_usage(&named, KMS_ENCRYPT_DECRYPT, fields->operation, err);

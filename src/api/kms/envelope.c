@@ -98,8 +98,8 @@ bool envelope_read(const unsigned char *data, size_t len, struct envelope *envel
 	struct prefix prefix;
 
 	/*
-	 * Find the content length for which the DER envelope is 'len' bytes long. There is at most
-	 * one such length.
+	 * The DER header's size depends on the content length, so search for the content length
+	 * that makes the whole envelope 'len' bytes long.
 	 */
 	while (envelope_len(content_len) < len)
 		content_len++;

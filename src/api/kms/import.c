@@ -268,7 +268,10 @@ static int refuse_different_material(const struct kms_key *key, struct error *er
 {
 	int rc;
 
-	/* KMS reveals key material IDs only for symmetric encryption keys. */
+	/*
+	 * Include the expected key material ID in the error only for a symmetric encryption key,
+	 * because KMS doesn't reveal that ID for other keys.
+	 */
 	if (key->spec == KMS_SYMMETRIC_DEFAULT && key->material[0] != '\0')
 		rc = refuse_other_id(key->material, err);
 	else
@@ -399,8 +402,8 @@ static void put_result(struct json_writer *answer, const struct kms_key *key, co
 }
 
 /*
- * Stores the key material. The key is read and checked again, because another request may have
- * changed or replaced it in the meantime.
+ * Stores the unwrapped key material. The KMS key is loaded and checked again, because another
+ * request may have changed or replaced the key while the material was being unwrapped.
  */
 static int save_unwrapped(struct estate *estate, const struct json *input,
     struct unwrapped_material *unwrapped, struct json_writer *answer, struct error *err)

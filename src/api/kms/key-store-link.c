@@ -302,9 +302,9 @@ int key_store_connect(
 	if (link)
 		link_free(link);
 	/*
-	 * A cluster problem is reported in 'error', and the function returns 0. A local failure,
-	 * such as a failed database write, returns an error code so that the caller rolls back any
-	 * password change.
+	 * If the problem is with the cluster, return 0, because 'error' already reports it. If
+	 * localhsm itself failed (for example, in a database write), return the error code so that
+	 * the caller rolls back the kmsuser password change.
 	 */
 	if (rc == 0 || !is_connected || !error_is_fault((enum error_code)rc))
 		return 0;

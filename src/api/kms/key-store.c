@@ -62,12 +62,11 @@ static const struct api_member create_members[] = {
 };
 
 /*
- * Checks that a new custom key store doesn't conflict with an existing one. A cluster and its
- * clones can have only one key store between them, because each key store changes the kmsuser
- * password.
+ * Checks that a new custom key store doesn't conflict with an existing one. Only one key store is
+ * allowed for a cluster and all of its clones, because each key store changes the kmsuser password.
  *
- * A disconnected key store with the same name and cluster isn't a conflict. Its ID is returned in
- * same->id.
+ * A disconnected key store with the same name and cluster isn't a conflict. If there is such a key
+ * store, its ID is copied to same->id.
  */
 static int check_existing_stores(struct estate *estate, const char *name,
     const struct cluster_row *cluster, struct key_store *same, struct error *err)
@@ -132,7 +131,10 @@ static int set_password(
 	return rc;
 }
 
-/* Checks that a repeated CreateCustomKeyStore request has the existing key store's password. */
+/*
+ * When a CreateCustomKeyStore request duplicates an existing key store, checks that the password in
+ * the request matches the stored password.
+ */
 static int check_same_password(
     struct estate *estate, const struct json *input, const char *id, struct error *err)
 {
@@ -255,8 +257,8 @@ static int connect_store(struct estate *estate, const struct json *input,
 	int rc = key_store_change(estate, id, connect_row, &tried_login, err);
 
 	/*
-	 * On failure, the transaction is rolled back, including the login to the cluster. The
-	 * cached connection is then invalid, so discard it.
+	 * A failure rolls back the transaction, which also undoes the login to the simulated
+	 * cluster. Discard the cached connection, because it is no longer logged in.
 	 */
 	if (rc != 0 && tried_login)
 		key_store_disconnect(estate, id);

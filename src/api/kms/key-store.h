@@ -18,7 +18,8 @@
 struct cluster_row;
 
 /*
- * Cluster checks (key-store-cluster.c). They require an open transaction, and raise KMS exceptions.
+ * The following functions check a key store's CloudHSM cluster (key-store-cluster.c). They require
+ * an open transaction, and report problems as KMS exceptions.
  */
 
 /*
@@ -77,12 +78,12 @@ void key_store_disconnect(struct estate *estate, const char *id);
 MUST_CHECK int key_store_end_logins(
     struct estate *estate, const struct key_store *row, struct error *err);
 /*
- * Logs in to a custom key store's cluster, unless this process is already logged in. 'key' is the
- * KMS key that is about to be created, or NULL.
+ * Logs in to a custom key store's cluster, unless this process is already logged in. For CreateKey,
+ * 'key' is the new KMS key. For GenerateRandom, 'key' is NULL.
  *
- * Raises CustomKeyStoreInvalidStateException if the key store is disconnected. If the login fails,
- * raises KMSInvalidStateException when there is a key, and CustomKeyStoreInvalidStateException when
- * there isn't.
+ * Raises CustomKeyStoreInvalidStateException if the key store is disconnected. A failed login
+ * raises KMSInvalidStateException for CreateKey, and CustomKeyStoreInvalidStateException for
+ * GenerateRandom.
  */
 MUST_CHECK int key_store_login(
     struct estate *estate, const char *id, const struct kms_key *key, struct error *err);

@@ -206,9 +206,9 @@ static const struct api_member describe_members[] = {
 };
 
 /*
- * Creates the AWS managed key for a predefined alias, unless another process has just created it.
- * 'name' is the KeyId from the request. If 'name' doesn't refer to the new key (for example, it is
- * an ARN in another account), the transaction is rolled back.
+ * Creates the AWS managed key for an alias such as alias/aws/s3, unless the key already exists.
+ * Then looks up 'name', which is the request's KeyId. If the lookup fails (for example, because
+ * 'name' is an ARN in another account), the key's creation is rolled back.
  */
 static int create_managed_key(
     struct estate *estate, const char *name, const char *alias, struct error *err)

@@ -44,8 +44,8 @@ MUST_CHECK int policy_check_form(
 
 /*
  * Returns true if a key policy allows the caller to call PutKeyPolicy. The policy must have passed
- * policy_check_form(). By default, a condition that localhsm can't evaluate is assumed not to block
- * the caller.
+ * policy_check_form(). If localhsm can't evaluate one of the policy's conditions, it decides in the
+ * caller's favor by default.
  */
 bool policy_allows_change(const struct json *policy, const struct policy_request *request);
 

@@ -165,7 +165,10 @@ static enum truth compare(enum comparison comparison, const struct json *given, 
 
 	if (json_type_of(given) == JSON_BOOL)
 		text = json_bool(given) ? "true" : "false";
-	/* localhsm can't evaluate a number, or a string that contains a policy variable. */
+	/*
+	 * The result is unknown if the condition's value is a number or contains an IAM policy
+	 * variable such as ${aws:username}. localhsm doesn't evaluate either kind of value.
+	 */
 	if (!text || strstr(text, "${"))
 		return TRUTH_UNKNOWN;
 	switch (comparison) {

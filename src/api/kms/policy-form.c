@@ -172,7 +172,6 @@ static const char *const versions[] = {"2012-10-17", "2008-10-17", NULL};
 static const struct json_field policy_fields[] = {
     {"Version", JSON_STRING, 0, JSON_NOWHERE, .words = versions},
     {"Id", JSON_STRING, 0, JSON_NOWHERE},
-    /* Statement is the only field whose value is returned, so its output offset is 0. */
     {"Statement", JSON_ARRAY, JSON_REQUIRED | JSON_ANY_TYPE, 0},
 };
 

@@ -49,8 +49,8 @@ static bool covers_principal(const struct json *statement, const struct policy_r
 	bool has_caller = names_caller(list, &request->caller);
 
 	/*
-	 * NotPrincipal exempts the caller only if it lists the caller. Listing the caller's account
-	 * isn't enough.
+	 * A statement with NotPrincipal applies to everyone except the listed principals. To be
+	 * exempt, the caller must be listed. Listing only the caller's account isn't enough.
 	 */
 	if (!named)
 		return !has_caller;
@@ -59,8 +59,9 @@ static bool covers_principal(const struct json *statement, const struct policy_r
 }
 
 /*
- * Returns true if 'text' is covered by an element such as Action, or by its negation such as
- * NotAction. Returns false if the statement has neither.
+ * Returns true if a policy statement applies to the action or resource in 'text'. If the statement
+ * has a NotAction or NotResource element ('negation'), 'text' must not match that element.
+ * Otherwise, 'text' must match the Action or Resource element ('element').
  */
 static bool covers(
     const struct json *element, const struct json *negation, const char *text, bool ignores_case)

@@ -91,9 +91,9 @@ struct kms_use {
 	const char *algorithm;
 };
 /*
- * Loads a key in a separate transaction, and checks that it can be used as 'use' describes. Also
- * decrypts the key material into 'material', unless that argument is NULL. For a key in a custom
- * key store, no material is returned.
+ * Loads a KMS key, and checks that it supports the operation described by 'use'. This function runs
+ * its own transaction. If 'material' isn't NULL, it receives the decrypted key material. No
+ * material is returned for a key in a custom key store.
  */
 MUST_CHECK int kms_open_key(struct estate *estate, const char *name, const struct kms_use *use,
     struct kms_key *key, struct secret *material, struct error *err);

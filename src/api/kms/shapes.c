@@ -30,8 +30,8 @@ const struct api_shape kms_signature = {
 const struct api_shape kms_ciphertext = {
     .type = JSON_STRING, .min = 1, .max = CIPHERTEXT_MAX, .flags = API_BLOB};
 /*
- * AWS's API model uses this range for every list operation, even where the documentation states a
- * lower limit.
+ * The range of the Limit parameter. AWS's API model allows 1 to 1,000 for every list operation,
+ * although the documentation gives a lower maximum for some operations.
  */
 const struct api_shape kms_limit = {.type = JSON_NUMBER, .min = 1, .max = 1000};
 const struct api_shape kms_marker = {.type = JSON_STRING, .min = 1, .max = 1024};

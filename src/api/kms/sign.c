@@ -75,8 +75,8 @@ static int read_parameters(const struct json *input, const struct kms_key *key,
 		    "Message type %s is incompatible with key spec %s.", type,
 		    kms_spec_names[key->spec]);
 	/*
-	 * Ed25519ph hashes its input, so it can sign a digest of any length. For this algorithm,
-	 * localhsm rejects a wrong digest length only if the 'strict' setting is on.
+	 * Check the digest length. Ed25519ph hashes its input again, so any length would work. For
+	 * that algorithm, a wrong length is rejected only if the 'strict' setting is on.
 	 */
 	is_prehashed = parameters->mechanism == SIGN_ED25519PH;
 	if (message->len != digest_length(algorithms[i].hash) &&

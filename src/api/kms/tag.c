@@ -19,8 +19,8 @@ static const struct api_member tag_members[] = {
 };
 static const struct api_shape tag = INPUT(tag_members);
 /*
- * This maximum is higher than the limit of 50 tags per key, because AWS reports that limit as a
- * TagException rather than a validation error.
+ * A key can have only 50 tags, but that limit isn't enforced here. As on AWS, exceeding it must
+ * cause a TagException instead of a validation error.
  */
 const struct api_shape kms_tags = {.type = JSON_ARRAY, .max = 1000, .elements = &tag};
 static const struct api_shape tag_keys = {.type = JSON_ARRAY, .max = 1000, .elements = &tag_key};

@@ -42,8 +42,8 @@ static size_t count_items(const struct lab_plan *plan)
 }
 
 /*
- * Allocates the report's arrays, and fills in the cluster names. Each cluster ID in the report
- * points to a buffer in the plan, which is filled in when the cluster is found or created.
+ * Allocates the arrays of the 'localhsm apply' report, and fills in the cluster names. The cluster
+ * IDs may not be known yet, so the report points to the buffers that will receive them.
  */
 static int begin_report(const struct apply_job *job, struct error *err)
 {

@@ -116,8 +116,8 @@ static const struct key_sharee *find_shared_user(const struct key_view *view, co
 }
 
 /*
- * Marks the declared users that the key still has to be shared with. A user is also marked if the
- * key is shared with that user on only some HSMs. The key remains shared with any undeclared users.
+ * Sets 'is_missing' for each user in the key's "shared-with" list who doesn't yet have access to
+ * the key on all of its HSMs. Users who have access but aren't in the list keep their access.
  */
 static int find_missing_shares(
     struct declared_key *key, const struct key_view *view, struct error *err)

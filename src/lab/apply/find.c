@@ -44,8 +44,9 @@ static int check_existing_cluster(
 }
 
 /*
- * Checks whether a cluster was restored from a backup but has never had an HSM. Adding the first
- * HSM creates a backup, so such a cluster has neither HSMs nor backups.
+ * Sets *is_unused to true if the cluster was created from a backup and has never had an HSM. Adding
+ * a cluster's first HSM creates a backup, so a cluster with no HSMs and no backups of its own has
+ * never had one.
  */
 static int find_unused_clone(
     struct estate *estate, const struct cluster_view *view, bool *is_unused, struct error *err)
@@ -68,9 +69,9 @@ static int find_unused_clone(
 }
 
 /*
- * Checks whether a cluster's setup was never completed, for example because a command was
- * interrupted. Such a cluster contains no data, so it is safe to delete. A cluster whose
- * initialization is in progress doesn't count, because its HSM can't be deleted.
+ * Sets *is_unfinished to true if a cluster's setup was never completed, for example because a
+ * command was interrupted. Such a cluster contains no data, so it is safe to delete. A cluster in
+ * the INITIALIZE_IN_PROGRESS state is excluded, because its HSM can't be deleted.
  */
 static int find_unfinished(
     struct estate *estate, const struct cluster_view *view, bool *is_unfinished, struct error *err)
@@ -212,8 +213,9 @@ static int test_password(
 }
 
 /*
- * Rejects changes that require credentials that localhsm doesn't have. These are changes that need
- * quorum approval, and new keys for an owner whose MFA key is unavailable.
+ * Rejects two kinds of changes that 'localhsm apply' can't make:
+ * - Changes that need quorum approval.
+ * - New keys for a user who has MFA enabled, if localhsm doesn't have the user's MFA key.
  */
 static int check_required_approvals(const struct declared_cluster *cluster, struct error *err)
 {
@@ -295,9 +297,9 @@ static int check_new_cluster(
 	unsigned admins = 1;
 
 	/*
-	 * A clone inherits the admin password from its source cluster's backup. If the source
-	 * cluster is also new, the two declared passwords must match. Otherwise, they can differ,
-	 * because the backup may contain an older password.
+	 * A clone gets its admin password from a backup of the source cluster. If both clusters are
+	 * being created now, their declared passwords must therefore match. An existing source
+	 * cluster is exempt, because its backup may contain an older password.
 	 */
 	if (source && !source->is_there &&
 	    !secret_equal(&cluster->admin.password, &source->admin.password))
@@ -324,8 +326,8 @@ static int check_new_cluster(
 /* The following functions check the service quotas. */
 
 /*
- * Adds a declared cluster's new resources to the quota usage. If the cluster replaces a partly
- * created cluster, the resources of the old cluster aren't counted again.
+ * Adds a declared cluster and its new HSMs to the quota usage. If the cluster replaces one whose
+ * setup was never completed, it takes over that cluster's share of the quotas.
  */
 static void add_quota_usage(const struct declared_cluster *cluster, struct estate_quotas *quotas)
 {
@@ -335,9 +337,9 @@ static void add_quota_usage(const struct declared_cluster *cluster, struct estat
 }
 
 /*
- * Checks that one declared cluster fits within the quotas. 'used' is the usage after this cluster
- * and the preceding ones are created. 'needed' is the usage after all declared clusters are
- * created. The error message suggests raising the quota to 'needed'.
+ * Checks that creating a declared cluster and its HSMs wouldn't exceed the service quotas. 'used'
+ * counts this cluster and those declared before it. 'needed' counts all declared clusters, and is
+ * used only to suggest a new quota in the error message.
  */
 static int check_quota(const struct declared_cluster *cluster, const char *region,
     const struct estate_quotas *used, const struct estate_quotas *needed, struct error *err)

@@ -14,18 +14,19 @@ struct connection;
 
 /*
  * Looks up the declared clusters by their Name tag, and records their existing users, keys, and
- * settings in the plan. Returns ERR_LAB if an existing resource can't be changed to match its
+ * settings in 'plan'. Returns ERR_LAB if an existing resource can't be changed to match its
  * declaration.
  *
- * No resource is modified, but passwords are tested by logging in, and the HSMs record those
- * attempts. If an existing cluster is missing from the client configuration, this function writes
- * the cluster's CA certificate file and adds the cluster without saving the configuration.
+ * This function modifies no resources, but it has two side effects:
+ * - It tests passwords by logging in, and the HSMs record those attempts.
+ * - It adds any missing clusters to the in-memory client configuration, and writes their CA
+ *   certificate files.
  */
 MUST_CHECK int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err);
 
 /*
- * Records the existing users, keys, and quorum values of one cluster in the plan. The cluster must
- * be in the client's configuration.
+ * Looks up a cluster's existing users, keys, and quorum values, and records them in 'cluster'. The
+ * cluster must be in the client's configuration.
  */
 MUST_CHECK int apply_find_contents(
     const char *home, struct client *client, struct declared_cluster *cluster, struct error *err);

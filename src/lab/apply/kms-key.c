@@ -64,7 +64,10 @@ static int check_state(const struct key_job *job, struct error *err)
 				       "key instead, choose a different 'key-id'"
 				     : "To keep the KMS key, cancel its deletion. To create a new "
 				       "key instead, delete the old key's aliases");
-	/* In these states, KMS doesn't report whether the key is enabled or has key material. */
+	/*
+	 * While a key is Creating or Updating, KMS doesn't report whether it is enabled or has key
+	 * material. The key therefore can't be compared with its declaration.
+	 */
 	if (metadata_is(job, "KeyState", "Creating") || metadata_is(job, "KeyState", "Updating"))
 		return place_refuse(&key->place, err,
 		    "the key %s is in the state %s. Try again in a few seconds", id,
@@ -164,9 +167,10 @@ static int create_key(struct key_job *job, struct error *err)
 	if (!job->is_dry_run)
 		return create(job, "AWS_CLOUDHSM", store->id, err);
 	/*
-	 * During the dry run, the custom key store may not exist yet. Send the request with a dummy
-	 * key store ID, which works because KMS validates the other parameters first. Then create
-	 * an ordinary KMS key as a stand-in for the rest of the dry run.
+	 * During the dry run, the custom key store may not exist yet. Call CreateKey with a dummy
+	 * key store ID, so that KMS validates the other parameters, and ignore the resulting "not
+	 * found" error. Then create an ordinary KMS key, so that the rest of the dry run has a key
+	 * to work on.
 	 */
 	store->has_new_keys = true;
 	rc = create(job, "AWS_CLOUDHSM", "cks-none", err);

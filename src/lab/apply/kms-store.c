@@ -20,8 +20,8 @@ static int record_store(struct declared_store *store, const struct json *found, 
 }
 
 /*
- * Looks up a declared key store by name. If it doesn't exist yet, increments *count and checks the
- * limit on key stores per Region.
+ * Searches the existing key stores ('all') for a declared key store. If there is no match,
+ * increments *count and checks that the Region's quota allows another key store.
  */
 static int find_store(
     struct declared_store *store, const struct json *all, size_t *count, struct error *err)
@@ -88,8 +88,8 @@ static int create(struct estate *estate, const struct declared_store *store, con
 }
 
 /*
- * Tries to connect the key store, after updating its password unless 'password' is NULL. Stores the
- * ConnectionErrorCode in 'failure', or an empty string if the connection succeeded.
+ * Tries to connect the key store. If 'password' isn't NULL, updates the key store's password first.
+ * Sets 'failure' to the ConnectionErrorCode, or to an empty string if the connection succeeded.
  */
 static int try_connect(struct estate *estate, const struct declared_store *store,
     const char *password, char failure[PLAN_KMS_NAME_SIZE], struct error *err)
@@ -128,8 +128,8 @@ static int dry_run_new_store(struct estate *estate, const struct lab_plan *plan,
 	int rc = apply_call_kms(estate, &check_name, NULL, err);
 
 	/*
-	 * If the cluster is a clone that doesn't exist yet, try to create the key store on the
-	 * source cluster instead.
+	 * If the key store's cluster is a clone that hasn't been created yet, use the clone's
+	 * source cluster for the dry run.
 	 */
 	while (!cluster->is_there && cluster->source != PLAN_NONE)
 		cluster = &plan->clusters[cluster->source];
@@ -157,8 +157,8 @@ int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
 			rc = apply_disconnect_store(estate, store, err);
 	}
 	/*
-	 * If the test connection failed, the kmsuser password will be reset. Otherwise, KMS
-	 * continues to manage that password.
+	 * Leave the kmsuser password to KMS, unless the attempt to connect the key store failed. In
+	 * that case, 'localhsm apply' resets the password later.
 	 */
 	store->user->is_left_to_kms = failure[0] == '\0';
 	return rc;

@@ -8,8 +8,9 @@
 #include <string.h>
 
 /*
- * The following functions check for errors with a dry run that is rolled back. Each key has its own
- * transaction, so that other processes aren't blocked for long.
+ * The following functions detect errors by making the KMS calls in a transaction that is then
+ * rolled back (a dry run). Each KMS key uses a separate transaction, so that other processes aren't
+ * blocked for long.
  */
 
 /*
@@ -29,8 +30,9 @@ static int check_distinct(
 }
 
 /*
- * Re-creates the primary key for the dry run of a multi-Region replica, because the primary key's
- * own dry run was rolled back. The primary key is the first declared key with the replica's key ID.
+ * The dry run of a multi-Region replica key needs its primary key. This function creates the
+ * primary key again, because the primary key's own dry run was rolled back. Among the declared keys
+ * that share a key ID, the first is the primary key.
  */
 static int dry_run_primary(const struct lab *lab, const struct declared_kms *kms,
     const struct declared_kms_key *key, struct error *err)

@@ -17,7 +17,7 @@ struct declared_store {
 	struct place place;
 	const char *name;
 	struct declared_cluster *cluster;
-	struct declared_user *user; /* Points to kmsuser in the cluster's array of users. */
+	struct declared_user *user; /* The kmsuser entry in the cluster's array of users. */
 	bool connected;
 	/* The remaining fields are set when the key store is found or created. */
 	char id[PLAN_KMS_NAME_SIZE]; /* Empty if the key store doesn't exist yet. */
@@ -28,8 +28,8 @@ struct declared_store {
 };
 
 /*
- * A declared KMS key. The strings and JSON values point into the document. Omitted fields are NULL
- * or 0.
+ * A KMS key that is declared in a 'localhsm apply' file. The strings and JSON values belong to the
+ * parsed file. Fields that the file omits are NULL or 0.
  */
 struct declared_kms_key {
 	struct place place, aliases_place;
@@ -81,8 +81,8 @@ MUST_CHECK int apply_find_stores(
 MUST_CHECK int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err);
 /*
- * Creates the key store if it doesn't exist. Then connects the key store if it is declared as
- * connected or will receive a new key.
+ * Creates the custom key store if it doesn't exist. Then connects it, if its declaration says
+ * "connected" or if a KMS key must be created in it.
  */
 MUST_CHECK int apply_open_store(
     struct estate *estate, struct declared_store *store, struct error *err);
@@ -101,16 +101,22 @@ MUST_CHECK int apply_ensure_kms_key(
 /* Describes one KMS API request. */
 struct kms_request {
 	const char *operation;
-	const struct place *place; /* The object in the input file to cite in error messages. */
-	const char *member;        /* The field to cite in error messages, or NULL. */
+	/* The location in the 'localhsm apply' file to report if the request fails. */
+	const struct place *place;
+	const char *member; /* The name of the field to report if the request fails, or NULL. */
 	struct {
 		/* A string parameter, which is omitted if its value is NULL. */
 		const char *name, *value;
 	} texts[4];
 	/* The name of one additional parameter, or NULL. Use it for a non-string value. */
 	const char *extra_name;
-	struct json *extra; /* The value of the additional parameter. apply_call_kms() frees it. */
-	int ignored_error;  /* An error code to treat as success with no response, or 0. */
+	/* The value of the parameter named by 'extra_name'. apply_call_kms() frees it. */
+	struct json *extra;
+	/*
+	 * If KMS returns this error code, the call succeeds with no response. Use 0 to report all
+	 * errors.
+	 */
+	int ignored_error;
 };
 /*
  * Calls KMS, and returns ERR_LAB if KMS rejects the request. If 'response' is not NULL, the caller

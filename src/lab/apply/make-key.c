@@ -66,8 +66,8 @@ static int copy_key(const struct target *target, const struct declared_key *key,
 }
 
 /*
- * Looks up the keys again after replication. A replicated key has the source key's attributes,
- * which may differ from the attributes declared for this cluster.
+ * Looks up the cluster's keys again, after keys were copied to it from its source cluster. A copy
+ * has the original key's attributes, which may differ from the declared attributes.
  */
 static int find_again(const struct target *target, struct error *err)
 {
@@ -96,8 +96,8 @@ int apply_copy_keys(const struct target *target, struct error *err)
 			return place_blame(&key->place, NULL, err);
 		key->is_copied = true;
 		/*
-		 * Count the key as created now, so that the totals are correct even if a later step
-		 * fails.
+		 * Count the copied key now. If a later step fails, the error message must say how
+		 * many resources were already created.
 		 */
 		target->job->report->created++;
 		has_copied = true;
@@ -108,8 +108,8 @@ int apply_copy_keys(const struct target *target, struct error *err)
 /* The following functions generate or import new keys. */
 
 /*
- * The templates for a new key or key pair. 'sharees' lists the users to share the key with, and is
- * referenced by the first template.
+ * The attribute templates for a new key or key pair. 'sharees' contains the names of the users to
+ * share the key with. templates[0] points to that array.
  */
 struct key_request {
 	struct key_template templates[2];
@@ -296,7 +296,7 @@ static int ensure_key(const struct target *target, struct declared_key *key, str
 	    key->n_halves == 2 ? LAB_KEY_PAIR : LAB_KEY, key->halves[0].label, action, err);
 }
 
-/* The following functions process the keys one owner at a time. */
+/* The following functions create and update keys, logging in as each key owner in turn. */
 
 static bool has_work(const struct declared_cluster *cluster, size_t owner)
 {

@@ -1,4 +1,7 @@
-/* Creates the clusters, users, and quorum values in a plan. Keys are handled in make-key.c. */
+/*
+ * Creates the clusters, users, and quorum values that a 'localhsm apply' file declares. Keys are
+ * handled in make-key.c.
+ */
 #include "lab/apply/make.h"
 
 #include "base/error.h"
@@ -65,8 +68,8 @@ static int create_cluster(
 }
 
 /*
- * Saves the client configuration if apply_find() added existing clusters to it. Those clusters are
- * counted as changed right away, so that the totals are correct even if a later step fails.
+ * Saves the client configuration if apply_find() added existing clusters to it. Also counts those
+ * clusters as changed, so that the summary of changes includes them even if a later step fails.
  */
 static int save_added_clusters(const struct apply_job *job, struct error *err)
 {
@@ -85,8 +88,8 @@ static int save_added_clusters(const struct apply_job *job, struct error *err)
 }
 
 /*
- * Deletes the partly created clusters that will be replaced. This runs before any cluster is
- * created, to free up quota.
+ * Deletes the clusters whose setup was never completed, so that they can be created again. This
+ * runs before any cluster is created, to free up quota.
  */
 static int remove_unfinished(const struct apply_job *job, struct error *err)
 {
@@ -122,8 +125,8 @@ static int ensure_cluster(
 	rc = apply_set_certificate_storage(job->lab, cluster, &is_reconfigured, err);
 	if (rc != 0) {
 		/*
-		 * The cluster may have just been created or given more HSMs. Count that change,
-		 * because the error message says how many resources were changed.
+		 * The error message says how many resources were changed before the failure.
+		 * Include this cluster in that count if it was just created or received more HSMs.
 		 */
 		job->report->created += !cluster->is_there;
 		job->report->changed += action == LAB_CHANGED && !cluster->ca_file;
@@ -147,8 +150,9 @@ static int login_admin(const struct apply_job *job, struct connection *connectio
 }
 
 /*
- * Returns true if the user must register a signing key for quorum approval or MFA. A user with MFA
- * must register again if the password changes, because that change removes the quorum signing key.
+ * Returns true if the user must register a signing key for quorum approval or MFA. Changing the
+ * password of a user who has MFA removes the user's quorum signing key, so that key must then be
+ * registered again.
  */
 static bool needs_signing_key(
     const struct declared_cluster *cluster, const struct declared_user *user)
@@ -234,8 +238,8 @@ static int ensure_user(
 }
 
 /*
- * Sets one quorum value. Create the users and keys first, because setting a quorum value can make
- * those operations require approval.
+ * Sets the quorum value for one service. Call this after creating the users and keys, because a
+ * quorum value can make their creation require approval.
  */
 
 static int ensure_quorum_value(
@@ -287,8 +291,8 @@ static int run_admin_steps(const struct target *target, struct error *err)
 	int rc = login_admin(target->job, target->connection, target->cluster, err);
 
 	/*
-	 * The output lists the built-in admin only if the "admin-mfa" field is set. Otherwise, the
-	 * admin's signing key is registered silently if a quorum value requires it.
+	 * If the "admin-mfa" field is set, update and report the built-in admin like any other
+	 * user. Otherwise, only register the admin's signing key, if quorum approval will need it.
 	 */
 	if (rc == 0 && admin->mfa)
 		rc = ensure_user(target, admin, err);
@@ -310,8 +314,8 @@ static int set_quorum(const struct target *target, struct error *err)
 	int rc = login_admin(target->job, target->connection, target->cluster, err);
 
 	/*
-	 * Set the value for the 'quorum' service last. Once it is set, changing any quorum value
-	 * requires approval.
+	 * The 'quorum' service controls changes to the quorum values themselves. Set its value
+	 * last, because any later change would require approval.
 	 */
 	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
 		if (i != QUORUM_QUORUM)

@@ -1,4 +1,4 @@
-/* Creates and updates clusters, users, and keys so that they match a plan. */
+/* Creates and updates clusters, users, and keys to match a 'localhsm apply' file. */
 #ifndef LOCALHSM_LAB_APPLY_MAKE_H
 #define LOCALHSM_LAB_APPLY_MAKE_H
 
@@ -11,7 +11,7 @@ struct apply_job {
 	const struct lab *lab;
 	struct lab_plan *plan;
 	struct lab_report *report;
-	size_t n_items; /* Number of resources that the plan declares. */
+	size_t n_items; /* Number of resources that the 'localhsm apply' file declares. */
 };
 
 /*

@@ -31,8 +31,8 @@ MUST_CHECK int apply_read_networks(
     struct lab_plan *plan, const struct json *array, struct error *err);
 
 /*
- * Returns the VPC for new clusters, which is the last VPC that the plan declares in the current
- * Region. Returns NULL if there is none.
+ * Returns the ID of the VPC in which to create clusters. This is the last VPC that the 'localhsm
+ * apply' file declares for the current Region. Returns NULL if there is none.
  */
 const char *apply_cluster_vpc(const struct lab *lab, const struct lab_plan *plan);
 /*

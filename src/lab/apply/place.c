@@ -115,7 +115,8 @@ int place_refuse_member(
 int place_blame(const struct place *place, const char *member, struct error *err)
 {
 	/*
-	 * An internal error or an interrupt isn't caused by the document, so don't add a location.
+	 * Don't add a line number to internal errors or interrupts, because the user's file didn't
+	 * cause them.
 	 */
 	if (error_is_fault(err->code) || err->code == ERR_INTERRUPTED)
 		return (int)err->code;

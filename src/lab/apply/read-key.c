@@ -107,7 +107,7 @@ static const struct json_field ec_fields[] = {
     QUORUM_FIELD,
 };
 
-/* The fields of each key type that a document can declare. */
+/* For each key type, the fields that are allowed in a 'localhsm apply' file. */
 static const struct kind {
 	const struct json_field *fields;
 	size_t n_fields;

@@ -174,7 +174,10 @@ static int check_aliases(
 	     at = json_next(at), place.index++) {
 		const char *name = json_string(at);
 
-		/* Without this prefix, DescribeKey would interpret the alias as a key ID or ARN. */
+		/*
+		 * Require the "alias/" prefix. Without it, DescribeKey would interpret the alias as
+		 * a key ID or ARN.
+		 */
 		if (!name || strncmp(name, "alias/", strlen("alias/")) != 0)
 			return place_refuse(
 			    &place, err, "an alias must be a string that begins with alias/");
@@ -232,8 +235,9 @@ static int check_settings(const struct declared_kms_key *key, struct error *err)
 		return place_refuse_member(&key->place, "rotation-period-in-days", err,
 		    "to use this field, you must also set 'rotation' to true");
 	/*
-	 * Reject rotation in a custom key store here. The dry run of the KMS calls can't detect
-	 * this error, because the key store's cluster may not exist yet.
+	 * KMS can't rotate a key in a custom key store. Check this here instead of relying on the
+	 * later dry run of the KMS calls. The key store may not exist yet, so the dry run uses an
+	 * ordinary key, which can be rotated.
 	 */
 	if (key->store && key->rotation == FLAG_TRUE)
 		return place_refuse_member(

@@ -16,9 +16,10 @@ enum material_source { FROM_TEXT, FROM_VARIABLE, FROM_FILE, SOURCES };
 static const char *const sources[SOURCES] = {"material", "material-env", "material-file"};
 
 /*
- * Returns true if the text appears to be hexadecimal instead of base64. Test vectors are usually
- * published in hexadecimal, which would silently decode as base64 and produce the wrong key. The
- * text must contain a decimal digit, because the base64 encoding of an all-zero key is "AAAA...".
+ * Returns true if key material appears to be in hexadecimal instead of base64. Test vectors are
+ * usually published in hexadecimal, and decoding one as base64 would silently produce the wrong
+ * key. Text with no digits 0-9 isn't considered hexadecimal, because "AAAA..." is valid base64 for
+ * an all-zero key.
  */
 static bool looks_hexadecimal(const char *text)
 {

@@ -38,8 +38,8 @@ static bool is_replicated(const struct key_match *match)
 }
 
 /*
- * The following functions compare a replicated key's type, size, and material with the source
- * key's.
+ * The following functions check that a key is declared with the same type, size, and material in a
+ * cloned cluster as in its source cluster.
  */
 
 static int check_size(const struct key_match *match, struct error *err)
@@ -96,8 +96,8 @@ static int check_type_and_labels(const struct key_match *match, struct error *er
 }
 
 /*
- * The following functions compare a replicated key's quorum values and shared users with the source
- * key's.
+ * The following functions check that a key's quorum values and shared users in a cloned cluster are
+ * consistent with those in its source cluster.
  */
 
 static int check_quorum(const struct key_match *match, struct error *err)
@@ -123,8 +123,8 @@ static bool is_shared_with(const struct declared_key *key, const char *username)
 }
 
 /*
- * A replicated key stays shared with the same users, so the destination cluster must declare all of
- * those users.
+ * Checks that a cloned cluster declares every user that a key is shared with in the source cluster.
+ * This is required because the clone's copy of the key remains shared with those users.
  */
 static int check_shared_users(const struct key_match *match, struct error *err)
 {
@@ -167,7 +167,10 @@ static int check_share_limit(const struct key_match *match, struct error *err)
 	    match->source->name, count, KEY_SHAREES_MAX);
 }
 
-/* The following functions compare a replicated key's attributes with the source key's. */
+/*
+ * The following functions compare the attributes that are declared for the same key in a cloned
+ * cluster and in its source cluster.
+ */
 
 static const struct attribute_value *find_value(
     const struct declared_half *half, enum key_attribute attribute)

@@ -31,13 +31,16 @@ struct approval_job {
 	struct approve *request;
 	struct error *err;
 	struct token_file file;
-	struct partition hsm; /* The first HSM that stores the quorum token. */
+	struct partition hsm; /* The HSM on which the quorum token was found. */
 	/*
-	 * The key whose use or management requires approval. If no key is involved, the key
-	 * reference is 0.
+	 * The key that the quorum token applies to. Its key reference is 0 if the token isn't for a
+	 * key operation.
 	 */
 	struct key_object key;
-	/* For a quorum token, the users of 'hsm'. For other tokens, the users of all HSMs. */
+	/*
+	 * The possible signers. For a quorum token, these are the users on the HSM that stores the
+	 * token. For other tokens, they are the users on all HSMs.
+	 */
 	struct user_row *users;
 	size_t n_users;
 	/*
@@ -98,9 +101,9 @@ static int look_for_token(
 }
 
 /*
- * Collects the users who might sign the token. For a quorum token, these are the users of the HSM
- * that stores the token. HSMs don't store MFA or key registration tokens, so the signer of those
- * tokens may be in any cluster.
+ * Collects the users who might sign the token. For a quorum token, these are the users on the HSM
+ * that stores the token. MFA and key registration tokens aren't stored on an HSM, so the users on
+ * all HSMs are collected for those tokens.
  */
 static int read_hsms(struct approval_job *job, struct store *store)
 {
@@ -215,8 +218,8 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 	if (rc == 0 && name && !*found)
 		return FAIL(job, "There is no user %s. See 'cloudhsm-cli user list'", wanted);
 	/*
-	 * Fail if the signer is ambiguous, because the HSM counts a signature from the wrong key as
-	 * a failed login.
+	 * If it isn't clear which user should sign, fail instead of guessing. The HSM would count a
+	 * signature from the wrong key as a failed login.
 	 */
 	if (rc == 0 && !has_key_option && (is_ambiguous || !*found))
 		return FAIL(job,
@@ -249,9 +252,9 @@ static int sign(struct approval_job *job, const unsigned char *digest, const str
 }
 
 /*
- * Adds a user's signature to a quorum token, unless the user has already signed. 'is_named' is true
- * if the user was selected with --as or --key. It is an error if such a user can't sign. Other
- * users who can't sign are skipped.
+ * Adds a user's signature to a quorum token, unless the user has already signed. A user who can't
+ * sign is normally skipped. If the user was explicitly selected with --as or --key ('is_named'),
+ * the function returns an error instead.
  */
 static int sign_as(struct approval_job *job, const struct user_row *user, bool is_named)
 {
@@ -330,8 +333,8 @@ static int sign_quorum_token(struct approval_job *job)
 }
 
 /*
- * Signs an MFA token or a token for registering a signing key. The key given with --key doesn't
- * have to be registered, because the user may be about to register it.
+ * Signs an MFA token or a key registration token. The private key specified with --key is accepted
+ * even if no user has registered it, because the token's purpose may be to register that key.
  */
 static int sign_proofs(struct approval_job *job)
 {

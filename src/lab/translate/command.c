@@ -12,7 +12,7 @@
 struct expansion {
 	struct rule_step *step;
 	const struct old_command *command;
-	uint64_t used; /* Bit i is set if the rule has consumed option i. */
+	uint64_t used; /* Bit i is set if the command's option i has been translated. */
 	struct error *err;
 };
 
@@ -30,8 +30,8 @@ void translate_note(struct translation *translation, const char *format, ...)
 }
 
 /*
- * Returns the value of an option, and marks the option as used. 'reference' points into a
- * translation rule, at either an option name or the index of a positional argument.
+ * Returns the value of one of the Client SDK 3 command's options, and marks the option as used.
+ * 'reference' starts with the option's name, or with an index for a positional argument.
  */
 static struct operand use_option(struct expansion *expansion, const char *reference)
 {
@@ -45,7 +45,8 @@ static struct operand use_option(struct expansion *expansion, const char *refere
 		if (strlen(title) == len && strncmp(title, reference, len) == 0) {
 			expansion->used |= UINT64_C(1) << i;
 			/*
-			 * A quorum value of 0 or 1 means no quorum, so treat the option as omitted.
+			 * The -m_value option sets a key's quorum size. A value of 0 or 1 means no
+			 * quorum, so treat the option as omitted.
 			 */
 			if (strcmp(title, "m_value") == 0 && option->text && option->number < 2)
 				break;

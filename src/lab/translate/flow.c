@@ -70,8 +70,8 @@ static const char *next_mention(struct flow *flow, struct span name, const char 
 }
 
 /*
- * Returns the last name in a path, so that different spellings of the path can be matched. For
- * example, "$dir"/keys.txt yields keys.txt, and "${out}" yields out.
+ * Returns the file name or variable name at the end of a path, so that different spellings of the
+ * path can be matched. For example, "$dir"/keys.txt yields keys.txt, and "${out}" yields out.
  */
 static struct span last_name(struct span path)
 {
@@ -99,7 +99,10 @@ static bool is_in_comment(struct flow *flow, const char *at)
 	return charge_budget(flow, (size_t)(at - line)) && line[strspn(line, " \t")] == '#';
 }
 
-/* Returns true if the command that mentions a file name at 'at' might read the file. */
+/*
+ * 'at' points to a file name in the shell script. Returns true if the command that contains that
+ * name might read the file.
+ */
 static bool may_read(struct flow *flow, const char *at)
 {
 	const struct outline_command *commands = flow->outline.commands;
@@ -116,8 +119,8 @@ static bool may_read(struct flow *flow, const char *at)
 }
 
 /*
- * Returns true if the script mentions the file name or variable 'name' elsewhere, in a command that
- * might read the file.
+ * Returns true if some other command in the script mentions 'name' and might read that file. 'name'
+ * is a file name, or the name of a shell variable that contains one.
  */
 static bool is_name_read(struct flow *flow, struct span name)
 {
@@ -179,8 +182,8 @@ static void add_callers(struct flow *flow, struct work_list *work_list, struct s
 }
 
 /*
- * Returns true if the script redirects its own output with "exec >file", and then reads that
- * output.
+ * Returns true if the script redirects all of its output with "exec >file", and also reads the
+ * redirected output.
  */
 static bool is_script_read(struct flow *flow)
 {

@@ -8,7 +8,7 @@ struct flow {
 	const char *text, *end;
 	struct outline outline;
 	bool is_too_complex; /* True if the script is too complex to analyze. */
-	size_t budget; /* Limits the analysis time. This is the number of bytes left to search. */
+	size_t budget; /* Number of bytes that the analysis may still search before it gives up. */
 	/*
 	 * The cached result of is_script_read(), which checks whether the script reads its own
 	 * redirected output. The result is valid only if 'is_script_checked' is true.

@@ -9,16 +9,21 @@
 #include <string.h>
 
 #define DEPTH_MAX 64
-#define BY_KEYWORD '}' /* Marks a nesting level that is closed by }, fi, done, or esac. */
+/* Stands for the closing character of a shell block that ends with }, fi, done, or esac. */
+#define BY_KEYWORD '}'
 
 enum role { ARGUMENT, OUTPUT, ERRORS, DELIMITER, IGNORED };
 
 /* The parser state for one nesting level: the whole script, a block, or a substitution. */
 struct level {
 	char closer;
-	size_t owner;     /* Index of the command that encloses this nesting level. */
-	size_t command;   /* Index of the current command, or 0 between commands. */
-	size_t function;  /* Index of the shell function whose body is parsed next, or 0. */
+	size_t owner;   /* Index of the command that encloses this nesting level. */
+	size_t command; /* Index of the current command, or 0 between commands. */
+	/*
+	 * Between a shell function's name and its body, this is the index of the function
+	 * definition. Otherwise, it is 0.
+	 */
+	size_t function;
 	const char *word; /* Start of the current word, or NULL between words. */
 	/* The role of the current or next word, such as an argument or a redirection target. */
 	enum role role;

@@ -61,7 +61,8 @@ struct rule_step {
 	/* True if a shell will expand $NAME and $(command) in the translated command. */
 	bool expands;
 	/*
-	 * The program name to put before the translated command, or NULL in an interactive session.
+	 * The name or path of cloudhsm-cli, to put at the start of the translated command. It is
+	 * NULL if the command is typed at an interactive prompt.
 	 */
 	const char *program;
 	struct bytes text;

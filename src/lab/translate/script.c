@@ -29,8 +29,8 @@ struct script {
 	enum old_tool last_tool;
 	size_t n_replaced;
 	/*
-	 * Number of upcoming lines that answer a password prompt. The -hpswd option causes such a
-	 * prompt.
+	 * Number of upcoming script lines that contain passwords. Such lines follow a command with
+	 * the -hpswd option, which prompts for the password.
 	 */
 	size_t passwords;
 	struct flow flow;
@@ -48,8 +48,8 @@ static void flag_for_user(struct script *script, const char *reason)
 }
 
 /*
- * Translates the command that starts at word index 'first', and appends the result. If that fails,
- * adds a warning and returns false.
+ * Translates the Client SDK 3 command that starts at words->at[first], and appends the result to
+ * the translated script. On failure, adds a warning and returns false.
  */
 static bool replace(
     struct script *script, struct rule_step *step, const struct script_words *words, size_t first)
@@ -97,8 +97,8 @@ static bool is_comment_or_blank(const char *line)
 }
 
 /*
- * Skips the prompt at the start of a pasted line, and sets *tools to the tool that uses that
- * prompt.
+ * Returns 'line' without any leading key_mgmt_util or cloudhsm_mgmt_util prompt, which may have
+ * been pasted from a terminal. If there is a prompt, sets *tools to the corresponding tool.
  */
 static const char *skip_prompt(const struct old_grammar *grammar, const char *line, unsigned *tools)
 {
@@ -128,9 +128,9 @@ static bool has_command(const struct old_grammar *grammar, enum old_tool tool, c
 }
 
 /*
- * Determines whether a command belongs to key_mgmt_util (KMU) or cloudhsm_mgmt_util (CMU). If both
- * tools have the command, returns KMU if the first argument begins with a dash, and CMU if it
- * doesn't. If such a command has no arguments, returns both.
+ * Returns a bit mask of the tools that a command may belong to: key_mgmt_util (KMU),
+ * cloudhsm_mgmt_util (CMU), or both. If both tools have a command with this name, the first
+ * argument decides, because only KMU's arguments begin with a dash.
  */
 static unsigned tools_of(const struct old_grammar *grammar, const struct script_words *words)
 {
@@ -321,9 +321,9 @@ static bool is_read(const char *end)
 }
 
 /*
- * Warns if the script reads the command's output, because cloudhsm-cli's output has a different
- * format. flow_follow() doesn't look inside here-documents, so first check whether the current line
- * captures the output.
+ * Warns if the script reads a translated command's output, because cloudhsm-cli's output has a
+ * different format. The current line is checked separately, because flow_follow() doesn't analyze
+ * here-documents.
  */
 static void check_readers(struct script *script, const char *start, const char *end)
 {

@@ -134,8 +134,8 @@ static void append_public(struct rule_step *step, const struct operand *path)
 }
 
 /*
- * Appends a value as it was typed. If the value begins with a dash, cloudhsm-cli requires the form
- * --option=value.
+ * Appends an option's value as it was typed. If the value begins with a dash, uses the form
+ * --option=value, so that cloudhsm-cli doesn't mistake the value for another option.
  */
 static void append_typed(struct rule_step *step, const struct operand *value)
 {

@@ -62,8 +62,8 @@ static const char *advance(struct script_nesting *nesting, const char *at)
 static bool ends_word(const char *at, enum context context)
 {
 	/*
-	 * An opening backquote is part of the current word if its closing backquote is on the same
-	 * line.
+	 * A backquoted command substitution doesn't end the current shell word, as long as the
+	 * substitution closes on the same line.
 	 */
 	if (*at == '`' && context != IN_BACKQUOTES && at[1 + strcspn(at + 1, "`\n")] == '`')
 		return false;
@@ -127,8 +127,8 @@ void script_words_done(struct script_words *words)
 }
 
 /*
- * Returns true if the next word can be a command name, as it can after "if" or "sudo". The list
- * includes "*", which is usually the last schedule field in a crontab line.
+ * Returns true if 'word' can be followed by a command name, as "if" and "sudo" can. "*" is included
+ * for crontab lines, in which the command usually follows a "*".
  */
 static bool precedes_command(const char *word, size_t len)
 {

@@ -11,8 +11,9 @@
 struct script_words {
 	char *at[SCRIPT_WORDS_MAX];
 	size_t count;
-	const char *end; /* The position in the script where the last of these words ends. */
-	bool is_cut;     /* True if there were too many words, or if memory ran out. */
+	const char *end; /* The position in the script just after this command's last word. */
+	/* True if words were dropped, because there were too many or memory ran out. */
+	bool is_cut;
 };
 
 /* A stack of the closing characters for the quotes and brackets that are currently open. */

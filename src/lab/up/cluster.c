@@ -56,7 +56,10 @@ static const char *mode_of_backup(struct estate *estate, const char *id_or_arn)
 	char *next_token = NULL;
 	size_t count = 0;
 
-	/* Ignore errors here, because estate_create_cluster() reports an invalid backup. */
+	/*
+	 * Ignore lookup errors. If the backup is invalid, estate_create_cluster() reports that
+	 * later.
+	 */
 	if (estate_describe_backups(estate, &request, &backups, &count, &next_token, &ignored) != 0)
 		return NULL;
 	if (count == 1)
@@ -104,8 +107,8 @@ static int create_cluster(struct cluster_job *job, struct error *err)
 }
 
 /*
- * Creates the HSMs numbered 'first' to 'last' - 1, assigning Availability Zones in round-robin
- * order.
+ * Creates HSMs with indexes from 'first' up to, but not including, 'last'. Availability Zones are
+ * assigned in round-robin order.
  */
 static int create_hsms(struct cluster_job *job, uint64_t first, uint64_t last, struct error *err)
 {
@@ -165,7 +168,8 @@ static int create_users(
     const struct cluster_job *job, struct connection *connection, struct error *err)
 {
 	/*
-	 * QUORUM_QUORUM must be last. Once it is set, changing any quorum value requires approval.
+	 * The 'quorum' service (QUORUM_QUORUM) must be last. After its quorum value is set,
+	 * changing any other quorum value requires approval.
 	 */
 	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	const struct lab_cluster_request *request = job->request;
@@ -301,8 +305,9 @@ static int build_atomically(
 		if (job->ca_file)
 			(void)unlink(job->ca_file);
 		/*
-		 * Delete the admins' quorum signing keys, unless the commit might have succeeded.
-		 * In that case, the cluster may exist, and its admins would need those keys.
+		 * The cluster wasn't created, so delete its admins' quorum signing keys. Keep the
+		 * keys if the outcome of the commit is unknown (ERR_ESTATE_DOUBT), because the
+		 * cluster might exist after all.
 		 */
 		if (job->request->admins > 0 && job->cluster_id[0] && rc != ERR_ESTATE_DOUBT)
 			kept_keys_remove(job->lab->home, job->cluster_id, NULL);

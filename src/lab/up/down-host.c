@@ -61,8 +61,8 @@ static int draft_library(
 }
 
 /*
- * Returns true if 'hostname' is an HSM of the cluster being deleted. Lookup errors can be ignored,
- * because they would also make the deletion fail.
+ * Returns true if 'hostname' is the address of an HSM in the cluster being deleted. A database
+ * error is ignored here, because the deletion itself would then fail and report it.
  */
 static bool is_own_server(const void *context, const char *hostname)
 {

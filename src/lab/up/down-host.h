@@ -17,7 +17,8 @@ struct host_change {
 	const char *cluster_id;
 	struct config_change {
 		struct bytes path, text;
-		struct file_draft *draft; /* NULL if the file doesn't need to change. */
+		/* The temporary file with the new contents, or NULL if nothing changes. */
+		struct file_draft *draft;
 	} files[LAB_TOOLS + 1];
 	bool used_default_ca;
 };

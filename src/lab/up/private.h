@@ -58,9 +58,9 @@ MUST_CHECK int job_delete_cluster(const struct cluster_job *job, struct error *e
 
 /* quota.c */
 /*
- * Checks in advance that the quotas allow another cluster with 'hsms' HSMs, so that creation
- * doesn't fail partway. Otherwise, returns ERR_LAB with a message that explains how to raise the
- * quota.
+ * Checks that the service quotas allow another cluster with 'hsms' HSMs, so that its creation won't
+ * fail partway. If a quota is too low, returns ERR_LAB with a message that explains how to raise
+ * it.
  */
 MUST_CHECK int lab_check_quotas(struct estate *estate, uint64_t hsms, struct error *err);
 

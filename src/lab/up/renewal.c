@@ -1,6 +1,6 @@
 /*
- * Updates client configurations that refer only to deleted clusters, so that they use the new
- * clusters.
+ * When new clusters replace deleted ones, updates the client configuration files that still refer
+ * to the deleted clusters.
  */
 #include "lab/renewal.h"
 
@@ -41,9 +41,9 @@ static bool is_cluster_stale(const struct lab *lab, const struct renewal *renewa
 	if (!config_has_standard_ca_file(config, cluster))
 		return false;
 	/*
-	 * If the entry has only an IP address, deleting that one HSM makes the whole cluster appear
-	 * to be gone. In that case, also check whether any cluster still uses the entry's CA
-	 * certificate.
+	 * A client configuration may identify a cluster only by the IP address of one HSM. If that
+	 * HSM was deleted, the cluster might still exist. In that case, treat the cluster as
+	 * deleted only if no cluster uses the configured CA certificate.
 	 */
 	if (is_gone(lab, config, cluster))
 		return lab_is_ca_stale(has_id ? NULL : lab->estate, ca_file);
@@ -105,14 +105,14 @@ static int retire_ca_file(const struct lab *lab, struct error *err)
 int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err)
 {
 	/*
-	 * The client configuration may list clusters that this simulated account doesn't know. Keep
-	 * those entries after loading a snapshot, because another snapshot may restore the
-	 * clusters.
+	 * The client configuration may list clusters that never existed in this simulated account.
+	 * Don't remove those clusters if the account was just restored from a snapshot, because
+	 * they may exist in another snapshot that the user loads later.
 	 */
 	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
 	/*
-	 * If a cluster was deleted through the API, keep it in the client configuration. A script
-	 * written for AWS expects to remove that entry itself.
+	 * If a cluster was deleted through the API, keep it in the client configuration. On AWS,
+	 * the entry would remain too, so the user's script may expect to remove it.
 	 */
 	bool may_drop = has_unknown_cluster(lab) ? drops_unknown : !is_gone(lab, lab->config, 0);
 	int rc = 0;
@@ -135,14 +135,14 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 }
 
 /*
- * The following functions update out-of-date client configurations by copying the new clusters from
- * the cloudhsm-cli configuration.
+ * The following functions update the configuration files of the client libraries and Client SDK 3
+ * tools. They copy the new clusters from the cloudhsm-cli configuration.
  */
 
 /*
- * Searches the cloudhsm-cli configuration ('cli') for the cluster that entry number 'cluster' of
- * 'config' refers to. Stores the position of the match in *index. If there is no match, sets *index
- * to 0 and returns false.
+ * Finds one of a client's configured clusters in the cloudhsm-cli configuration. 'cluster' is the
+ * cluster's index in 'config', and *index receives its index in 'cli'. If there is no match, sets
+ * *index to 0 and returns false.
  */
 static bool find_replacement(const struct lab *lab, const struct config *config, size_t cluster,
     const struct config *cli, size_t *index)
@@ -223,8 +223,8 @@ int renewal_finish(const struct lab *lab, const struct renewal *renewal, struct 
 	int rc = 0;
 
 	/*
-	 * Read the cloudhsm-cli configuration from disk instead of using lab->config. After a
-	 * failure, lab->config may list clusters that were never created.
+	 * Read the cloudhsm-cli configuration from disk instead of using lab->config. If cluster
+	 * creation failed, lab->config may list clusters that don't exist.
 	 */
 	if (renewal->stale == 0 || config_load(config_client_dir(lab->config), &cli, &ignored) != 0)
 		return 0;

@@ -16,14 +16,15 @@ struct tool {
 extern const struct tool lab_tools[LAB_TOOLS];
 
 /*
- * Loads the configuration of a client library or a Client SDK 3 tool. The caller must free the
- * result. Returns NULL if that client has no valid configuration file of its own.
+ * Loads the configuration file of a client library or a Client SDK 3 tool. The caller must free the
+ * result. Returns NULL if the file is missing or invalid.
  */
 struct config *lab_tool_load(const struct lab *lab, const struct tool *tool);
 
 /*
- * Returns true if the CA certificate file is missing or obsolete. A file is obsolete if localhsm
- * generated the CA and no cluster uses it. If 'estate' is NULL, assumes that no clusters exist.
+ * Returns true if the CA certificate file is missing, or if it contains a CA that localhsm
+ * generated and that no cluster uses anymore. Pass NULL as 'estate' (the simulated account) to
+ * assume that no clusters exist.
  */
 bool lab_is_ca_stale(struct estate *estate, const char *path);
 
