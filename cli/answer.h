@@ -52,14 +52,21 @@ struct reply {
 	/* The page boundaries, if the output comes from a paginated API call. */
 	struct answer_page *pages;
 	size_t n_pages;
-	bool is_other;    /* True if reply_instead() replaced the normal output. */
+	/*
+	 * True if the command supplied its own JSON with reply_instead(), bypassing the output
+	 * schema.
+	 */
+	bool is_other;
 	bool is_document; /* True if reply_document() supplied the output as text. */
-	/* True if the command has described its error in its own output (see reply_refused()). */
+	/* True if the command has already printed its own error message (see reply_refused()). */
 	bool is_refused;
 	bool flows; /* True if the output may be streamed (see reply_long_array()). */
 	/* Writes 'body' to standard output and clears it. If NULL, the output is never streamed. */
 	void (*pour)(struct reply *reply);
-	/* The command-line framework's state, which the 'pour' callback needs. */
+	/*
+	 * The state of the command-line framework. The pour() callback needs it to write the
+	 * output.
+	 */
 	struct shell *shell;
 	int lost;        /* The errno value if streaming to standard output failed, or 0. */
 	unsigned output; /* The AWS CLI output format, as an enum aws_output. */
@@ -71,9 +78,9 @@ void answer_init(struct reply *reply, const struct reply_node *root, bool envelo
 /* Frees the memory that the reply owns. */
 void answer_done(struct reply *reply);
 /*
- * Makes the reply build a JSON tree instead of text, so that it can be queried or converted to
- * another format. Call this before adding any value. The reply must not use the {"error_code": ...,
- * "data": ...} wrapper.
+ * Stores the command's output as a JSON tree instead of text, so that the output can be queried or
+ * converted to another format. Call this before adding any value. Don't use it if the output is
+ * wrapped in {"error_code": ..., "data": ...}.
  */
 void answer_make_tree(struct reply *reply);
 /*
@@ -83,9 +90,11 @@ void answer_make_tree(struct reply *reply);
 struct json *answer_take_tree(struct reply *reply, struct error *err);
 
 /*
- * Finishes the command's output in 'reply->body', without a final newline. If the command added
- * nothing, the body is empty unless the format has an {"error_code": ...} wrapper. Returns
- * ERR_INTERNAL if the output doesn't match its schema, and ERR_MEMORY if memory runs out.
+ * Completes the command's output in 'reply->body', without a final newline. If the command produced
+ * no output, the body contains only the {"error_code": ...} wrapper, or is empty for formats that
+ * have no wrapper.
+ *
+ * Returns ERR_INTERNAL if the output doesn't match its schema, and ERR_MEMORY if memory runs out.
  */
 MUST_CHECK int answer_finish(struct reply *reply, struct error *err);
 

@@ -36,8 +36,8 @@ static size_t quoted_length(const char *word, const char *end)
 }
 
 /*
- * Appends 'piece' to the current line. If that would leave fewer than 'reserved' columns free,
- * first writes 'line_end' and starts a new line.
+ * Appends the text 'piece' to the current line, if it fits with 'reserved' columns to spare.
+ * Otherwise, ends the line with 'line_end' and puts the text on a new line.
  */
 static void put_piece(struct folder *folder, size_t n_spaces, const char *piece, size_t len,
     size_t reserved, const char *line_end)

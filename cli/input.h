@@ -14,7 +14,8 @@
  * The maximum length of a command in bytes. INPUT_LINES_MAX applies to programs that have a
  * 'line_style', and INPUT_MAX applies to all other programs.
  */
-#define INPUT_LINES_MAX ((size_t)256 * 1024) /* Enough for 64 KiB of hex-encoded data. */
+/* 256 KiB is enough for a command that contains 64 KiB of data in hexadecimal. */
+#define INPUT_LINES_MAX ((size_t)256 * 1024)
 #define INPUT_MAX ((size_t)64 * 1024 * 1024)
 
 struct secret;
@@ -25,8 +26,9 @@ enum input_result {
 	INPUT_END,
 	INPUT_INTERRUPTED, /* The user pressed Ctrl-C, which discards the line. */
 	INPUT_NO_MEMORY,
-	INPUT_TOO_LONG, /* The line is longer than the limit stored in 'exceeded'. */
-	INPUT_FAILED,   /* A read error occurred, and 'failure' contains its errno value. */
+	/* The line is too long. The 'exceeded' field of struct input contains the limit. */
+	INPUT_TOO_LONG,
+	INPUT_FAILED, /* A read error occurred, and 'failure' contains its errno value. */
 };
 
 struct input {
@@ -34,7 +36,7 @@ struct input {
 	 * Reads one line into 'line', without the newline. 'prompt' is shown only on a terminal.
 	 *
 	 * 'before' contains the earlier lines of a multiline command, and is empty for the first
-	 * line. It is NULL when reading the response to a question, which disables completion.
+	 * line. Pass NULL when reading the answer to a question, to disable tab completion.
 	 */
 	enum input_result (*read)(
 	    struct input *input, const char *prompt, const char *before, struct secret *line);
@@ -50,7 +52,7 @@ struct input {
 	void (*free)(struct input *input);
 	bool shows_prompt;
 	int failure;     /* The errno value after INPUT_FAILED. */
-	size_t exceeded; /* The length limit that was exceeded, after INPUT_TOO_LONG. */
+	size_t exceeded; /* The maximum line length. Valid after a read returns INPUT_TOO_LONG. */
 };
 
 /*

@@ -17,8 +17,8 @@
 #define NANOSECONDS_PER_SECOND 1000000000L
 
 /*
- * This flag is thread-local because the server's worker threads also sleep, and a signal must not
- * wake them.
+ * Set when a signal interrupts a sleep. The flag is thread-local, so that the signal doesn't also
+ * wake the server's sleeping worker threads.
  */
 static _Thread_local volatile sig_atomic_t is_sleep_interrupted;
 static atomic_int caught_signal; /* The number of the signal that was caught, or 0. */

@@ -17,8 +17,9 @@
 /* How long to wait after ESC before concluding that the user pressed the Escape key. */
 #define ESCAPE_MS 100
 /*
- * These control characters are treated as editing keys even in the middle of a burst of input:
- * Backspace, Delete, Ctrl-C, Ctrl-D, Ctrl-R, Ctrl-U, Ctrl-V, Ctrl-W, and Ctrl-Z.
+ * These control characters are treated as editing keys, even if they arrive together with other
+ * input and so appear to be pasted: Backspace, Delete, Ctrl-C, Ctrl-D, Ctrl-R, Ctrl-U, Ctrl-V,
+ * Ctrl-W, and Ctrl-Z.
  */
 #define TYPED_AHEAD "\b\177\003\004\022\025\026\027\032"
 /*
@@ -85,8 +86,8 @@ bool keyboard_resume(struct keyboard *keyboard)
 	char next = peek(keyboard, 0, 0);
 
 	/*
-	 * The terminal stores a Ctrl-D as NUL if it is typed while a command is running. Convert it
-	 * back.
+	 * If the user typed Ctrl-D while the previous command was running, the terminal driver
+	 * stored it as a NUL byte. Convert that byte back to Ctrl-D.
 	 */
 	if (keyboard->n_ahead > 0 && next == '\0')
 		keyboard->ahead[0] = '\004';
@@ -94,8 +95,8 @@ bool keyboard_resume(struct keyboard *keyboard)
 		consume(keyboard, 1);
 	keyboard->is_in_burst = keyboard->n_ahead > 0 || keyboard_has_input(keyboard->fd);
 	/*
-	 * If no input is waiting, any bracketed paste has ended. Its end marker may never arrive
-	 * here, because a password prompt may have read it.
+	 * If no input is waiting, assume that any bracketed paste has ended. We can't wait for the
+	 * end-of-paste marker, because a password prompt may already have consumed it.
 	 */
 	keyboard->is_bracketed = keyboard->is_bracketed && keyboard->is_in_burst;
 	keyboard->follows_edit = false;
@@ -165,8 +166,9 @@ static bool is_literal(struct keyboard *keyboard)
 	if (c == ESCAPE || (c != '\0' && strchr(TYPED_AHEAD, c)))
 		return false;
 	/*
-	 * Treat a control character as pasted only if text arrives on both sides of it. Over a slow
-	 * connection, real editing keys can also arrive together with other input.
+	 * Over a slow connection, editing keys can arrive together with other input, just as pasted
+	 * text does. So treat a control character as pasted only if it has ordinary text on both
+	 * sides.
 	 */
 	return keyboard->is_in_burst && !keyboard->follows_edit &&
 	       is_text_byte(peek(keyboard, 1, 0));

@@ -21,7 +21,7 @@
 
 struct secret;
 
-/* Linux truncates a line at this length, unless a line editor is reading it. */
+/* The longest line that the Linux terminal driver accepts in canonical mode. */
 #define TERMINAL_LINE_MAX 4095
 
 #define PASTE_BEGIN "\033[200~"
@@ -32,11 +32,16 @@ struct keyboard {
 	char ahead[32]; /* Bytes that were read but not yet returned. */
 	size_t n_ahead;
 	bool is_bracketed;
-	bool is_in_burst; /* True if more input was already waiting after the previous keystroke. */
+	/*
+	 * True if more input was already waiting after the previous keystroke, which suggests that
+	 * the user is pasting text.
+	 */
+	bool is_in_burst;
 	bool follows_edit; /* True if the previous keystroke was an editing key. */
 	/*
-	 * True if Escape is a separate key, as in vi mode. If false, Escape acts as the Alt
-	 * modifier for the next key, with no timeout. The caller sets this field.
+	 * The caller sets this field to true if Escape is a key in its own right, as in vi mode. If
+	 * it is false, Escape followed by another key is read as Alt plus that key, regardless of
+	 * the delay between them.
 	 */
 	bool escape_is_key;
 };
@@ -64,8 +69,8 @@ bool keyboard_has_input(int fd);
 /* If 'fd' is a terminal, reads and discards its input until the input stops arriving. */
 void keyboard_discard(int fd);
 /*
- * Prepares to read a new line. Returns true if input is already waiting. Skips one leading line
- * break, because a pasted CR LF arrives as two line breaks.
+ * Prepares to read a new line, and returns true if input is already waiting. If the input starts
+ * with a line break, skips it, because it is probably the second half of a pasted CR LF.
  */
 bool keyboard_resume(struct keyboard *keyboard);
 /* Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. */

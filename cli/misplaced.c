@@ -14,11 +14,14 @@
 #include <string.h>
 
 #define OPTION_NAME_MAX 63
-/* The minimum length of a name that is checked for typos. Shorter names match too many options. */
+/*
+ * Option names shorter than this aren't checked for typos, because they would produce too many
+ * false matches.
+ */
 #define TYPO_LENGTH_MIN 4
 /*
- * Up to this many letters after a secret option's name are treated as part of the name, not as the
- * secret. For example, --pinned doesn't mean --pin with the value "ned".
+ * Up to this many letters directly after the name of a secret option aren't treated as a secret.
+ * For example, --pinned is just another option name, and not --pin with the value "ned".
  */
 #define SUFFIX_MAX 3
 /*
@@ -33,7 +36,7 @@
  */
 struct option_name {
 	char text[OPTION_NAME_MAX + 1];
-	/* Maps each offset in 'text' to the corresponding position in the original argument. */
+	/* ends[i] points to the position in the original argument that corresponds to text[i]. */
 	const char *ends[OPTION_NAME_MAX + 1];
 	size_t len, n_dashes;
 };
@@ -83,8 +86,9 @@ static void read_name(const char *at, struct option_name *name)
 }
 
 /*
- * Searches 'name' for the option name 'secret', such as "password". A misspelling also matches if
- * it is at the start of 'name'. '*len' tracks the end offset of the earliest match so far.
+ * Searches 'name' for the name of a secret option, such as "password", which is passed in 'secret'.
+ * At the start of 'name', a misspelling also counts as a match. If the match ends before offset
+ * '*len', sets '*len' to the end of the match.
  */
 static void match(const struct option_name *name, const char *secret, size_t *len)
 {
@@ -103,9 +107,9 @@ static void match(const struct option_name *name, const char *secret, size_t *le
 }
 
 /*
- * Returns true if 'name' is a longer option name, such as --passwords or --password-file, and not
- * an option with a password attached. The test is whether the text after the first 'len' characters
- * is too short to be a password.
+ * Distinguishes a longer option name, such as --password-file, from an option with a password
+ * attached, such as --passwordS3cret. Returns true for a longer name, which has only a short
+ * lowercase suffix after the first 'len' characters.
  */
 static bool is_longer_name(const struct option_name *name, size_t len)
 {
@@ -118,8 +122,9 @@ static bool is_longer_name(const struct option_name *name, size_t len)
 }
 
 /*
- * Searches 'name' for each of the command's secret options, and updates '*len' as match() does.
- * Returns true if 'name' turns out to be an ordinary, nonsecret option of the command.
+ * Searches 'name' for the name of each of the command's secret options, such as "password". Lowers
+ * '*len' to the offset at which the earliest match ends. Returns true if 'name' is exactly the name
+ * of one of the command's nonsecret options.
  */
 static bool match_options(
     const struct option_name *name, const struct command *command, size_t *len)
@@ -179,12 +184,12 @@ static bool is_assigned(const char *value)
 }
 
 /*
- * Searches 'word' for a secret option, such as --password. Returns a pointer to the option's value,
- * or NULL if there is no such option.
+ * Searches the argument 'word' for a secret option, such as --password. Returns a pointer to the
+ * option's value, or NULL if there is no such option.
  *
- * If the parser accepted 'word', it may be a label or path that merely contains hyphens. The option
- * must then follow a space, or be followed by '=', ':', or a space. If the parser rejected 'word',
- * the search is looser, and also finds an option without its hyphens.
+ * The search is strict if the parser accepted the argument, because it may be a label or path that
+ * happens to contain hyphens. If the parser rejected the argument, the search is looser. For
+ * example, it also finds "password=..." without the hyphens.
  */
 static const char *value_in_word(const struct program *program, const struct command *command,
     const char *word, bool is_rejected)
@@ -233,9 +238,9 @@ static const char *find_secret(const struct program *program, const struct words
 		return word;
 	value = value_in_word(program, command, word, is_rejected);
 	/*
-	 * Look for a password in a connection string, such as user:password@host. Only PostgreSQL
-	 * URLs are checked, because in other URLs an '@' is usually part of a path or an email
-	 * address.
+	 * Look for a password in a connection string, such as user:password@host. The only URLs
+	 * that are searched are PostgreSQL URLs. In other URLs, an '@' is usually part of a path or
+	 * an email address.
 	 */
 	if (!strstr(word, "://") || strcasestr(word, "postgres"))
 		in_url = redact_password_at(word);
@@ -262,9 +267,9 @@ void misplaced_hide(const struct program *program, const struct words *words,
 		if (*secret != '\0') {
 			parsed->uses[i].kind = VALUE_UNKNOWN;
 			/*
-			 * Any leading punctuation might be a separator, such as ':'. Redact two
-			 * versions of the secret: one that skips the first punctuation character,
-			 * and one that skips them all.
+			 * Leading punctuation may be a separator, such as ':', or part of the
+			 * secret. To be safe, redact two variants. One omits the first punctuation
+			 * character, and the other omits all leading punctuation.
 			 */
 			redaction_withhold(
 			    &redaction, secret + (ispunct((unsigned char)*secret) != 0));

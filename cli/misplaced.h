@@ -1,7 +1,7 @@
 /*
- * Keeps passwords out of error messages when the parser fails to recognize them. That happens if
- * the option name is misspelled, or if the command was pasted with the wrong kind of dash, space,
- * or separator.
+ * Keeps a password out of error messages even if the parser doesn't recognize the argument as a
+ * password. This can happen if the option name is misspelled, or if a pasted command contains the
+ * wrong kind of dash, space, or separator.
  */
 #ifndef LOCALHSM_CLI_MISPLACED_H
 #define LOCALHSM_CLI_MISPLACED_H
@@ -21,7 +21,8 @@ const char *misplaced_secret(const struct program *program, const struct words *
     const struct parsed *parsed, size_t index);
 
 /*
- * Redacts misplaced secrets from the message in 'err', and marks the arguments that contain them so
+ * Searches the arguments for secrets that the parser didn't recognize, such as a password after a
+ * misspelled option. Redacts these secrets from the message in 'err', and marks their arguments so
  * that they aren't logged.
  */
 void misplaced_hide(const struct program *program, const struct words *words,

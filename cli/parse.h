@@ -24,7 +24,7 @@ struct value {
 	bool given;
 	/* The value as a string. For an OPTION_ENUM, this is the canonical spelling. */
 	const char *text;
-	const char *typed; /* The value with its original quoting, as args_typed() returns it. */
+	const char *typed; /* The value exactly as the user typed it, including any quotes. */
 	uint64_t number;
 	int choice;
 	const char **list;
@@ -78,8 +78,9 @@ struct usage {
 	enum usage_fault fault;
 	const struct option_spec *option, *other;
 	const char *word; /* The rejected argument. The string is not owned by this struct. */
-	size_t word_len;  /* The number of bytes of 'word' that are safe to print. */
-	bool is_cut;      /* True if the rest of 'word' is hidden because it may be a secret. */
+	/* The length of the part of 'word' that is safe to show in the error message. */
+	size_t word_len;
+	bool is_cut; /* True if the rest of 'word' is hidden because it may be a secret. */
 	/*
 	 * The index of the rejected argument, or the argument count if no single argument is at
 	 * fault.
@@ -138,8 +139,8 @@ void parsed_wipe_words(struct parsed *parsed);
 MUST_CHECK int args_check(const struct args *args, struct usage *usage, struct error *err);
 
 /*
- * Raises and returns ERR_NOT_SIMULATED. 'choice' is the unsupported value, or NULL if the whole
- * option is unsupported.
+ * Reports that localhsm doesn't simulate an option, and returns ERR_NOT_SIMULATED. If only one of
+ * the option's values is unsupported, pass that value as 'choice'. Otherwise pass NULL.
  */
 int option_refuse_later(const struct option_spec *option, const char *choice, struct error *err);
 

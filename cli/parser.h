@@ -24,10 +24,17 @@ struct parser {
 	size_t i;            /* The index of the next argument to parse. */
 	size_t n_positional; /* The number of positional arguments parsed so far. */
 	bool only_words;     /* True after "--", when no argument is treated as an option. */
-	const char *stray;   /* In AWS CLI syntax, the first value that belongs to no option. */
-	size_t stray_at;     /* The position of 'stray' in the argument list. */
-	size_t unknown_at;   /* In AWS CLI syntax, the index of the first unrecognized argument. */
-	/* The secret option whose value was the previous argument, or NULL. */
+	/*
+	 * The first argument that is neither an option nor an option's value. Used only by commands
+	 * that imitate the AWS CLI.
+	 */
+	const char *stray;
+	size_t stray_at;   /* The position of 'stray' in the argument list. */
+	size_t unknown_at; /* In AWS CLI syntax, the index of the first unrecognized argument. */
+	/*
+	 * If the previous argument was the value of a secret option, such as --password, this
+	 * points to that option. Otherwise it is NULL.
+	 */
 	const struct option_spec *after_secret;
 };
 

@@ -1,7 +1,8 @@
 /*
- * Simulates how AWS's cloudhsm-cli might behave when an interactive session reads from a pipe. AWS
- * doesn't document this. Users can turn on two alternative behaviors to test their scripts:
- * buffered output, and prompts and log lines mixed into the output.
+ * AWS doesn't document how cloudhsm-cli behaves when an interactive session reads from a pipe. This
+ * module lets users test their scripts against two possible behaviors:
+ * - The output is buffered until the session ends.
+ * - Prompts and log lines are mixed into the output.
  */
 #ifndef LOCALHSM_CLI_PIPED_H
 #define LOCALHSM_CLI_PIPED_H
@@ -19,9 +20,9 @@ struct piped {
 };
 
 /*
- * Call this when an interactive session starts. If the input is a pipe, it begins to simulate
- * buffered output or extra log lines, depending on the user's settings. Returns 0 or an errno
- * value.
+ * Call this when an interactive session starts. If the input is a pipe, this function turns on the
+ * behaviors that the user has chosen to simulate: buffered output, extra log lines, or both.
+ * Returns 0 or an errno value.
  */
 MUST_CHECK int piped_begin(struct piped *piped, const struct shell *shell);
 /* Writes any buffered output, and restores standard output. Returns 0 or an errno value. */
@@ -34,8 +35,8 @@ MUST_CHECK int piped_end(struct piped *piped);
 void piped_prompt(const struct piped *piped, const char *prompt);
 /*
  * When input is piped, localhsm assumes that AWS's cloudhsm-cli prints no prompts and doesn't
- * buffer its output. Call this before each command, so that the command history shows that the
- * command relied on these unconfirmed assumptions.
+ * buffer its output. Neither assumption has been confirmed on AWS, so this function notes them in
+ * the command history. Call it before each command.
  */
 void piped_record(const struct piped *piped);
 

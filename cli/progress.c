@@ -33,8 +33,8 @@ struct line {
 };
 
 /*
- * The signal handler reads these variables. It interrupts the program's only thread, so they can't
- * change while it runs.
+ * The signal handler reads these variables. They can't change while the handler is running, because
+ * the program has only one thread.
  */
 static _Atomic(const char *) current_message;
 static atomic_size_t count_done, count_total;

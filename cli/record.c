@@ -59,8 +59,8 @@ static bool is_recorded(const struct parsed *parsed, int rc)
 }
 
 /*
- * Appends the command line to 'line' with shell quoting, and omits the values of secret options.
- * Other arguments that look sensitive are redacted. Returns true if none needed redacting.
+ * Appends the shell-quoted command line to 'line'. The values of secret options are omitted, and
+ * any other argument that looks sensitive is redacted. Returns false if an argument was redacted.
  */
 static bool append_line(struct redaction *redaction, const struct words *words,
     const struct word_use *uses, struct bytes *line)
@@ -101,8 +101,8 @@ static bool may_keep_answer(
 }
 
 /*
- * Returns true if the error message might contain a secret that was read from a file. Such a
- * message can't be redacted, because redaction only searches for the command's arguments.
+ * Returns true if the error message might contain a secret that was read from a file. Redaction
+ * would miss such a secret, because it searches only for text from the command line.
  */
 static bool may_quote_file(const struct args *args, enum error_class class)
 {

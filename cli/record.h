@@ -23,8 +23,9 @@ void record_refusal(struct shell *shell, const char *message);
 void record_end(struct shell *shell, const struct words *words, const struct parsed *parsed,
     int status, const struct error *err);
 /*
- * Logs the "quit" or "exit" command that ends a session, but only if that command relied on an
- * unconfirmed assumption about AWS.
+ * Called for the "quit" or "exit" command that ends a session. This command normally isn't logged.
+ * It is logged only if localhsm relied on an unconfirmed assumption about AWS while handling it, so
+ * that the user can review the assumption.
  */
 void record_last_line(struct shell *shell, const char *line);
 

@@ -29,13 +29,13 @@ struct answer_format {
 	bool has_envelope;
 	bool shows_partial; /* True if partial output is printed when the command fails. */
 	/*
-	 * True if this format is used for all errors. Otherwise, AWS API errors (CLASS_API) and
+	 * True if this format prints every kind of error. If false, AWS API errors (CLASS_API) and
 	 * startup errors (CLASS_START) are printed in their own formats.
 	 */
 	bool takes_all_errors;
 	/*
-	 * True for tools such as key_mgmt_util, whose loose syntax means that any argument could be
-	 * a misplaced password.
+	 * True for tools such as key_mgmt_util, which accept a password without an option name. If
+	 * a command has a syntax error, any of its arguments could be a password.
 	 */
 	bool has_free_syntax;
 	/*
@@ -67,7 +67,8 @@ extern const struct answer_format format_envelope, format_text, format_silent, f
 
 const struct answer_format *format_of_command(const struct command *command);
 /*
- * Returns the format for errors that occur during parsing, before any option can select a format.
+ * Returns the output format for an error that occurs while the command line is being parsed. At
+ * that point, only the command's name ('path') is known, and its options aren't.
  */
 const struct answer_format *format_of_path(const struct program *program, const char *path);
 /* Returns the format that the command uses with these arguments. */

@@ -30,8 +30,8 @@ struct resolution {
 	 */
 	const struct option_spec *awaits;
 	/*
-	 * True if the 'awaits' option takes a list and already has one value. The next argument can
-	 * then be either another value or another option.
+	 * True if the option in 'awaits' is a list option that already has a value. The next
+	 * argument can then be either another value or another option.
 	 */
 	bool list_open;
 	size_t n_positional; /* The number of positional arguments that were found. */

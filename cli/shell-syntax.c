@@ -60,8 +60,8 @@ static bool starts_with_prompt(const struct program *program, const struct words
 	if (ends_with_one_of(first, "$%>#"))
 		return true;
 	/*
-	 * Match a shell prompt of several words that is followed by the program's name, as in
-	 * "(venv) me@host:~$ cloudhsm-cli user list".
+	 * Detect a pasted shell prompt that consists of several words, as in "(venv) me@host:~$
+	 * cloudhsm-cli user list". The program's name must follow the prompt.
 	 */
 	for (size_t i = 1; i + 1 < words->count; i++) {
 		if (ends_with_one_of(words->at[i], "$%>#") &&

@@ -11,10 +11,16 @@ struct parsed;
 struct program;
 struct words;
 
-/* Returns a tip for a usage error in a session, or NULL if the line contains no shell syntax. */
+/*
+ * Checks whether shell syntax, such as a pipe, caused a usage error in an interactive session.
+ * Returns a tip for the user if so, and NULL otherwise.
+ */
 const char *shell_syntax_tip(
     const struct program *program, const struct words *words, const struct parsed *parsed);
-/* Returns a tip if a line with a quoting error appears to contain a shell comment, or NULL. */
+/*
+ * Checks whether a shell comment, such as "# don't", caused a quoting error in 'line'. Returns a
+ * tip for the user if so, and NULL otherwise.
+ */
 const char *shell_syntax_tip_for_text(const char *line);
 
 /*

@@ -35,7 +35,8 @@ struct shell {
 	/* True if the user canceled the current command at a confirmation prompt. */
 	bool is_declined;
 	/*
-	 * True if the last command, with its secret values removed, is safe to save in the history.
+	 * True if the last command is safe to save in the history file once its secret values have
+	 * been removed.
 	 */
 	bool was_understood;
 };
@@ -79,16 +80,19 @@ MUST_CHECK int shell_ask_secret(
 /* Returns the maximum length of a command or of a response to a prompt, in bytes. */
 size_t shell_line_max(const struct shell *shell);
 /*
- * Reads one line from the session's input. If the imitated tool prints its prompt even without a
- * terminal, this function does too.
+ * Reads one line of input for the interactive session. Without a terminal, the prompt is printed
+ * only if the real tool would print it too.
  */
 enum input_result shell_read(
     struct shell *shell, const char *prompt, const char *before, struct secret *line);
-/* Raises and returns the error for a read that ended with INPUT_FAILED or INPUT_TOO_LONG. */
+/*
+ * Call this after a read returns INPUT_FAILED or INPUT_TOO_LONG. Stores the corresponding error in
+ * 'err', and returns the error code.
+ */
 int shell_input_error(const struct shell *shell, struct error *err);
 /*
- * Keeps the user's response to a prompt out of the command log, and reports any invisible or
- * look-alike characters in it. Call this for each response that is echoed.
+ * Call this for each visible (nonpassword) response that the user enters at a prompt. It keeps the
+ * response out of the command log, and warns about any invisible or look-alike characters in it.
  */
 void shell_note_answer(struct shell *shell, const struct secret *answer);
 

@@ -69,13 +69,13 @@ const struct option_spec *table_option(const struct command *command, size_t ind
 int table_option_by_name(const struct command *command, const char *name, size_t len);
 int table_option_by_short(const struct command *command, char letter);
 /*
- * Returns the option index of the command's nth positional argument, where n is 'count' and starts
- * at 0. Returns -1 if there is no such argument.
+ * Returns the index in the option table of the positional argument at position 'count', where 0 is
+ * the first position. Returns -1 if there is no such argument.
  */
 int table_option_by_position(const struct command *command, size_t count);
 /*
- * Searches the subcommands of 'path' for a global option (OPTION_ANYWHERE) named 'name'. Commands
- * that imitate the AWS CLI also accept a prefix of the name. Returns the first match, or NULL.
+ * Searches the subcommands of 'path' for a global option (OPTION_ANYWHERE) named 'name'. For
+ * commands that imitate the AWS CLI, 'name' may be abbreviated. Returns the first match, or NULL.
  */
 const struct option_spec *table_option_below(
     const struct program *program, const char *path, const char *name, size_t len);

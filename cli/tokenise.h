@@ -34,9 +34,9 @@ struct words {
 	 */
 	struct secret storage;
 	/*
-	 * The arguments with their original shell quoting. This field is NULL unless lines_visit()
-	 * sets it. For an argument that contains a shell variable, typed[i] and at[i] are the same
-	 * pointer.
+	 * The arguments as they appear in a user's script, including any quotes. This field is NULL
+	 * except during lines_visit(). If an argument contains a shell variable, its quotes aren't
+	 * removed, so typed[i] and at[i] point to the same string.
 	 */
 	char *const *typed;
 	bool has_dollar_quotes; /* True if the line used $'...' quoting. */

@@ -124,9 +124,9 @@ static void follow_resize(struct edit *edit)
 		(void)fputc('\n', edit->out);
 	} else {
 		/*
-		 * Move up to the prompt. Only some terminals rewrap text after a resize, so count
-		 * rows with the larger of the old and new widths. That way, earlier output is never
-		 * erased.
+		 * Move the cursor up to the prompt's row. Some terminals rewrap text after a resize
+		 * and others don't, so the distance is uncertain. Using the larger of the old and
+		 * new widths gives the shorter distance, which avoids erasing earlier output.
 		 */
 		for (size_t row = row_of(edit, el_wline(edit->el)->cursor, wider); row > 0; row--)
 			(void)fputs(CURSOR_UP, edit->out);
@@ -175,15 +175,13 @@ static void queue_sequence(struct edit *edit, const struct keystroke *key, bool 
 	char sequence[KEY_SEQUENCE_SIZE];
 
 	/*
-	 * Send an extra ESC, because libedit consumes the first one to end a history search or to
-	 * cancel a pending Ctrl-X.
+	 * During a history search or after Ctrl-X, libedit treats the first ESC as a request to
+	 * cancel. Send an extra ESC, so that the key's escape sequence arrives intact.
 	 */
 	if (in_search || edit->prefix == CTRL_X)
 		queue(edit, ESCAPE);
 	if (key->kind == KEYSTROKE_ALT) {
-		/*
-		 * vi mode has no Alt bindings, so Alt plus a key is sent as Escape plus that key.
-		 */
+		/* vi mode has no Alt bindings, so send Escape followed by the key instead. */
 		queue_text(edit, edit_is_vi(edit->el) ? VI_ESCAPE : "\033");
 		if (key->character != ESCAPE || !edit_is_vi(edit->el))
 			queue(edit, key->character);
@@ -238,8 +236,8 @@ static int read_keystroke(struct edit *edit)
 	if (result != 1)
 		return result;
 	/*
-	 * Check for a terminal resize here. With our read_character() callback, libedit handles
-	 * only the first SIGWINCH of each line.
+	 * Check whether the terminal was resized. We can't rely on libedit for this, because with a
+	 * custom input callback it notices only the first resize of each line.
 	 */
 	if (waits)
 		follow_resize(edit);
@@ -451,7 +449,10 @@ static void load_history(struct edit *edit)
 		history_load(path, add_to_history, edit);
 }
 
-/* Opens a separate stream for the editor's output, so that its buffer can be wiped. */
+/*
+ * Opens a separate stdio stream for the line editor's output. The stream uses the caller's buffer,
+ * so that any echoed password can be wiped from memory.
+ */
 static FILE *open_screen(char *buffer, size_t size)
 {
 	/*

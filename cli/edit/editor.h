@@ -20,8 +20,8 @@
 #include <termios.h>
 
 /*
- * In vi mode, the Escape key is passed to libedit as this sequence. libedit would treat a plain ESC
- * byte as the start of a longer key sequence.
+ * The sequence that is sent to libedit when the user presses Escape in vi mode. A plain ESC byte
+ * wouldn't work, because libedit would treat it as the start of a longer key sequence.
  */
 #define VI_ESCAPE "\033[27~"
 
@@ -39,8 +39,8 @@ struct edit {
 	/* The SIGINT action to restore when the session ends. */
 	struct sigaction saved_sigint;
 	/*
-	 * The earlier lines of a multiline command, or NULL while reading the response to a
-	 * question.
+	 * The lines that were already entered for a multiline command. NULL if the user is
+	 * answering a question instead of entering a command.
 	 */
 	const char *before;
 	bool interrupted;
@@ -50,12 +50,13 @@ struct edit {
 	/* The characters of the current keystroke, queued for libedit to read. */
 	wchar_t pending[KEY_SEQUENCE_SIZE + 1];
 	size_t pending_at; /* The index in 'pending' of the next character to pass to libedit. */
-	wchar_t prefix;    /* Ctrl-V or Ctrl-X if the user just pressed that key, or 0. */
+	/* The previous key if it was a prefix key (Ctrl-V or Ctrl-X). Otherwise 0. */
+	wchar_t prefix;
 	size_t keystrokes; /* Counts keystrokes, to detect consecutive cut (kill) commands. */
 
 	/* The most recently cut text, as wide characters, for Ctrl-Y to paste. */
 	struct secret killed;
-	size_t last_kill; /* The keystroke count at the time of the most recent cut. */
+	size_t last_kill; /* The value of 'keystrokes' when text was last cut. */
 
 	struct bytes editrc; /* The valid lines of the user's editrc file, each ending in NUL. */
 };

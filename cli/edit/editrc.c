@@ -1,8 +1,9 @@
 /*
  * Applies the user's libedit settings, which editrc(5) describes.
  *
- * libedit's el_source() is not enough. It stops at the first line that it can't parse, and a
- * "bind -v" or "bind -e" line erases all earlier bindings, including those for Tab and Ctrl-C.
+ * We don't use libedit's el_source(), for two reasons. First, it stops at the first line that it
+ * can't parse. Second, a "bind -v" or "bind -e" line would erase all of our key bindings, including
+ * those for Tab and Ctrl-C.
  */
 #include "cli/edit/editor.h"
 

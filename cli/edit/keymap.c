@@ -72,7 +72,7 @@ static const struct binding emacs_bindings[] = {
     {"\033D", "kill-word"},
     {"\033^H", "backward-kill-word"},
     {"\033^?", "backward-kill-word"},
-    /* By default, Alt-X opens a prompt for libedit's built-in commands, so disable it. */
+    /* Disable Alt-X, which by default opens a prompt for libedit's built-in commands. */
     {"\033x", "ed-ignore"},
     {"\033X", "ed-ignore"},
 };

@@ -92,8 +92,8 @@ static unsigned char list_candidates(struct edit *edit, const struct candidates 
 {
 	const size_t width = widest_candidate(candidates) + COLUMN_GAP;
 	/*
-	 * Count the columns that fit on the screen. The last column needs only one space after it.
-	 * Without that space, some terminals would wrap the line.
+	 * Calculate how many columns of completions fit on the screen. Leave one space free after
+	 * the last column, because some terminals wrap a completely full line.
 	 */
 	const size_t columns = (edit_screen_columns(edit) + COLUMN_GAP - 1) / width;
 	const size_t rows =

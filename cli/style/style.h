@@ -2,10 +2,9 @@
  * A style imitates how one family of tools parses arguments, reports usage errors, and prints help.
  * Each style has its own subdirectory:
  *
- * - clap imitates cloudhsm-cli, and is named after its argument parser. It is the default.
- * - aws imitates the AWS CLI. It applies to the ANSWER_AWS commands of a clap-style program.
- * - lines imitates the Client SDK 3 and Luna tools. It applies to programs that have a
- *   'line_style'.
+ * - clap/ imitates cloudhsm-cli, which uses the clap argument parser. This is the default style.
+ * - aws/ imitates the AWS CLI. It is used for individual commands that are declared as ANSWER_AWS.
+ * - lines/ imitates the Client SDK 3 and Luna tools. It is used for programs that set 'line_style'.
  *
  * The output format is chosen separately (see render.h), because one program can have several
  * formats.
@@ -29,8 +28,8 @@ enum help_mode {
 
 struct cli_style {
 	/*
-	 * Parses the option or value at index 'at'. Returns 0 to continue, SETTLED if parsing
-	 * should stop early, or an error code.
+	 * Parses the argument 'word', which is at index 'at' on the command line. Returns 0 to
+	 * continue, SETTLED to stop parsing early, or an error code.
 	 */
 	int (*take_word)(struct parser *parser, char *word, size_t at);
 	/*
@@ -49,21 +48,25 @@ struct cli_style {
 	    const struct parsed *parsed, bool interactive, struct bytes *out);
 	/* True if options before the command's name may be abbreviated. */
 	bool abbreviates_globals;
-	/* True if commands check their mutually exclusive options themselves. */
+	/*
+	 * True if the parser doesn't check mutually exclusive options, and leaves that to each
+	 * command.
+	 */
 	bool defers_one_of;
 	bool takes_trailing_help; /* True if "help" may follow a complete command name. */
 
 	/*
-	 * The remaining fields apply to a whole program. style_aws leaves them unset, because it is
-	 * used only for individual commands.
+	 * The remaining fields apply to a whole program. The AWS CLI style leaves them unset,
+	 * because that style is used only for individual commands.
 	 */
 
-	/* The format for errors that don't belong to any command. */
+	/* The output format for errors that aren't specific to a command. */
 	const struct answer_format *format;
 	const char *option_prefix, *help_option;
 	/* The maximum length of a command or of a response to a prompt, in bytes. */
 	size_t line_max;
-	bool has_builtin_quit; /* True if the framework itself handles "quit" and "exit". */
+	/* True if "quit" and "exit" are built in, so the program doesn't have to define them. */
+	bool has_builtin_quit;
 	bool prompts_in_pipes; /* True if a session prints its prompt even without a terminal. */
 	bool has_free_positionals; /* True if positional arguments may be optional or secret. */
 	bool has_command_pages;    /* True if each command has its own man page. */
@@ -90,17 +93,18 @@ struct cli_style {
 	bool (*is_value)(
 	    const struct parser *parser, const struct option_spec *option, const char *word);
 	/*
-	 * An optional callback that runs before tab completion. It edits 'program' and 'before' so
-	 * that they cover only the command that is being typed. It returns an extra word to offer,
-	 * such as "singlecmd", or NULL.
+	 * An optional callback that prepares for tab completion. A command line may contain several
+	 * commands, so the callback trims 'program' and the preceding arguments ('before') to the
+	 * command that is being typed. Returns an extra keyword to offer as a completion, such as
+	 * "singlecmd", or NULL.
 	 */
 	const char *(*narrow)(struct program *program, struct words *before, const char *typed);
 	/* Appends the help for a command or group, or for the whole program if 'path' is empty. */
 	void (*help)(const struct program *program, const char *path, enum help_mode mode,
 	    struct bytes *out);
 	/*
-	 * An optional callback that returns the internal command that starts an interactive
-	 * session. It returns NULL if the program has no interactive mode.
+	 * Returns the internal command that starts an interactive session, or NULL if the program
+	 * has no interactive mode. This callback is optional.
 	 */
 	const struct command *(*start)(const struct program *program);
 	/* These callbacks append the SYNOPSIS and COMMANDS sections of the program's man page. */

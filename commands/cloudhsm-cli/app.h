@@ -30,8 +30,9 @@ struct hint_reader;
 #define APP_PROMPT "aws-cloudhsm > "
 
 /*
- * A 'needs' flag for commands that only connect, log in, or log out. These commands aren't counted
- * when localhsm counts HSM requests to decide when to inject a failure.
+ * A flag for command.needs that marks commands that only connect, log in, or log out. localhsm can
+ * inject a failure after a given number of HSM requests, and these commands don't count toward that
+ * number.
  */
 #define IS_NO_REQUEST (1U << 8)
 
@@ -61,8 +62,8 @@ void app_init(struct app *app);
 void app_done(struct app *app);
 
 /*
- * Makes the current connection the default for an interactive session. 'cluster_id' is the value of
- * --cluster-id, or NULL. Returns 0 or ERR_MEMORY.
+ * Makes the current cluster connection the default for an interactive session. 'cluster_id' is the
+ * value of --cluster-id, or NULL. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int app_begin_session(struct app *app, const char *cluster_id, struct error *err);
 

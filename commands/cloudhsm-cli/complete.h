@@ -16,7 +16,7 @@ option_complete_fn complete_username;
  * can see.
  */
 option_complete_fn complete_filter;
-/* Completes "name=value" for each attribute that a new key can be created with. */
+/* Completes "name=value" for the attributes that can be set when a key is created. */
 option_complete_fn complete_attribute;
 /* These callbacks complete the --name and --value options of 'key set-attribute'. */
 option_complete_fn complete_attribute_name, complete_attribute_value;

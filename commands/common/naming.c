@@ -58,8 +58,8 @@ static int set_id(struct config *config, const char *cluster_id, struct error *e
 bool naming_is_due(const struct config *config)
 {
 	/*
-	 * An ID can be missing only if there is exactly one cluster. A configuration file with
-	 * several clusters fails to load unless they all have IDs.
+	 * Only a configuration with a single cluster can lack a cluster ID. A file with several
+	 * clusters fails to load unless they all have IDs.
 	 */
 	return config_cluster_count(config) == 1 && config_cluster_id(config, 0)[0] == '\0' &&
 	       !config_is_template(config);

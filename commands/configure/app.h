@@ -20,7 +20,11 @@
 struct error;
 
 struct app {
-	struct host host; /* Closed after each command by app_record(). */
+	/*
+	 * The client configuration and the simulator's state. app_record() closes them after each
+	 * command.
+	 */
+	struct host host;
 	const char *name; /* The name of the program. */
 };
 ASSERT_HOST_FIRST(struct app);
@@ -33,13 +37,13 @@ void app_record(struct command_context *context, const struct command_result *re
 /* Writes the edited configuration to its file. */
 MUST_CHECK int app_save(struct app *app, struct error *err);
 /*
- * Points the configuration at the CA certificate that localhsm created for cluster 'cluster_id'.
- * Does nothing if the user has chosen a CA certificate. Call this before replacing the configured
- * cluster.
+ * Sets the CA certificate path in the configuration to the certificate that localhsm created for
+ * 'cluster_id'. Does nothing if the user has chosen a different path. Call this before replacing
+ * the cluster in the configuration.
  *
- * configure-cli keeps the old certificate as long as the old cluster exists. In that case,
- * cloudhsm-cli fails to connect to the new cluster, as it would on AWS, and prints a hint that
- * names the correct file.
+ * configure-cli keeps the old path if the previously configured cluster still exists. cloudhsm-cli
+ * then fails to connect to the new cluster, as it would on AWS, and prints a hint that names the
+ * correct file.
  */
 MUST_CHECK int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err);
 

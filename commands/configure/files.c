@@ -47,8 +47,8 @@ static bool is_blank_file(const char *path)
 }
 
 /*
- * Returns "doesn't exist yet" or "is empty", for use in a warning about the file. Returns NULL if
- * the caller should validate the file instead of printing a warning.
+ * Checks whether a file has yet to be provided. If so, returns "doesn't exist yet" or "is empty",
+ * for use in a warning. Otherwise returns NULL, and the caller should validate the file.
  */
 static const char *describe_pending_file(const char *path)
 {

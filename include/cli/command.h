@@ -55,7 +55,10 @@ enum option_flag {
 	 */
 	OPTION_LATER = 1U << 2,
 	OPTION_ANY_CASE = 1U << 3, /* The choices are matched case-insensitively. */
-	/* A list option that may appear only once, followed by all of its values. */
+	/*
+	 * A list option that can't be repeated. All of its values must follow a single occurrence
+	 * of the option's name.
+	 */
 	OPTION_ONE_TOKEN = 1U << 4,
 	/* The option is shown in the usage line even though it is optional. */
 	OPTION_IN_USAGE = 1U << 5,
@@ -64,25 +67,27 @@ enum option_flag {
 	OPTION_NOT_EMPTY = 1U << 7, /* A string option whose value must not be empty. */
 	/* The option accepts only one value, although the real tool's help shows it as a list. */
 	OPTION_ONE_WORD = 1U << 8,
-	/* The enum option may be used without a value, which selects its first choice. */
+	/* This enum option may be specified without a value. The first choice is then used. */
 	OPTION_BARE = 1U << 9,
 	/*
-	 * A positional argument, shown as "<FILE>" in the help. It has a metavar but no long or
-	 * short name, and takes one value. It must also have OPTION_REQUIRED or OPTION_IN_USAGE.
-	 * Positional arguments are assigned in table order. After "--", they may begin with a
-	 * hyphen.
+	 * A positional argument that takes one value. It has no option name, so the help shows only
+	 * its placeholder, such as "<FILE>". Combine this flag with OPTION_REQUIRED or
+	 * OPTION_IN_USAGE.
+	 *
+	 * Positional arguments are filled in the order in which they are declared. A value that
+	 * begins with a hyphen must come after "--".
 	 */
 	OPTION_POSITIONAL = 1U << 10,
 	/*
-	 * If this option is specified, the command's required options may be omitted. For an enum
-	 * option, that is true only if the user selects the first choice.
+	 * If the user specifies this option, the command's required options may be omitted. For an
+	 * enum option, this applies only when its value is the first choice.
 	 */
 	OPTION_SUFFICES = 1U << 11,
 	/* A positional list that receives all the remaining arguments. It may be empty. */
 	OPTION_REST = 1U << 12,
 	/*
-	 * A secret or list option that may be repeated, with one value each time. Use
-	 * args_secret_at() to read the values of a repeated secret option.
+	 * The option may be repeated, with one value each time. This flag applies only to secret
+	 * and list options. Use args_secret_at() to read repeated secrets.
 	 */
 	OPTION_REPEATS = 1U << 13,
 };
@@ -122,8 +127,8 @@ struct option_spec {
 	/* If nonzero, an OPTION_U64 must equal 'min' plus a multiple of this step. */
 	uint64_t step;
 	/*
-	 * A description of the valid numbers, for error messages. The same text must appear in
-	 * 'help'. If this field is NULL, errors show the range from 'min' to 'max'.
+	 * Describes the option's valid numeric values in error messages. The same text must appear
+	 * in 'help'. If this field is NULL, error messages show the range from 'min' to 'max'.
 	 */
 	const char *numbers;
 	unsigned flags;
@@ -174,8 +179,10 @@ struct command_context {
 	void *app;        /* The program's own state, declared in commands/<program>/app.h. */
 	bool interactive; /* True if the command runs in an interactive session. */
 	struct shell *shell;
-	char hint[CONTEXT_HINT_MAX]; /* Set by context_explain(). */
-	int status;                  /* Set by context_set_status(). */
+	/* An extra hint to print if the command fails. Set by context_explain(). */
+	char hint[CONTEXT_HINT_MAX];
+	/* The exit status to use if the command succeeds. Set by context_set_status(). */
+	int status;
 };
 
 enum command_flag {
@@ -183,8 +190,8 @@ enum command_flag {
 	/* The command starts an interactive session after its 'run' hook succeeds. */
 	COMMAND_REPL = 1U << 1,
 	/*
-	 * The command handles secrets. The 'record' hook receives neither its output nor any error
-	 * message that might quote a value.
+	 * The command handles secrets. Its output isn't logged, and neither is any error message
+	 * that might quote a secret.
 	 */
 	COMMAND_PRIVATE = 1U << 2,
 	/*
@@ -192,7 +199,7 @@ enum command_flag {
 	 * logged, because they might quote that input.
 	 */
 	COMMAND_PRIVATE_INPUT = 1U << 3,
-	/* The remaining flags apply only to programs that have a 'line_style'. */
+	/* The remaining flags apply only to programs such as key_mgmt_util (see lines.h). */
 	/* Another command may follow this one on the same command line, as with loginHSM. */
 	COMMAND_LEADS = 1U << 4,
 	/* This is the help command. It takes the name of another command, and has no 'run' hook. */
@@ -220,7 +227,10 @@ struct command {
 	 * instead of the command's usual output format.
 	 */
 	bool (*is_text)(const struct args *args);
-	/* Program-defined flags for the resources that the 'prepare' hook must provide. */
+	/*
+	 * Flags for the resources that the command needs, such as a cluster connection. Each
+	 * program defines its own flags, and its 'prepare' hook opens the resources.
+	 */
 	unsigned needs;
 	/* Program-defined flags for the user roles that may run the command. Zero allows anyone. */
 	unsigned roles;
@@ -272,10 +282,10 @@ struct command_heading {
 };
 
 /*
- * A common mistake on the command line, and its correction. The table of mistakes only adds a tip
- * to a usage error. It never causes a command to be rejected.
+ * A common mistake on the command line, and its correction. If a usage error matches the mistake,
+ * the correction is shown as a tip. A match never causes a valid command to be rejected.
  *
- * 'words' has one of these forms:
+ * 'words' describes the mistake in one of these forms:
  * - The start of the command line, such as "cluster info".
  * - The rejected option, with or without its value, such as "--key-size" or "--role co".
  * - A command followed by the rejected option, such as "key wrap --filter".
@@ -284,8 +294,9 @@ struct command_heading {
 struct mistake {
 	const char *words;
 	/*
-	 * The suggested replacement, such as "cluster hsm-info". It may be a command of another
-	 * program. Commas separate alternatives, and an explanation may follow a semicolon.
+	 * What to suggest instead of the mistake, such as "cluster hsm-info". It may be another
+	 * program's command. Separate alternatives with commas, and put any explanation after a
+	 * semicolon.
 	 */
 	const char *instead;
 };
@@ -305,7 +316,8 @@ struct command_result {
 	const char *line; /* The command line, with secrets removed. */
 	int status;
 	enum error_code error;
-	int error_number; /* The 'number' field of the command's struct error. */
+	/* An error-specific detail, such as the number of keys that matched a filter. */
+	int error_number;
 	const char *refusal;
 	const char *answer; /* The first 64 KiB of the command's output. */
 };
@@ -322,8 +334,8 @@ struct program {
 	const char *notice;
 	const char *about; /* A one-line description for --help. */
 	/*
-	 * Example commands for new users, which the help shows above the list of commands. Each
-	 * example starts with a program name, because it may run a different program.
+	 * Example commands for new users. The help shows them above the list of commands. Each
+	 * example includes the program's name, because some examples run other programs.
 	 */
 	const struct example *start;
 	size_t n_start;
@@ -342,13 +354,13 @@ struct program {
 	 */
 	const char *repl_prompt;
 	/*
-	 * Selects the syntax that lines.h describes. If NULL, the program uses cloudhsm-cli's
-	 * syntax.
+	 * Set this field for programs that use the syntax of key_mgmt_util (see lines.h). If it is
+	 * NULL, the program uses the syntax of cloudhsm-cli.
 	 */
 	const struct line_style *line_style;
 	/*
-	 * True if error messages are wrapped to the terminal's width. Set this only if the messages
-	 * don't imitate another tool. Errors of ANSWER_AWS commands are never wrapped.
+	 * True to wrap error messages to the terminal's width. Don't set this field if the messages
+	 * must match those of a real tool. Commands that imitate the AWS CLI ignore it.
 	 */
 	bool folds_errors;
 
@@ -372,8 +384,9 @@ struct program {
 	void (*advise)(
 	    const struct command_context *context, const struct args *args, struct error *err);
 	/*
-	 * An optional hook that fills in 'reader' with context, such as the program name and
-	 * cluster ID. The hint for a failed command is tailored to that context (see base/hints.h).
+	 * An optional hook that describes the user's situation in 'reader', such as which program
+	 * and cluster they are using. These details are used to customize the hint for a failed
+	 * command (see base/hints.h).
 	 */
 	void (*describe_reader)(const struct command_context *context, const struct args *args,
 	    struct hint_reader *reader);
@@ -447,8 +460,8 @@ MUST_CHECK int context_ask_password(struct command_context *context, bool confir
 MUST_CHECK int context_ask_line(
     struct command_context *context, const char *prompt, char **line, struct error *err);
 /*
- * Like context_ask_line(), but first prints the sentence 'text'. The sentence gets a final period,
- * and is wrapped to the terminal's width.
+ * Like context_ask_line(), but prints 'text' before the prompt. This function adds a final period
+ * to 'text', and wraps it to the terminal's width.
  */
 MUST_CHECK int context_ask_after(struct command_context *context, const char *text,
     const char *prompt, char **line, struct error *err);
@@ -470,8 +483,8 @@ void context_hint(struct command_context *context, const char *text);
  */
 void context_advise(struct command_context *context, const struct error *err);
 /*
- * Sets the exit status of a command that completes without an error. For example, grep exits with
- * status 1 when it finds no match.
+ * Sets the exit status for a command that completes without an error. Use a nonzero status to
+ * report a negative result, as grep does when it finds no match.
  */
 void context_set_status(struct command_context *context, int status);
 /* Sets an additional hint, which is printed after the error message if the command fails. */

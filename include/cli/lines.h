@@ -38,9 +38,9 @@ struct line_style {
 	 */
 	const struct command *start;
 	/*
-	 * The keyword, such as "singlecmd", that makes the program run its remaining arguments as a
-	 * command. An empty string means that no keyword is needed. NULL means that the program is
-	 * interactive only.
+	 * The keyword, such as "singlecmd", that tells the program to run the remaining arguments
+	 * as a command instead of starting a session. Use an empty string if no keyword is needed,
+	 * or NULL if the program is only interactive.
 	 */
 	const char *single;
 
@@ -54,8 +54,8 @@ struct line_style {
 	size_t name_column, summary_column;
 
 	/*
-	 * Appends the status lines that the real tool prints after each command. 'err' is NULL if
-	 * the command succeeded. May be NULL.
+	 * An optional hook that appends the status lines that the real tool prints after each
+	 * command. 'err' is NULL if the command succeeded.
 	 */
 	void (*trailer)(struct command_context *context, const struct command *command,
 	    struct reply *reply, const struct error *err);
@@ -72,8 +72,8 @@ void reply_print(struct reply *reply, const char *format, ...) PRINTF_LIKE(2, 3)
  */
 void reply_print_lines(struct reply *reply, const char *text);
 /*
- * Call this if the command has already described its error in its own output. The framework then
- * doesn't print the usual error message. On a terminal, it shows the message as a hint instead.
+ * Call this if the command has already printed its own error message. The framework then omits its
+ * default error message, or shows it only as a hint on a terminal.
  */
 void reply_refused(struct reply *reply);
 bool reply_is_refused(const struct reply *reply);
@@ -106,18 +106,20 @@ MUST_CHECK int reply_choose(
 /* Ends the interactive session after the current command finishes. */
 void context_end_session(struct command_context *context);
 
-/* The arguments of one command that was found in a user's script, with their original quoting. */
+/* The arguments of one command in a user's script, including their original quotes. */
 struct lines_words {
 	char *const *at;
 	size_t count;
 	/*
-	 * True if the words come from the program's command line, and not from an interactive
-	 * session. A command line may contain two commands (see COMMAND_LEADS).
+	 * True if the arguments were passed to the program on its command line, and false if they
+	 * are input for an interactive session. Only a command line can contain two commands (see
+	 * COMMAND_LEADS).
 	 */
 	bool is_single;
 	/*
-	 * True if the words are subject to shell expansion. In that case, a value that contains a
-	 * shell variable isn't validated, and args_text() returns NULL for it.
+	 * True if the shell would expand variables in these arguments. The value of an argument
+	 * that contains a variable is then unknown, so it isn't validated, and args_text() returns
+	 * NULL for it.
 	 */
 	bool expands;
 };

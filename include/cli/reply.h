@@ -21,7 +21,7 @@ struct json_writer;
 struct reply;
 struct reply_node;
 
-/* Replaces the schema that the command declared. Call this before adding any value. */
+/* Overrides the schema of the command's JSON output. Call this before adding any value. */
 void reply_declare(struct reply *reply, const struct reply_node *root);
 
 void reply_object(struct reply *reply, const char *name);

@@ -19,7 +19,7 @@ struct box_row {
 
 /* One bordered section of a table. It has a title, an optional header row, and data rows. */
 struct box {
-	const char *title; /* This struct doesn't own the string. */
+	const char *title; /* The section's title. The string is borrowed, so don't free it. */
 	size_t indent;
 	struct box_row header, *rows;
 	size_t n_rows;

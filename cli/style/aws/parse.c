@@ -95,7 +95,10 @@ static bool is_value(const struct parser *parser, size_t at)
 	       classify_word(parser->parsed->args.command, parser->words->at[at]).kind == VALUE;
 }
 
-/* Returns true if argument 'at' may be the rest of an unquoted secret that contains spaces. */
+/*
+ * Returns true if the argument at index 'at' may be part of a password. This happens when the user
+ * forgets to quote a password that contains spaces.
+ */
 static bool follows_secret(const struct parser *parser, size_t at)
 {
 	const struct word_use *uses = parser->parsed->uses;
@@ -237,8 +240,8 @@ static int take_word(struct parser *parser, char *word, size_t at)
 	if (token.kind == UNKNOWN && strcmp(word, "-h") == 0)
 		return parser_settle(parser, PARSE_HELP_SHORT);
 	/*
-	 * Set aside the first unexpected value, so that the error message lists it last. The AWS
-	 * CLI does the same, because it first tries to parse that value as "help".
+	 * Save the first unexpected value for later, so that the error message lists it last. This
+	 * matches the AWS CLI, which sets that value aside to check whether it is the word "help".
 	 */
 	if (token.kind == VALUE && !parser->stray) {
 		parser->stray = word;

@@ -98,8 +98,8 @@ static struct json *copy_escaped(const struct json *value)
 
 /*
  * Returns a copy of 'json' with its control characters escaped, and frees 'json'. If the whole
- * value is one string, such as a certificate, its newlines are kept. They can't be confused with
- * row breaks in that case.
+ * value is a single string, such as a certificate, newlines aren't escaped, because there are no
+ * rows of output for them to disrupt.
  */
 static struct json *escape_for_terminal(struct json *json, struct error *err)
 {

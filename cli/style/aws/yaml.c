@@ -279,7 +279,7 @@ static void put_members(struct yaml *yaml, const struct json *object, size_t ind
 			new_line(yaml, indent);
 		put_string(yaml, json_name(members[i]), indent, false);
 		put_text(yaml, is_nonempty_container(members[i]) ? ":" : ": ");
-		/* A list is written at the same indentation as its key. */
+		/* Don't indent a list under its key. Other nested values are indented. */
 		put_value(yaml, members[i],
 		    is_nonempty_container(members[i]) && is_list ? indent : indent + INDENT, false);
 	}

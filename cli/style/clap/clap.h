@@ -1,6 +1,6 @@
 /*
  * Declares the functions that imitate clap, the Rust argument parser that AWS's cloudhsm-cli uses.
- * The functions that start with clap_ are callbacks, which struct cli_style documents.
+ * The clap_ functions are callbacks. See struct cli_style for their documentation.
  */
 #ifndef LOCALHSM_CLI_STYLE_CLAP_CLAP_H
 #define LOCALHSM_CLI_STYLE_CLAP_CLAP_H

@@ -58,8 +58,8 @@ static int take_short(struct parser *parser, char *word, size_t at)
 static int take_word(struct parser *parser, char *word, size_t at)
 {
 	/*
-	 * If the user named a command group without a subcommand, skip any options that are valid
-	 * for its subcommands.
+	 * The user named a command group, such as "key", but no subcommand. Skip any options that
+	 * belong to the group's subcommands.
 	 */
 	if (!parser->parsed->args.command && at < parser->resolution.end)
 		return 0;

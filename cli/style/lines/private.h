@@ -18,8 +18,8 @@ const char *lines_command_word(
 /* Returns the index of the option that 'word' names, or -1 if there is none. */
 int lines_option(const struct line_style *style, const struct command *command, const char *word);
 /*
- * Returns the number of arguments that belong to the first command. Only a command with
- * COMMAND_LEADS can be followed by a second command.
+ * A command line can contain two commands, such as loginHSM followed by listUsers (see
+ * COMMAND_LEADS). Returns the number of arguments that belong to the first command.
  */
 size_t lines_first_command_length(const struct program *program, const struct words *words);
 int lines_take_word(struct parser *parser, char *word, size_t at);

@@ -42,9 +42,9 @@ static char *without_layout(const char *format)
 }
 
 /*
- * Appends 'text' and escapes its control characters, except for newlines and tabs that came from
- * the format string. 'flat' is a copy of 'text' in which only those newlines and tabs are replaced
- * by spaces.
+ * Appends the formatted string 'text' to 'out', and escapes its control characters. Newlines and
+ * tabs that came from the format string aren't escaped. To identify them, 'text' is compared with
+ * 'flat', a copy that has spaces in their place.
  */
 static void append_escaped(const char *text, const char *flat, struct bytes *out)
 {

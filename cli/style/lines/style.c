@@ -11,8 +11,8 @@
 #include <string.h>
 
 /*
- * Returns true if the program's arguments are commands to run. Also removes the keyword that
- * introduces them, such as "singlecmd".
+ * Returns true if the program should run its arguments as a command instead of starting an
+ * interactive session. Removes any leading keyword, such as "singlecmd", from 'words'.
  */
 static bool take_single(const struct line_style *style, struct words *words)
 {
@@ -27,8 +27,8 @@ static bool take_single(const struct line_style *style, struct words *words)
 }
 
 /*
- * Returns a copy of 'program' for parsing its startup options. The copy has only one command, which
- * starts the interactive session.
+ * Returns a copy of 'program' whose only command is the one that starts an interactive session. The
+ * copy is used to parse the program's startup options.
  */
 static struct program startup_program(const struct program *program)
 {

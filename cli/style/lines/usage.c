@@ -26,8 +26,8 @@ static void append_no_command(
 }
 
 /*
- * The message doesn't include the unknown command, because it could be a password that a script
- * sent in response to an expected prompt.
+ * Don't include the unknown command in the message, because it could be a password. A script may
+ * have sent the password for a prompt that never appeared.
  */
 static void append_unknown_command(const struct parsed *parsed UNUSED, struct bytes *out)
 {

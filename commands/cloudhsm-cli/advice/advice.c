@@ -195,8 +195,8 @@ void advise(const struct command_context *context, const struct args *args, stru
 	if (err->code == ERR_FILE_READ)
 		advise_value_as_path(args, err);
 	/*
-	 * If the error already has a specific hint, keep it. The exception is a key filter that
-	 * didn't match exactly one key, because that hint is improved by quoting the filter.
+	 * Keep any hint that the error already has. The exception is when a key filter doesn't
+	 * match exactly one key. We replace that hint with one that quotes the filter.
 	 */
 	if (err->hint[0] != '\0' && err->code != ERR_KEY_NOT_SINGLE)
 		return;

@@ -15,9 +15,12 @@
 
 #include <ctype.h>
 
-/* Random binary data of this length is very unlikely to consist only of text characters. */
+/*
+ * The minimum length at which input can be identified as text. Shorter binary data could consist
+ * entirely of printable characters by chance.
+ */
 #define TEXT_LENGTH_MIN 16
-/* Base64 text that is this long is unlikely to be a filename. It encodes 24 bytes. */
+/* The minimum length at which an argument is assumed to be base64 data instead of a file name. */
 #define ENCODED_LENGTH_MIN 32
 #define AES_WRAP_BLOCK 8
 #define DER_INTEGER 0x02
@@ -206,8 +209,8 @@ void advise_value_as_path(const struct args *args, struct error *err)
 		const char *path = args_text_by_name(args, options[i][0]);
 
 		/*
-		 * Many file paths are also valid base64, so require a '+' or '=', which paths
-		 * rarely contain.
+		 * Many file paths happen to be valid base64. Show the hint only if the value
+		 * contains '+' or '=', which are rare in paths.
 		 */
 		if (path && strlen(path) >= ENCODED_LENGTH_MIN && strpbrk(path, "+=") &&
 		    is_base64(path) && !file_exists(path))

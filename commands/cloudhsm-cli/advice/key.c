@@ -387,7 +387,10 @@ static bool is_about_target(enum error_code code)
 	return false;
 }
 
-/* Adds a hint and returns true if the error concerns this key. */
+/*
+ * Adds a hint if 'key' may have caused the error. Returns false if the error is unrelated to the
+ * key.
+ */
 static bool advise_about_key(struct connection *connection, const struct args *args,
     const struct named_key *key, struct error *err)
 {

@@ -22,8 +22,8 @@ enum mechanism_family mechanism_family(enum wrap_mechanism mechanism);
 unsigned mechanism_own_options(enum wrap_mechanism mechanism);
 
 /*
- * The order of the options that are specific to a wrapping mechanism. GCM options and OAEP options
- * are both numbered from 0, because no mechanism has both.
+ * The relative position of each option that is specific to a key wrapping mechanism. The GCM
+ * options and the OAEP options both start at 0, because no mechanism uses both sets.
  */
 enum own_option {
 	OWN_AAD,
@@ -62,7 +62,10 @@ enum own_option {
 
 /* The parsed values of a mechanism's options. Free them with mechanism_values_done(). */
 struct mechanism_values {
-	/* The wrapping parameters, which point into the 'aad' buffer below. */
+	/*
+	 * The key wrapping parameters. Their additional authenticated data (AAD) is stored in
+	 * 'aad'.
+	 */
 	struct wrap_parameters parameters;
 	struct bytes aad;
 };

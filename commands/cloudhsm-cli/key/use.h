@@ -27,7 +27,10 @@ struct key_requirement {
 const struct key_requirement *key_requirement_of(const char *path, const char *option);
 /* Returns true if the key has the required type and curve, regardless of its class. */
 bool key_has_required_type(const struct key_requirement *requirement, const struct key_view *key);
-/* Returns true if the option can select a key of this type and class. Ignores attributes. */
+/*
+ * Returns true if 'key' has the type and class that the command 'path' requires for its filter
+ * option 'option'. The key's other attributes aren't checked.
+ */
 bool key_suits_option(const char *path, const char *option, const struct key_view *key);
 
 #endif

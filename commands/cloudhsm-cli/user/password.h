@@ -37,7 +37,10 @@ typedef int user_password_fn(struct connection *connection, const struct args *a
     const char *username, enum user_role role, const struct secret *password,
     const struct quorum_approval *approval, struct error *err);
 
-/* The per-command data that user_password_run() reads through args_data(). */
+/*
+ * Tells user_password_run() which operation to perform: creating a user, or changing a password.
+ * Each command stores this struct in its 'data' field.
+ */
 struct user_password_kind {
 	user_password_fn *give;
 };

@@ -287,8 +287,8 @@ struct command *derived_command_new(
 	if (!derived)
 		return NULL;
 	/*
-	 * Convert the operation name to a command name, such as CreateCluster to create-cluster.
-	 * The AWS CLI uses the same conversion for option names.
+	 * Convert the operation name to a command name. For example, CreateCluster becomes
+	 * create-cluster. Option names follow the same rule, so reuse that function.
 	 */
 	aws_name_option("", &(const struct api_member){.name = operation->name}, flag);
 	(void)snprintf(

@@ -20,8 +20,8 @@ struct derived_service {
 	/* Tab completion callbacks for parameters. May be NULL. */
 	const struct member_completion *completions;
 	/*
-	 * The simulated AWS account is created on first use. If this field is not NULL, only the
-	 * API operation with this name creates the account.
+	 * The name of the API operation that creates the simulated AWS account if it doesn't exist
+	 * yet. If this field is NULL, any operation can create the account.
 	 */
 	const char *creates_estate;
 	/*

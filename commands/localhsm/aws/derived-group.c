@@ -70,8 +70,8 @@ static const struct command_group cloudhsm = {
 };
 
 /*
- * The first service in 'services' (cloudhsmv2) is the only one that has a man page for each
- * command. The other services' commands are generated only when they are needed.
+ * The number of services, at the start of 'services', that have a man page for each command. Only
+ * cloudhsmv2 does. Commands for the other services are generated on demand.
  */
 #define SERVICES_WITH_PAGES 1
 static const struct derived_service services[] = {
@@ -103,9 +103,9 @@ static bool begins_command(const struct program *program, const char *word)
 }
 
 /*
- * Returns true if the commands of every AWS service must be generated. They are needed if 'argv'
- * names the kms or cloudhsm service. They are also needed if 'argv' names no command, because help,
- * tab completion, and spelling suggestions list every service.
+ * Returns true if commands must be generated for all AWS services, not just cloudhsmv2. This is the
+ * case if 'argv' names the kms or cloudhsm service. It is also the case if 'argv' names no command,
+ * because help, tab completion, and spelling suggestions list every service.
  */
 static bool needs_all_services(const struct program *program, int argc, char *const *argv)
 {

@@ -36,8 +36,8 @@ struct paging {
 	bool is_done;
 };
 /*
- * Initializes 'paging' from the command's options. Set 'one_page' if the request itself asks for a
- * single page. 'max_of_service' is the service's maximum page size. Returns 0 or ERR_MEMORY.
+ * Initializes 'paging' from the command's options. Set 'one_page' to true to fetch only a single
+ * page of results. 'max_of_service' is the service's maximum page size. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int paging_start(struct paging *paging, const struct args *args, bool one_page,
     uint64_t max_of_service, struct error *err);

@@ -113,8 +113,8 @@ static int expect_between_blanks(struct scan *scan, char wanted)
 }
 
 /*
- * The characters that end an unquoted value. 'not_first' applies at the start of the value, and
- * 'not_after' applies everywhere else.
+ * The characters that aren't allowed in an unquoted value. 'not_first' applies to the value's first
+ * character, and 'not_after' applies to the rest.
  */
 struct plain {
 	const char *not_first, *not_after;
@@ -150,8 +150,8 @@ static void read_plain(struct scan *scan, const struct plain *plain, struct byte
 }
 
 /*
- * Returns a pointer to the closing quote, which is the first unescaped quote. If all quotes are
- * escaped, returns the last one. Returns NULL if there are no quotes.
+ * Returns a pointer to the quote that closes a string. This is normally the first unescaped quote.
+ * If every quote is escaped, the last one is used. Returns NULL if there is no quote.
  */
 static const char *closing_quote(const char *at, char quote)
 {

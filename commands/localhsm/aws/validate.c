@@ -134,7 +134,7 @@ static void check_names(const struct json *value, const struct api_shape *struct
 	struct json_field fields[API_MEMBERS_MAX];
 	int rc = json_read_object(&reader, value, fields, api_fields(structure, fields), NULL);
 
-	(void)rc; /* The call can't fail, because note_name() always returns 0. */
+	(void)rc; /* json_read_object() can't fail here, because its callback always returns 0. */
 	bytes_append_format(
 	    &errors->text, "%s%s", bytes_text(&names.missing), bytes_text(&names.unknown));
 	errors->text.failed |= names.missing.failed || names.unknown.failed;

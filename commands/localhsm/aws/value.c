@@ -41,11 +41,11 @@ static void pad(struct bytes *text, size_t pads)
 }
 
 /*
- * Copies the base64 characters of 'text' to 'kept', skipping other ASCII characters as the AWS CLI
+ * Copies the base64 characters of 'text' to 'kept', and skips other ASCII characters as the AWS CLI
  * does. Returns false if the text is invalid.
  *
- * Depending on its Python version, the AWS CLI ignores, decodes, or rejects data after the padding.
- * This function rejects such data, so any input that it accepts works with every version.
+ * Data after the '=' padding is rejected. The AWS CLI may ignore, decode, or reject such data,
+ * depending on the Python version, so scripts can't rely on it.
  */
 static bool keep_base64(const char *text, struct bytes *kept)
 {

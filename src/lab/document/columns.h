@@ -32,25 +32,28 @@
 /* clang-format off */
 /* NOLINTBEGIN(bugprone-macro-parentheses) */
 
-/* Defines the static function put(out, ...), which writes the fields into an open JSON object. */
+/*
+ * Defines a static function, whose name is given by 'put', that writes the fields listed in COLUMNS
+ * to an open JSON object.
+ */
 #define JSON_ROW(put, COLUMNS, ...) \
 	static const struct reply_node put##_nodes[] = {COLUMNS(NODE_ALWAYS, NODE_IF)}; \
 	static void put(struct json_writer *out, __VA_ARGS__) { COLUMNS(PUT_ALWAYS, PUT_IF) }
 
 /*
- * Like JSON_ROW, but for a command's top-level JSON object. The function 'put' and the field
- * declaration 'reply' have external linkage.
+ * Like JSON_ROW, but for the top-level object of a command's output. Defines the function 'put' and
+ * the schema 'reply', and neither is static.
  */
 #define JSON_ANSWER(reply, put, COLUMNS, ...) \
 	static const struct reply_node put##_nodes[] = {COLUMNS(NODE_ALWAYS, NODE_IF)}; \
 	const struct reply_node reply = OBJECT_NODE("", put##_nodes); \
 	void put(struct json_writer *out, __VA_ARGS__) { COLUMNS(PUT_ALWAYS, PUT_IF) }
 
-/* Loop headers for use in tables. The loop variable is 'i'. */
+/* Loops for the LIST, TEXTS, and MAP entries of a field table. The loop variable is 'i'. */
 #define EACH(count) for (size_t i = 0; i < (count); i++)
 #define EACH_IF(count, condition) EACH(count) if (condition)
 
-/* The NODE macros expand a table entry to a field declaration (struct reply_node). */
+/* The NODE macros convert each entry of a field table to its JSON schema (struct reply_node). */
 
 #define NODE_ALWAYS(kind, ...) NODE_##kind(0, __VA_ARGS__),
 #define NODE_IF(condition, kind, ...) NODE_##kind(REPLY_OPTIONAL, __VA_ARGS__),
@@ -75,7 +78,7 @@
 #define NODE_VERDICT(...) VERDICT_FIELDS
 #define NODE_DECLARED(flags, name, type) {name, type, flags}
 
-/* The PUT macros expand a table entry to the statement that writes the field. */
+/* The PUT macros convert each entry of a field table to the code that writes the JSON field. */
 
 #define PUT_ALWAYS(kind, ...) PUT_##kind(__VA_ARGS__);
 #define PUT_IF(condition, kind, ...) if (condition) { PUT_##kind(__VA_ARGS__); }

@@ -18,7 +18,10 @@ enum junit_result { JUNIT_PASSED, JUNIT_SKIPPED, JUNIT_FAILED, JUNIT_RESULTS };
 struct junit {
 	/* The caller fills in these three buffers for each test, and junit_add() clears them. */
 
-	/* Must be unique in the suite, because CI systems merge tests that have the same name. */
+	/*
+	 * The test's name. It must be unique in the suite, because CI systems merge tests that have
+	 * the same name.
+	 */
 	struct bytes name;
 	struct bytes message; /* A one-line summary of the result. */
 	struct bytes detail;  /* An optional explanation, which can have several lines. */
@@ -39,8 +42,10 @@ void junit_add(struct junit *junit, enum junit_result result);
  * Appends the XML document to 'out', and frees the buffers. Marks 'out' as failed if memory runs
  * out.
  *
- * If the report has no tests, a test for the overall result is added. One is also added if
- * 'has_passed' is false although no test failed.
+ * To make sure that CI systems show the overall result, this function adds an extra test in two
+ * cases:
+ * - The report contains no tests.
+ * - 'has_passed' is false, but none of the tests failed.
  */
 void junit_end(struct junit *junit, bool has_passed, const char *summary, struct bytes *out);
 

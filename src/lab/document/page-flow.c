@@ -9,7 +9,10 @@
 
 #include <string.h>
 
-/* These sizes are in SVG user units. The browser stretches the SVG to the height of the rows. */
+/*
+ * The height of a diagram row, and the minimum and maximum thickness of a band, in SVG user units.
+ * The browser scales the SVG to fit the rendered rows.
+ */
 #define ROW_HEIGHT 100
 #define BAND_MIN 5
 #define BAND_MAX 84
@@ -30,7 +33,7 @@ static void put_table(struct page *page, const struct page_flow_edge *edges, siz
 	page_end_table(page);
 }
 
-/* The diagram's edges that start at the same box. */
+/* The edges of a flow diagram that share the same source. */
 struct fan {
 	const struct page_flow_edge *edges;
 	size_t n, n_rows, n_keys;

@@ -11,7 +11,7 @@
 
 #define COLUMN_GAP 2
 /*
- * A cell that is wider than this limit shifts the rest of its row instead of widening the column.
+ * The maximum width of a plain-text column. A wider cell pushes the rest of its row to the right.
  */
 #define COLUMN_WIDTH_MAX 40
 

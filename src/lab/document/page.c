@@ -132,8 +132,9 @@ static void say_markdown_word(struct page *page, char *word)
 {
 	const size_t opening = strspn(word, "(\"'");
 	/*
-	 * At the start of a block, Markdown treats "-" or "1." as a list marker. Only a letter, an
-	 * opening parenthesis or quotation mark, or a plain integer is safe there.
+	 * At the start of a block, Markdown treats words such as "-" and "1." as list markers. Such
+	 * a word must be displayed as code. A word is safe if it is an integer, or if it starts
+	 * with a letter, parenthesis, or quotation mark.
 	 */
 	const bool could_start_list = page->block.len == 0 && opening == 0 &&
 				      !isalpha((unsigned char)*word) &&
@@ -223,7 +224,7 @@ static size_t current_column(const struct bytes *out)
 
 	while (column < out->len && out->data[out->len - column - 1] != '\n')
 		column++;
-	/* A banner's line starts with a color escape sequence, which has no width. */
+	/* If the line so far is just a color escape sequence, the cursor is still in column 0. */
 	return column > 0 && out->data[out->len - column] == '\033' ? 0 : column;
 }
 

@@ -29,7 +29,7 @@ enum page_block {
 	PAGE_DETAIL, /* An item that is nested under the previous PAGE_ITEM. */
 	PAGE_STEP,   /* An item in a numbered list. */
 	PAGE_CELL,   /* A cell in the current table. */
-	/* The remaining types are internal. Don't pass them to page_end_block(). */
+	/* The remaining block types are internal. Don't pass them to page_end_block(). */
 	PAGE_FACT,
 	PAGE_RAW, /* A block that provides its own markup, such as a table or a diagram. */
 	PAGE_END,
@@ -42,7 +42,11 @@ struct page {
 	 * terminal.
 	 */
 	size_t width;
-	bool is_screen; /* If true, plain text includes color codes and markers for screen_fit(). */
+	/*
+	 * True if plain text is destined for a terminal. The text then includes color codes, and
+	 * markers that control line wrapping (see screen_fit()).
+	 */
+	bool is_screen;
 	struct bytes *out;
 	struct bytes block;
 	enum page_block last; /* The type of the previous block. */
@@ -83,8 +87,8 @@ void page_say(struct page *page, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Adds untrusted text to the current block. Markdown and HTML display the text as code. */
 void page_quote(struct page *page, const char *text);
 /*
- * Like page_quote(), but the terminal doesn't wrap the text, so that the reader can copy the
- * command. The command must be the last text in its block.
+ * Like page_quote(), but for a shell command. The command is never wrapped, so that the reader can
+ * copy it. It must be the last text in its block.
  */
 void page_quote_command(struct page *page, const char *text);
 /*
@@ -100,8 +104,8 @@ void page_put(struct page *page, enum page_block block, const char *format, ...)
 /* Writes untrusted text, such as a program's output, as a preformatted block. */
 void page_put_lines(struct page *page, const char *text);
 /*
- * Adds trusted text. HTML displays the text in the color for 'tone', and Markdown uses bold for
- * PAGE_BAD.
+ * Adds trusted text with emphasis. In HTML, 'tone' selects the text's color. In Markdown, the text
+ * is bold if 'tone' is PAGE_BAD.
  */
 void page_say_toned(struct page *page, enum page_tone tone, const char *text);
 
@@ -142,8 +146,8 @@ void page_put_quoted(struct page *page, const char *text);
 void page_end_table(struct page *page);
 
 /*
- * One edge of a flow diagram, which represents keys with the same source and outcome. The strings
- * must not contain untrusted text, such as key labels.
+ * One edge of a key migration diagram. An edge represents a group of keys that have the same source
+ * and the same outcome. Its strings must not contain untrusted text, such as key labels.
  */
 struct page_flow_edge {
 	const char *from, *to;
@@ -152,23 +156,24 @@ struct page_flow_edge {
 	enum page_tone tone;
 	const char *from_note, *to_note; /* Optional captions, such as "hsm1.medium, FIPS". */
 	/*
-	 * The total number of keys in the 'from' box. If this is 0, the total is the sum of the
-	 * box's edges. Set this field if a key can be counted in several edges.
+	 * The total number of keys to display for the edge's source. If this is 0, the counts of
+	 * the source's edges are added up. Set it explicitly if a key can be counted in more than
+	 * one edge.
 	 */
 	size_t from_count;
 };
 /*
- * Writes a flow diagram in HTML, or a table in the other formats. Adjacent edges with the same
- * 'from' value share one box. Edges with a count of 0 are omitted. Each edge is about 11 mm high
- * when printed.
+ * Writes a key migration diagram in HTML, or an equivalent table in other formats. Consecutive
+ * edges with the same source ('from') start at the same box. Edges with a count of 0 are omitted.
+ * On paper, each edge takes up about 11 mm of height.
  */
 void page_flow(struct page *page, const struct page_flow_edge *edges, size_t n);
 
 /* Closes the previous block, and returns the output buffer so that the caller can append markup. */
 struct bytes *page_raw(struct page *page);
 /*
- * Appends trusted text directly to the output, for use after page_raw(). A terminal displays the
- * text in the color for 'tone'.
+ * Appends trusted text directly to the output. On a terminal, 'tone' selects the text's color. Call
+ * page_raw() first.
  */
 void page_append_colored(struct page *page, enum page_tone tone, const char *text);
 
@@ -190,8 +195,8 @@ void page_form_lines(enum page_form form, const char *text, struct bytes *out);
 void page_form_head(enum page_form form, const char *title, struct bytes *out);
 void page_form_head_html(const char *title, const struct page_extras *extras, struct bytes *out);
 /*
- * Appends the markup or whitespace between two blocks. PAGE_END means that there is no block on
- * that side.
+ * Appends the markup or white space that separates the blocks 'last' and 'next'. Pass PAGE_END for
+ * 'last' at the start of the page, and for 'next' at the end.
  */
 void page_form_between(
     enum page_form form, enum page_block last, enum page_block next, struct bytes *out);

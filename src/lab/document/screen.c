@@ -7,7 +7,10 @@
 #include <string.h>
 #include <wchar.h>
 
-/* Continuation lines are aligned with a table column only if at least this many characters fit. */
+/*
+ * When a table row wraps, the continuation is indented to line up with the last column. If that
+ * leaves fewer than ROOM_MIN characters, it is indented by HANG_DEFAULT instead.
+ */
 #define ROOM_MIN 18
 #define HANG_DEFAULT 4
 
@@ -36,8 +39,8 @@ static size_t step(const char *text, size_t *column)
 }
 
 /*
- * Wraps one line, and returns a pointer to the end of that line in 'text'. Continuation lines are
- * aligned with the line's last table column, or with its indentation.
+ * Wraps the first line of 'text', and returns a pointer to the end of that line. Continuation lines
+ * keep the line's indentation. For a table row, they are aligned with the last column instead.
  */
 static const char *fit_line(const char *text, size_t columns, bool has_color, struct bytes *out)
 {

@@ -53,7 +53,7 @@ static int read_chain(
 
 	if (rc == 0)
 		rc = crypto_certificates_from_pem(path, file.data, file.len, chain, &failure);
-	/* The file might also contain the private key. */
+	/* Wipe the buffer, because the certificate file might also contain the private key. */
 	bytes_wipe(&file);
 	if (rc == ERR_MEMORY)
 		return error_raise(err, ERR_MEMORY);

@@ -1,4 +1,7 @@
-/* Reads a simulated cluster's control plane data and client configuration into an inventory. */
+/*
+ * Reads a simulated cluster's control plane data and client configuration into a struct inventory,
+ * which is the in-memory description of a cluster.
+ */
 #include "lab/inventory/private.h"
 
 #include "base/time.h"

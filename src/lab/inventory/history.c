@@ -100,9 +100,9 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
  * Finds the HSMs that have the latest version of a user or key. 'rows' contains the audit events
  * for that user or key, newest first. Events with the same timestamp belong to one change.
  *
- * The latest change may have reached every HSM, so earlier changes are examined too. An HSM that
- * was created after a change is assumed to have inherited the change. If possible, the result is
- * limited to HSMs that logged the change themselves.
+ * All changes are examined, because an HSM that received the latest change may have missed an
+ * earlier one. An HSM that was created after a change is assumed to have inherited it. However,
+ * HSMs that logged the change themselves are preferred.
  */
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)

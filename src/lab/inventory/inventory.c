@@ -1,5 +1,6 @@
 /*
- * Implements the lookups and helpers that work on inventories of both simulated and real clusters.
+ * Implements lookup functions for struct inventory, which describes the HSMs, users, and keys of a
+ * simulated or real cluster.
  */
 #include "lab/inventory/private.h"
 

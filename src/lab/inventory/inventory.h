@@ -3,17 +3,17 @@
  * which values are unknown.
  *
  * For a real cluster, inventory_from_lists() fills the struct from saved CLI output. A simulated
- * cluster is read in steps, inside one transaction, so that each tool reads only what it needs.
- * Call the following functions in order. Only the first step is required.
+ * cluster is read in steps within one transaction, so that callers can skip the data that they
+ * don't need. Call the following functions in order. Only the first step is required.
  *
  * 1. inventory_open() or inventory_open_active()
  * 2. inventory_read_settings(), then optionally inventory_read_dependents()
  * 3. inventory_use_facts()
  * 4. inventory_read_keys(), then optionally inventory_read_history()
  *
- * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved CLI output doesn't show
- * which HSM is inconsistent, so the masks of a real cluster use only the two placeholder bits in
- * LISTED_HSMS. Times are in microseconds since 1970.
+ * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved CLI output doesn't
+ * identify individual HSMs in an inconsistency, so a real cluster's masks can only mean "none",
+ * "some", or "all" (see LISTED_HSMS). Times are in microseconds since 1970.
  */
 #ifndef LOCALHSM_LAB_INVENTORY_INVENTORY_H
 #define LOCALHSM_LAB_INVENTORY_INVENTORY_H
@@ -46,11 +46,15 @@ struct inventory_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1], zone[32], address[16];
 	enum hsm_state state;
 	struct hsm_faults faults;
-	/* Database ID of the simulated HSM's storage, or 0 if it has no storage yet. */
+	/* The database ID of the simulated HSM's key and user storage, or 0 if it has none yet. */
 	int64_t partition;
-	int64_t created;                /* Creation time. Set only for simulated HSMs. */
-	const char *state_message;      /* May be NULL. */
-	unsigned quorum[QUORUM_VALUES]; /* This HSM's quorum values. Set only for simulated HSMs. */
+	int64_t created;           /* Creation time. Set only for simulated HSMs. */
+	const char *state_message; /* Explains the HSM's state. May be NULL. */
+	/*
+	 * The number of approvals that each quorum service requires on this HSM. Set only for
+	 * simulated HSMs.
+	 */
+	unsigned quorum[QUORUM_VALUES];
 };
 
 struct key_share {
@@ -70,18 +74,28 @@ struct key_variance {
 struct spread {
 	uint64_t held_by, missing_on;
 	bool differs; /* True if the copies on the HSMs are not identical. */
-	/* inventory_read_history() sets the next four fields if the HSMs are inconsistent. */
+	/*
+	 * If the HSMs are inconsistent, inventory_read_history() fills in the next four fields from
+	 * the audit logs.
+	 */
 	bool is_deleted; /* True if the last logged event for the user or key was its deletion. */
-	/* True if no HSM received every change to the user or key. */
+	/* True if every HSM has missed at least one change to the user or key. */
 	bool has_diverged;
-	/* Number of changes that the most up-to-date HSMs received but some other HSM missed. */
+	/*
+	 * The number of changes that reached the most up-to-date HSMs, but not all of the other
+	 * HSMs.
+	 */
 	unsigned n_missed;
-	uint64_t newest_on; /* Mask of the most up-to-date HSMs, or 0 if unknown. */
-	/* Describes the differences if a key's copies differ. Otherwise NULL. */
+	/* Bit mask of the HSMs that have the latest version of the user or key, or 0 if unknown. */
+	uint64_t newest_on;
+	/*
+	 * Describes how the key differs between HSMs. NULL for a user, or if the copies are
+	 * identical.
+	 */
 	const struct key_variance *variance;
 	/*
-	 * check_find_repairs() sets the remaining fields, which describe how to fix the
-	 * inconsistency.
+	 * The remaining fields describe how to fix an inconsistency between the HSMs. They are set
+	 * by check_find_repairs().
 	 */
 	struct repair_terms terms;
 	const char *command; /* The command that repairs the inconsistency, or NULL. */
@@ -95,11 +109,13 @@ struct spread {
 struct inventory_user {
 	char name[USERNAME_MAX + 1];
 	enum user_role role; /* ROLE_INCONSISTENT if the role differs between HSMs. */
-	bool is_locked;      /* True if any HSM has locked the user, which blocks every login. */
+	/* True if the user is locked on any HSM. A lock on one HSM is enough to prevent login. */
+	bool is_locked;
 	bool lock_differs;
 	/*
-	 * True if the user has a signing key for MFA or for quorum approval, respectively. The same
-	 * key must be registered on every HSM that has the user.
+	 * 'mfa' is true if the user has registered a signing key for MFA, and 'quorum' is true if
+	 * the user has registered one for quorum approval. The key must be the same on every HSM
+	 * that has the user.
 	 */
 	bool mfa, quorum;
 	bool is_inconsistent; /* True if 'user list' would report the user as inconsistent. */
@@ -108,11 +124,12 @@ struct inventory_user {
 	/* True if the real cluster's saved CLI output reports the user as inconsistent. */
 	bool is_disputed;
 	/*
-	 * True if the saved inventory doesn't establish the user's role, lock state, or signing key
-	 * registration, so a value was assumed.
+	 * True if the user's role, lock state, or signing key registration had to be assumed,
+	 * because the real cluster's saved CLI output doesn't show it.
 	 */
 	bool is_presumed;
-	bool is_unlisted; /* True if no complete key list was saved for the user. */
+	/* True if the saved CLI output doesn't include a complete list of this user's keys. */
+	bool is_unlisted;
 	uint64_t admin_on, crypto_user_on, locked_on, mfa_on, quorum_on;
 	/*
 	 * same_password[i] is the mask of the HSMs that store the same password hash as HSM i.
@@ -124,7 +141,7 @@ struct inventory_user {
 };
 
 struct inventory_anchor {
-	unsigned reference; /* The certificate reference, or 0 if unknown. */
+	unsigned reference; /* The trust anchor's certificate reference, or 0 if unknown. */
 	int64_t expires;    /* Expiration time, or 0 if the certificate can't be parsed. */
 	bool is_inconsistent;
 	uint64_t held_by;
@@ -146,19 +163,25 @@ struct inventory_backups {
 	/* The newest deleted backup in the cluster's Region that can still be restored. */
 	struct listed_backup deleted;
 	struct listed_backup source; /* The READY backup that the cluster was restored from. */
-	/* When the source backup expires, or 0 if it never expires or the time is unknown. */
+	/* When the backup in 'source' expires, or 0 if it never expires or the time is unknown. */
 	int64_t source_expires;
 	bool has_unfinished;
-	/* True if the saved inventory lists a backup without a valid creation time. */
+	/*
+	 * True if the saved describe-backups output contains a backup without a valid creation
+	 * time.
+	 */
 	bool has_undated;
 };
 
-/* The quotas that limit new HSMs. For a saved inventory, these are AWS's defaults. */
+/* The quotas on the number of HSMs. For a real cluster, AWS's default quotas are assumed. */
 struct inventory_quotas {
 	uint64_t per_cluster, per_region, used_in_region;
 };
 
-/* The mutual TLS certificate file of this host's client. An expiration time is 0 if unknown. */
+/*
+ * Describes the certificate file that the local client uses for mutual TLS. Expiration times are 0
+ * if unknown.
+ */
 struct inventory_client_certificate {
 	const char *path; /* NULL if the client has no certificate for this cluster. */
 	bool is_unreadable;
@@ -166,39 +189,44 @@ struct inventory_client_certificate {
 	int64_t ca_expires; /* The earliest expiration time of the CA certificates in the file. */
 };
 
-/* Describes how and when a real cluster's inventory files were collected. */
+/* Describes how and when the CLI output of a real cluster was collected and saved. */
 struct inventory_lists {
-	int64_t saved_at;           /* Collection time, or 0 if unknown. */
-	const char *const *serials; /* Serial numbers of the HSMs that the client reached. */
-	size_t n_serials;           /* Number of serial numbers, or 0 if they weren't saved. */
-	bool is_inactive; /* True if describe-clusters reported a state other than ACTIVE. */
+	int64_t saved_at; /* Collection time, or 0 if unknown. */
+	/* Serial numbers of the HSMs that the client could connect to during collection. */
+	const char *const *serials;
+	size_t n_serials; /* Number of serial numbers, or 0 if they weren't saved. */
+	bool is_inactive; /* True if describe-clusters reported that the cluster isn't ACTIVE. */
 	/*
-	 * True if a crypto user's key list is missing, and the admin's key list was used instead.
+	 * True if the 'key list' output for a crypto user is missing, so an admin's 'key list'
+	 * output was used instead.
 	 */
 	bool relies_on_admin;
 	/*
-	 * If exactly one crypto user has no key list, this is the user's name. Otherwise it is
-	 * empty.
+	 * The name of the crypto user whose 'key list' output is missing. Empty unless there is
+	 * exactly one such user.
 	 */
 	const char *only_unlisted_user;
 	bool has_admin_list; /* True if an admin's key list was saved. */
-	/* True if the user list should have been saved, but is missing or truncated. */
+	/* True if the 'user list' output is truncated or unexpectedly missing. */
 	bool lacks_users;
 	/*
-	 * The parser's notes for all clusters in the saved inventory. To avoid duplicates, a note
-	 * that isn't about a specific cluster is reported only if 'is_first_cluster' is true.
+	 * Notes that were generated while parsing the saved CLI output, which may cover several
+	 * clusters. To avoid duplicates, general notes are reported only for the first cluster
+	 * ('is_first_cluster').
 	 */
 	const struct lists_note *notes;
 	size_t n_notes;
 	bool is_first_cluster;
 	bool is_from_sdk3; /* True if the users were listed with the Client SDK 3 tools. */
-	int64_t modified;  /* When the newest file was last modified, or 0 if that is unknown. */
+	/* The modification time of the newest file of saved CLI output, or 0 if unknown. */
+	int64_t modified;
 };
 
 /* The steps of reading a simulated cluster, in the order in which they must be called. */
 enum inventory_step {
 	/*
-	 * A real cluster's saved inventory always has this value, because it isn't read in steps.
+	 * No step has been started. A real cluster stays in this state, because its data is loaded
+	 * all at once from saved CLI output.
 	 */
 	INVENTORY_NOT_OPEN,
 	INVENTORY_OPENED,
@@ -213,7 +241,7 @@ struct inventory {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	enum cluster_state state;
-	const char *state_message; /* May be NULL. */
+	const char *state_message; /* Explains the cluster's state. May be NULL. */
 	int64_t now, created;
 	struct inventory_hsm *hsms;
 	size_t n_hsms;
@@ -237,18 +265,26 @@ struct inventory {
 	struct inventory_user *users; /* Sorted by name. */
 	size_t n_users;
 	/*
-	 * The first 'n_keys' keys are sorted by reference. They are followed by 'n_omitted' keys
-	 * that exist on the real cluster but not on its local replica.
+	 * The cluster's keys. The first 'n_keys' entries are sorted by key reference. If the
+	 * cluster is a local replica of a real cluster, 'n_omitted' more entries follow for the
+	 * real keys that the replica doesn't contain.
 	 */
 	struct key_record *keys;
-	/* For each key, the HSMs that have it. NULL for a real cluster's saved inventory. */
+	/*
+	 * Records which HSMs have each key. NULL for a real cluster, because its saved CLI output
+	 * doesn't show that.
+	 */
 	struct spread *key_spreads;
 	size_t n_keys, n_omitted;
-	unsigned quorum[QUORUM_VALUES]; /* The highest quorum value of each service on any HSM. */
+	/*
+	 * The number of approvals that each quorum service requires. If the HSMs disagree, this is
+	 * the highest value.
+	 */
+	unsigned quorum[QUORUM_VALUES];
 	uint64_t quorum_lower_on[QUORUM_VALUES];
 	/*
-	 * The most recently set quorum value of each service, or 0 if unknown. Set by
-	 * inventory_read_history().
+	 * For each quorum service, the value that was most recently set according to the audit
+	 * logs, or 0 if unknown. Filled in by inventory_read_history().
 	 */
 	unsigned last_quorum[QUORUM_VALUES];
 	enum mtls_level mtls_level;
@@ -279,14 +315,17 @@ struct inventory {
 	struct client_entry client;
 	bool client_has_other_clusters; /* True if the client is also configured for other clusters.
 					 */
-	/* The --cluster-id value for suggested commands, or NULL if they must omit the option. */
+	/*
+	 * The value to pass to --cluster-id in commands that are suggested to the user, or NULL to
+	 * omit the option.
+	 */
 	const char *option_id;
 
 	/* inventory_read_dependents() sets the following fields. */
 	uint64_t client_knows; /* The HSMs whose addresses are in the client configuration. */
 	/* The HSMs that would reject the client because of mutual TLS. */
 	uint64_t client_refused_on;
-	/* The HSMs on which kmsuser's password differs from the one that KMS has. */
+	/* The HSMs that KMS can't log in to, because it has the wrong kmsuser password for them. */
 	uint64_t kms_refused_on;
 	struct inventory_client_certificate client_certificate;
 	struct inventory_kms_key *kms_keys; /* Sorted by key handle. */
@@ -307,7 +346,10 @@ struct inventory {
 	size_t n_partitions;
 	struct merged_users merged_users; /* In the same order as 'users'. */
 	struct merged_keys merged_keys;   /* In the same order as 'keys'. */
-	/* The cluster that shares key records with this one. Set by inventory_share_keys(). */
+	/*
+	 * A clone of this cluster, whose key records can be reused for identical keys. Set by
+	 * inventory_share_keys().
+	 */
 	const struct inventory *clone;
 	const struct twin_facts *facts;
 	struct twin_gaps gaps;
@@ -317,11 +359,14 @@ void inventory_done(struct inventory *inventory);
 
 /* Returns the bit mask of the HSMs that are in the given state. */
 uint64_t inventory_hsms(const struct inventory *inventory, enum hsm_state state);
-/* Returns true if the client that collected the inventory reached only some of the ACTIVE HSMs. */
+/*
+ * Returns true if some ACTIVE HSMs were unreachable when the real cluster's CLI output was
+ * collected.
+ */
 bool inventory_is_partly_listed(const struct inventory *inventory);
 /*
- * Returns the first ACTIVE HSM that has an injected fault which makes it reject or lose changes.
- * Returns NULL if there is no such HSM.
+ * Returns the first ACTIVE HSM that is configured to simulate a failure by rejecting or losing
+ * changes. Returns NULL if there is no such HSM.
  */
 const struct inventory_hsm *inventory_faulty_hsm(const struct inventory *inventory);
 /*
@@ -337,7 +382,9 @@ const struct key_record *inventory_key(const struct inventory *inventory, uint64
 bool inventory_hsms_agree(const uint64_t *same, uint64_t hsms);
 /* Returns true if every property in 'facts', a mask of enum shown_fact, has a known value. */
 bool inventory_shows(const struct inventory *inventory, unsigned facts);
-/* Returns true if two simulated clusters are clones. Don't use it for saved inventories. */
+/*
+ * Returns true if two simulated clusters are clones of each other. Don't use it for real clusters.
+ */
 bool inventory_are_clones(const struct inventory *a, const struct inventory *b);
 
 /*
@@ -369,31 +416,33 @@ MUST_CHECK int inventory_read_settings(struct inventory *inventory, struct estat
     const struct config *config, struct error *err);
 /*
  * If the cluster is a local replica of a real cluster, updates 'inventory' to describe the real
- * cluster. Values that the replica only assumes are marked as unknown, and the real cluster's
- * inconsistencies are added.
+ * cluster instead. It adds any inconsistencies between the real HSMs, and marks assumed values as
+ * unknown.
  *
- * For any cluster, this call also enables inventory_read_keys() to recognize keys that were copied
- * from a replica.
+ * This call is useful for other clusters too, because it lets inventory_read_keys() recognize keys
+ * that were copied from a replica.
  */
 void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts);
 /*
- * Lets two clusters share key records, so that a key that is identical in both is decrypted only
- * once. No fingerprint is computed for such a key. Both inventories must use the same database and
- * pool, and their keys must not have been read yet.
+ * Speeds up reading two cloned clusters. A key that is identical in both is decrypted only once,
+ * and no fingerprint is computed for it. Call this before reading the keys. Both inventories must
+ * use the same database and memory pool.
  *
  * Does nothing if the simulated account contains a local replica of a real cluster. Replicas have
  * dummy keys, which can be identical even though the real keys differ.
  */
 void inventory_share_keys(struct inventory *a, struct inventory *b);
 /*
- * Returns true if inventory_share_keys() was called and the key at 'index' is identical in both
- * clusters.
+ * Returns true if this cluster and its clone have identical copies of the key at 'index'. Always
+ * returns false unless inventory_share_keys() was called.
  */
 bool inventory_key_is_shared(const struct inventory *inventory, size_t index);
 /*
- * Decrypts each key once, and builds its record. If 'fingerprints' isn't NULL, a fingerprint (MAC)
- * of each key is computed too, using a secret from that database. Two fingerprints can be compared
- * only if they were computed with the same database.
+ * Decrypts each of the cluster's keys, and builds a key record for it.
+ *
+ * To also compute a fingerprint (MAC) of each key, pass a database as 'fingerprints'. The database
+ * supplies the MAC key, so fingerprints from different databases can't be compared. Pass NULL to
+ * skip the fingerprints.
  */
 MUST_CHECK int inventory_read_keys(
     struct inventory *inventory, struct store *fingerprints, struct error *err);
@@ -415,17 +464,17 @@ MUST_CHECK int inventory_read_orphaned_stores(struct pool *pool, struct store *s
  */
 MUST_CHECK int inventory_read_history(struct inventory *inventory, struct error *err);
 /*
- * Reads all the data of a simulated cluster. It performs every step except inventory_use_facts().
- * Set 'is_only_cluster' if the account has no other cluster, so that suggested commands can omit
- * --cluster-id.
+ * Reads all the data of a simulated cluster, by calling every step except inventory_use_facts().
+ * Set 'is_only_cluster' if the account has no other cluster, so that commands that are suggested to
+ * the user can omit --cluster-id.
  */
 MUST_CHECK int inventory_read(struct pool *pool, struct estate *estate,
     const struct cluster_row *row, bool is_only_cluster, const struct config *config,
     struct inventory *inventory, struct error *err);
 
 /*
- * Builds a key record from one HSM's copy of a key. 'fingerprints' has the same meaning as in
- * inventory_read_keys().
+ * Builds a key record from one HSM's copy of a key. 'fingerprints' is the database that supplies
+ * the MAC key for the key's fingerprint, or NULL to compute no fingerprint.
  */
 MUST_CHECK int inventory_describe_key(const struct inventory *inventory,
     const struct key_object *object, struct store *fingerprints, struct key_record *key,
@@ -437,9 +486,9 @@ MUST_CHECK int inventory_describe_key(const struct inventory *inventory,
 MUST_CHECK int inventory_open_key(
     const struct inventory *inventory, size_t index, struct key_object *object, struct error *err);
 /*
- * Builds a key object from the record at 'index', without reading the database. The object has no
- * key material or templates, but is sufficient for most HSM policy checks. The caller must call
- * key_object_done(), even on failure.
+ * Builds a key object from the key record at 'index', without reading the database. The object has
+ * no key material or attribute templates, but most HSM policy checks don't need them. The caller
+ * must call key_object_done(), even on failure.
  */
 MUST_CHECK int inventory_key_metadata(
     const struct inventory *inventory, size_t index, struct key_object *object, struct error *err);

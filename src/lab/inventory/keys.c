@@ -1,6 +1,6 @@
 /*
- * Reads a cluster's keys from its ACTIVE HSMs. A local replica of a real cluster contains dummy
- * keys, so the values of the real keys are reported instead.
+ * Reads a cluster's keys from its ACTIVE HSMs. If the cluster is a local replica of a real cluster,
+ * its keys are dummies, so this module reports the attributes of the real keys instead.
  */
 #include "lab/inventory/private.h"
 
@@ -18,8 +18,8 @@
  */
 #define DUMMY_MATERIAL_FACTS (MATERIAL_FACTS | FACT(ATTR_KEY_LENGTH_BYTES))
 /*
- * Properties that are always copied from a real cluster's key to the dummy key that represents it
- * in the simulator.
+ * The simulator represents each key of a real cluster with a dummy key. These properties are always
+ * copied from the real key to the dummy key.
  */
 #define STRUCTURE_FACTS (KIND_FACTS | FACT(ATTR_LABEL) | FACT(FACT_OWNER) | FACT(FACT_SHAREES))
 
@@ -126,8 +126,8 @@ static void note_shares(
 }
 
 /*
- * Records how a key differs between the HSMs that have it. Like 'key list', it treats the key as
- * shared with a user if any HSM shares the key with that user.
+ * Records how a key differs between the HSMs that have it. As in 'key list', the key counts as
+ * shared with a user if it is shared on at least one HSM.
  */
 static int compare_holders(const struct inventory *cluster, size_t first, struct key_object *key,
     struct spread *spread, struct error *err)
@@ -170,8 +170,8 @@ void inventory_share_keys(struct inventory *a, struct inventory *b)
 }
 
 /*
- * Looks up the key at 'index' in the cluster's clone. Returns the clone's entry if both clusters
- * store the same version of the key, and NULL otherwise.
+ * Looks for the key at 'index' in the clone of 'cluster'. Returns the clone's copy of the key if
+ * both clusters have the same version, and NULL otherwise.
  */
 static const struct merged_key *find_shared(const struct inventory *cluster, size_t index)
 {
@@ -194,8 +194,9 @@ bool inventory_key_is_shared(const struct inventory *inventory, size_t index)
 }
 
 /*
- * If the cluster's clone has an identical key, returns that key's record so that it can be reused.
- * Returns NULL if the keys differ, or if the clone's keys haven't been read yet.
+ * Returns the record of an identical key in the clone of 'cluster', so that the key needn't be
+ * decrypted again. Returns NULL if there is no identical key, or if the clone's keys haven't been
+ * read yet.
  */
 static const struct key_record *find_record(const struct inventory *cluster, size_t index)
 {

@@ -1,6 +1,6 @@
 /*
- * Builds a struct inventory from the saved output of a real cluster. Values that the parser had to
- * assume are marked as unknown.
+ * Builds a struct inventory, which describes a cluster, from the saved CLI output of a real
+ * cluster. Values that aren't in the output and had to be assumed are marked as unknown.
  */
 #include "lab/inventory/private.h"
 
@@ -24,8 +24,8 @@ static int by_name(const void *a, const void *b)
 }
 
 /*
- * Adds a user whose role differs between HSMs. If the user owns keys, the parser has already added
- * the user on the assumption that it is a crypto user. That entry is replaced.
+ * Adds a user whose role differs between HSMs. A user who owns keys may already have been added as
+ * a crypto user. If so, the existing entry is replaced.
  */
 static void add_mixed_role_user(struct inventory *inventory, const char *name)
 {
@@ -66,8 +66,8 @@ static bool is_lockout(unsigned failures)
 static void add_user(struct inventory *inventory, const struct listed_user *user)
 {
 	/*
-	 * A client that can't reach all HSMs reports every user as missing from some of them. In
-	 * that case, assume that all HSMs have the user.
+	 * If any HSM was unreachable, 'user list' reports every user as missing from some HSMs.
+	 * That report is misleading, so assume that all HSMs have the user.
 	 */
 	const uint64_t held_by =
 	    listed_hsms(true, user->is_partial && !inventory_is_partly_listed(inventory));
@@ -141,7 +141,7 @@ static void add_hsms(struct inventory *inventory, const struct listed_cluster *c
 
 static void add_control_plane(struct inventory *inventory, const struct listed_cluster *cluster)
 {
-	/* The cluster ID is unknown if the inventory has no describe-clusters output. */
+	/* Use a placeholder for the cluster ID if the describe-clusters output wasn't saved. */
 	SET_TEXT(inventory->cluster_id,
 	    cluster->cluster_id[0] != '\0' ? cluster->cluster_id : "cluster-unknown");
 	SET_TEXT(inventory->region, cluster->shown & SHOWN_REGION ? cluster->region : "");
@@ -154,8 +154,8 @@ static void add_control_plane(struct inventory *inventory, const struct listed_c
 		inventory->shows_backups &= !inventory->backups.has_undated;
 	}
 	/*
-	 * AWS's clock may be ahead of this host's clock, so don't let a backup appear to be in the
-	 * future.
+	 * AWS's clock may be ahead of the local clock. Advance the current time if necessary, so
+	 * that the newest backup doesn't appear to be in the future.
 	 */
 	if (inventory->backups.own.created > inventory->now)
 		inventory->now = inventory->backups.own.created;
@@ -172,7 +172,7 @@ static void record_source_backup(
 	}
 }
 
-/* An inventory doesn't show the account's quotas, so this uses AWS's defaults. */
+/* Assumes AWS's default quotas, because the saved CLI output doesn't show the actual ones. */
 static void assume_quotas(
     struct inventory *inventory, const struct lists *lists, const char *region)
 {
@@ -185,8 +185,9 @@ static void assume_quotas(
 }
 
 /*
- * Returns true if the saved 'user list' output is truncated or unexpectedly missing. The output is
- * expected if scripts/collect ran, because that script always saves it if any HSM responds.
+ * Returns true if the saved 'user list' output is truncated or unexpectedly missing. Missing output
+ * is unexpected if scripts/collect gathered the files, because that script saves the user list
+ * whenever an HSM responds.
  */
 static bool lacks_users(const struct listed_cluster *cluster)
 {

@@ -1,4 +1,7 @@
-/* Declares the internal helpers that build inventories of simulated and real clusters. */
+/*
+ * Declares the internal helpers that fill in a struct inventory, which describes a simulated or
+ * real cluster.
+ */
 #ifndef LOCALHSM_LAB_INVENTORY_PRIVATE_H
 #define LOCALHSM_LAB_INVENTORY_PRIVATE_H
 
@@ -13,14 +16,17 @@ static inline uint64_t inventory_hsm_bit(const struct inventory *inventory, size
 
 /*
  * Returns the earliest expiration time of the certificates in 'pem', or 0 if 'pem' is NULL or
- * invalid. If memory runs out, it marks the pool as failed.
+ * invalid. If memory runs out, sets 'pool->failed'.
  */
 int64_t inventory_certificate_expiry(struct pool *pool, const char *pem);
-/* Sets the cluster's tags and its name. The inventory borrows the array. */
+/*
+ * Sets the cluster's tags, and takes the cluster's name from the Name tag. The 'tags' array isn't
+ * copied, so it must outlive 'inventory'.
+ */
 void inventory_set_tags(struct inventory *inventory, const struct tag *tags, size_t count);
 /*
- * Records a READY backup if it is the newest one so far. Backups in the cluster's Region and copies
- * in other Regions are tracked separately.
+ * Updates the cluster's newest known backup if 'backup' is READY and newer. Backups in the
+ * cluster's Region and copies in other Regions are tracked separately.
  */
 void inventory_record_backup(struct inventory *inventory, const struct listed_backup *backup);
 

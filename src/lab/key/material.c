@@ -70,11 +70,11 @@ bool key_has_fingerprint(const struct key_record *key)
 }
 
 /*
- * Returns true if the keys' fingerprints are equal and prove that the keys are the same.
+ * Returns true if the fingerprints of two keys prove that the keys are the same.
  *
- * Equal fingerprints aren't always proof, because local replicas of real clusters contain dummy
- * keys. In replicas of cloned clusters, keys with the same reference get the same dummy material,
- * even if the real keys might differ.
+ * Equal fingerprints aren't always enough. A local replica of a real cluster contains dummy keys,
+ * and two dummy keys can be identical even if the real keys differ. This happens when keys in two
+ * cloned clusters have the same key reference.
  */
 static bool fingerprints_prove_match(const struct key_record *a, const struct key_record *b)
 {
@@ -104,9 +104,9 @@ static bool was_never_wrapped(const struct key_record *key)
 }
 
 /*
- * Returns true if two keys can't be copies of each other because they were generated separately.
- * Two keys that are both marked as generated can be copies only if one was replicated from the
- * other. They would then have the same reference and type.
+ * Returns true if two keys were generated separately, and so can't be copies of each other.
+ * Replication preserves a key's reference and type. So if two HSM-generated keys have different
+ * references or types, they are separate keys.
  */
 static bool were_generated_separately(const struct key_record *a, const struct key_record *b)
 {

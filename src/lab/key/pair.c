@@ -30,7 +30,7 @@ static bool is_unpaired(const struct key_slot *slot)
 	return slot->key && !slot->partner;
 }
 
-/* The state of the search for one key's copy. */
+/* The state of a search for the copy of one key in the other cluster. */
 struct round_search {
 	const struct key_pairing *pairing;
 	const struct key_round *round;

@@ -18,16 +18,16 @@ bool key_has_fingerprint(const struct key_record *key);
 struct key_entry {
 	const struct key_record *key;
 	/*
-	 * The properties to sort by. Each entry stores them because qsort() has no context
-	 * argument.
+	 * Bit mask of the key properties to sort by. Every entry stores a copy, because qsort()
+	 * can't pass extra data to its comparison function.
 	 */
 	uint64_t facts;
 	unsigned group;
 	unsigned char lookup_value[KEY_FINGERPRINT_LEN];
 	size_t position; /* Breaks ties between entries that are otherwise equal. */
 	/*
-	 * Number of consecutive entries, starting with this one, that searches can skip because
-	 * their keys are already paired.
+	 * The number of consecutive entries, starting with this one, whose keys have already been
+	 * matched with another key. Searches skip these entries.
 	 */
 	size_t n_paired;
 };
@@ -36,9 +36,11 @@ enum candidate_result { CANDIDATE_REJECTED, CANDIDATE_ACCEPTED, CANDIDATE_PAIRED
 
 struct key_search {
 	const struct key_record *key;
-	enum material_test material; /* The search may skip keys that fail this test. */
+	/* How closely the key material must match. The search may skip keys that don't qualify. */
+	enum material_test material;
 	/*
-	 * Evaluates a candidate. If it returns CANDIDATE_PAIRED, all later searches skip the entry.
+	 * Decides whether an index entry matches the search. Returning CANDIDATE_PAIRED means that
+	 * the entry was already matched with another key, so all later searches skip it.
 	 */
 	enum candidate_result (*check_candidate)(
 	    const struct key_search *search, const struct key_entry *entry);
@@ -48,8 +50,8 @@ struct key_search {
 void key_index_add_at(
     struct pool *pool, struct key_index *index, const struct key_record *key, size_t position);
 /*
- * Returns the first entry that has the same properties as the search key and that the callback
- * accepts. Returns NULL if there is none.
+ * Searches the index for a key with the same properties as 'search->key'. Returns the first such
+ * entry that check_candidate() accepts, or NULL if there is none.
  */
 const struct key_entry *key_index_search(
     const struct key_index *index, const struct key_search *search);

@@ -37,7 +37,7 @@ const char *key_fact_name(unsigned fact)
 				 : names[fact - FACT_OWNER];
 }
 
-/* Returns the mask of the properties that apply to the key's type and have a value in 'view'. */
+/* Returns a bit mask of the key properties whose values are available in 'view'. */
 
 static uint64_t facts_of_view(const struct key_view *view)
 {
@@ -183,8 +183,8 @@ void key_record_make(
 			key->texts[TEXT_INDEX(fact)] = text_of(pool, key, view, fact);
 	}
 	/*
-	 * After an allocation failure, the strings are placeholders without a "0x" prefix, so mark
-	 * every value as unknown.
+	 * If memory ran out, the attribute strings are only placeholders and can't be parsed as
+	 * hexadecimal. Mark every value as unknown, so that they are never used.
 	 */
 	if (pool->failed)
 		key->known = 0;
@@ -266,8 +266,8 @@ void key_record_normalize(struct pool *pool, struct key_record *key)
 	if (exponent)
 		replace_digits(pool, key, ATTR_PUBLIC_EXPONENT, significant_digits(exponent));
 	/*
-	 * The length and key check value of an asymmetric key depend on how the HSM encodes the
-	 * key.
+	 * Ignore the length and key check value of an asymmetric key, because they depend on how
+	 * the HSM encodes the key.
 	 */
 	if (!key_knows(key, FACT(ATTR_CLASS)) || key->class != KEY_CLASS_SECRET)
 		key->known &= ~FACT(ATTR_KEY_LENGTH_BYTES);
@@ -300,8 +300,8 @@ static size_t parse_into(
 }
 
 /*
- * Writes the RSA public exponent. If the record has no string for it, the value in key->spec is
- * used, because HSM policy checks need an exponent.
+ * Appends the RSA public exponent to 'exponent'. HSM policy checks need an exponent, so if the
+ * attribute is unknown, this function falls back on the value in key->spec.
  */
 static void put_exponent(const struct key_record *key, struct bytes *exponent)
 {
@@ -356,7 +356,10 @@ const char *key_value(const struct key_record *key, unsigned fact)
 	return key->texts[TEXT_INDEX(fact)];
 }
 
-/* Compares two keys by the lowest-numbered property in 'facts', which must not be empty. */
+/*
+ * Compares two keys by one string property, which is selected by the lowest set bit of 'facts'.
+ * 'facts' must not be 0.
+ */
 static int order_first_text(const struct key_record *a, const struct key_record *b, uint64_t facts)
 {
 	const int index = TEXT_INDEX(__builtin_ctzll(facts));
@@ -377,10 +380,12 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
 }
 
 /*
- * Returns the operations that may be turned off on a migrated key, because 'localhsm check'
- * recommends doing so. A key that can both wrap keys and encrypt data may be restricted to one of
- * those purposes. Unwrapping may also be turned off on a trusted key. stricter_settings() in the
- * migration script applies the same rules.
+ * Returns the usage attributes that may be turned off on a migrated key without counting as a
+ * mismatch. 'localhsm check' recommends these restrictions:
+ * - A key that can both wrap keys and encrypt data may be limited to one of those purposes.
+ * - Unwrapping may be turned off on a trusted key.
+ *
+ * Keep these rules in sync with stricter_settings() in the migration script.
  */
 static uint64_t optional_usage(const struct key_record *copy)
 {
@@ -392,14 +397,13 @@ static uint64_t optional_usage(const struct key_record *copy)
 	uint64_t optional = is_for_data ? FACT(ATTR_WRAP) : 0;
 
 	/*
-	 * KMS depends on the attributes that it sets on its own keys, so no operation may be turned
-	 * off.
+	 * KMS relies on the attributes that it sets on its keys, so no attribute may be turned off.
 	 */
 	if (strcmp(copy->owner, KMS_USER) == 0)
 		return 0;
 	/*
-	 * Decryption may be turned off only on a modifiable or trusted key. If it couldn't be
-	 * turned on again, existing ciphertexts might be lost forever.
+	 * Allow 'decrypt' to be turned off only if the key is modifiable or trusted. On other keys
+	 * the change can't be undone, so existing ciphertexts could be lost forever.
 	 */
 	if (is_for_wrapping && (flags & (FACT(ATTR_MODIFIABLE) | FACT(ATTR_TRUSTED))))
 		optional |= FACT(ATTR_DECRYPT);
