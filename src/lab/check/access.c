@@ -116,7 +116,7 @@ uint64_t access_kms_hsms(const struct inventory *cluster)
 	return user->crypto_user_on & ~user->locked_on & ~cluster->kms_refused_on;
 }
 
-/* Effects of repairs on a user's MFA key and signing key */
+/* Checking whether a repair command would remove a user's MFA key or quorum signing key */
 
 static bool newest_copy_lacks(const struct inventory_user *user, uint64_t registered_on)
 {

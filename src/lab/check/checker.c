@@ -44,8 +44,8 @@ const char *severity_name(enum severity severity)
 }
 
 /*
- * These rules suggest key repairs that can't be undone. They run after the other rules, in this
- * order, so that they can withhold a repair if another problem was reported for the same key.
+ * These rules suggest irreversible changes to keys. Such a change must not be suggested for a key
+ * that has other problems, so these rules run after the other rules, in this order.
  */
 static const enum rule_id irreversible[] = {
     RULE_TRANSPORT_KEY, RULE_TRUSTED_KEY, RULE_EXTRACTABLE_KEY};
@@ -226,8 +226,9 @@ bool checker_require(struct checker *checker, unsigned facts)
 
 	for (size_t i = 0; i < ARRAY_LENGTH(sources); i++) {
 		/*
-		 * If the cluster's users and keys are unavailable, just skip the rule. note_scope()
-		 * has already added one note that covers all rules.
+		 * Skip the rule if it needs the cluster's users or keys and they are unavailable.
+		 * Don't report the skip, because note_scope() has already reported it once for all
+		 * rules.
 		 */
 		if ((facts & sources[i].facts) && sources[i].is_from_hsms &&
 		    !(cluster->has_contents && check_is_in_service(cluster)))

@@ -17,8 +17,8 @@
 /* Facts about a cluster that are needed to build repair commands. Set by repair_prepare(). */
 struct repair_context {
 	/*
-	 * If a problem prevents all repairs that use cloudhsm-cli, this is the advice for fixing
-	 * that problem. Otherwise, it is NULL.
+	 * Advice on what to fix before any cloudhsm-cli repair command can work, or NULL if nothing
+	 * blocks those commands.
 	 */
 	const char *obstacle;
 	bool has_faults; /* True if an injected fault would make a change fail. */
@@ -26,13 +26,13 @@ struct repair_context {
 	/* True if any admin can run the repair commands, so the advice doesn't need to name one. */
 	bool any_admin_works;
 	/*
-	 * If no admin can log in to all HSMs, 'helper' is an admin who can still repair the account
-	 * of the admin 'helped'. Both are NULL if there is no such pair.
+	 * A way to recover when no admin can log in to all HSMs: the admin 'helper' repairs the
+	 * account of the admin 'helped'. Both are NULL if there is no such pair of admins.
 	 */
 	const struct inventory_user *helper, *helped;
 	uint64_t to_replace; /* A mask of the HSMs that must be replaced to end a lockout. */
 	bool is_replacement_safe;
-	/* The cached repair for each user, filled in by repair_user(). */
+	/* Caches the advice and repair command that repair_user() builds for each user. */
 	struct spread *user_repairs;
 };
 
@@ -52,13 +52,15 @@ struct rsa_key {
 struct wrapping_keys {
 	/* A key that can wrap keys that have 'wrap-with-trusted' set. */
 	const struct key_record *trusted;
-	/* A wrapping key that isn't known to work for keys that have 'wrap-with-trusted' set. */
+	/* A wrapping key that might be unable to wrap keys that have 'wrap-with-trusted' set. */
 	const struct key_record *untrusted;
 };
 
 struct checker {
 	const struct inventory *cluster;
-	/* NULL when check_find_repairs() is computing repairs without a report. */
+	/*
+	 * The report that receives the findings, or NULL if we are only building repair commands.
+	 */
 	struct check_report *report;
 	/*
 	 * The memory pool for results. It belongs to the report, or to the cluster if 'report' is
@@ -73,8 +75,8 @@ struct checker {
 	size_t n_rsa_keys;
 	bool has_rsa_index;
 	/*
-	 * An array with one entry for each user, and a final entry for public keys, which all users
-	 * can use.
+	 * The wrapping keys of each user. One extra entry at the end describes public wrapping
+	 * keys, which all users can use.
 	 */
 	struct wrapping_keys *wrapping_keys;
 	/* If the cluster was deleted, this is the ID of a KMS key store that still refers to it. */
@@ -94,7 +96,10 @@ struct checker {
 	/* True if the finding's text is skipped because the caller asked for a brief report. */
 	bool omits_text;
 };
-/* Frees the checker's temporary memory, and copies any allocation failure to 'checker->pool'. */
+/*
+ * Frees the checker's temporary memory. If a temporary allocation failed, marks 'checker->pool' as
+ * failed so that the caller notices.
+ */
 void checker_done(struct checker *checker);
 
 #define RULE(constant, function, ...) void rule_##function(struct checker *checker);
@@ -150,8 +155,8 @@ bool checker_require(struct checker *checker, unsigned facts);
  */
 bool check_key_is_known(const struct key_record *key, uint64_t attributes);
 /*
- * Returns true if the key's details are missing from a saved listing of a real cluster because only
- * kmsuser, the user that KMS logs in as, can see them.
+ * Returns true if the key's details are unknown because the key belongs to a KMS key store. Only
+ * kmsuser can see such keys, so a listing of a real cluster may not include their details.
  */
 bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key);
 void checker_note_unknown_keys(struct checker *checker, size_t count);

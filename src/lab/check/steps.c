@@ -39,8 +39,9 @@ static size_t joint_length(const char *text)
 }
 
 /*
- * Tracking single quotes is enough here, because base/quoted.c never writes a quote character
- * inside a quoted string, even in the $'...' form.
+ * Advances '*rest' past the next step of a shell command line, and returns the number of bytes
+ * skipped. Separators inside single quotes are ignored. Escaped quotes inside a quoted string need
+ * no handling, because base/quoted.c never writes them, even in the $'...' form.
  */
 size_t steps_take(const char **rest)
 {

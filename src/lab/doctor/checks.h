@@ -20,8 +20,8 @@ struct component {
 	/* A name such as "pkcs11", which is also part of the configuration file's name. */
 	const char *name;
 	/*
-	 * The configure tool, such as configure-cli. It is NULL for the configuration file that
-	 * CLOUDHSM_CONFIG_FILENAME names.
+	 * The program that edits the configuration file, such as configure-cli. This is NULL if the
+	 * file was selected with the CLOUDHSM_CONFIG_FILENAME environment variable.
 	 */
 	const char *tool;
 	bool allows_several_clusters; /* True if the component can use more than one cluster. */
@@ -71,8 +71,8 @@ void doctor_check_aws(struct doctor *doctor);
 void doctor_check_entry(
     struct doctor *doctor, struct client *client, const struct doctor_entry *entry);
 /*
- * Adds a step that clears the 'unreachable' fault from each HSM that has it. Returns true if any
- * HSM has that fault.
+ * Adds repair steps that clear the injected 'unreachable' fault from the cluster's HSMs. Returns
+ * true if any HSM has that fault.
  */
 bool doctor_repair_unreachable(struct doctor *doctor, const struct cluster_view *view);
 

@@ -12,8 +12,8 @@ struct hsm_summary {
 	size_t reachable;
 	bool is_slow;
 	/*
-	 * The first flag is true if the client's configuration lists an HSM that responds. The
-	 * second is true if it lists an HSM that is unreachable.
+	 * 'is_configured_reachable' is true if the client's configuration lists an HSM that
+	 * responds. 'is_configured_unreachable' is true if it lists an HSM that doesn't respond.
 	 */
 	bool is_configured_reachable, is_configured_unreachable;
 };
@@ -147,7 +147,10 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 	const char *check = entry->component->name, *id = target->view.cluster_id;
 	const struct hsm_summary summary = summarize_hsms(doctor, entry, &target->view);
 
-	/* Skip these cases, because the rules of 'localhsm check' already report them. */
+	/*
+	 * Don't report a cluster that has no reachable HSM or isn't initialized yet. The rules of
+	 * 'localhsm check', which also run, report those problems.
+	 */
 	if (summary.reachable == 0 || !target->view.cluster_certificate ||
 	    target->view.state == CLUSTER_INITIALIZE_IN_PROGRESS)
 		return;
@@ -206,8 +209,8 @@ static void use_connection(struct doctor *doctor, const struct doctor_entry *ent
 }
 
 /*
- * Records the leniencies that a connection relies on. A leniency is something that localhsm allows
- * by default, but that AWS might reject.
+ * Records each leniency that a connection to a cluster relies on. A leniency is a configuration
+ * mistake that localhsm tolerates by default, but that AWS might reject.
  */
 
 struct leniency_recorder {
@@ -252,8 +255,8 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 		    "dates of the certificate for cluster %s and the CA certificate in %s. %s",
 		    target->view.cluster_id, ca_file, effect);
 		/*
-		 * A cluster's certificate can't be replaced, so the only repair is to turn off
-		 * strict mode.
+		 * A cluster's certificate can't be replaced. The only fix is to turn off strict
+		 * mode, so that localhsm accepts the invalid dates.
 		 */
 		if (is_strict)
 			doctor_localhsm(doctor, "set", "strict", "off");

@@ -15,8 +15,9 @@
 
 #define LOCAL_WAIT_MS 5000
 /*
- * The time to wait for a busy PostgreSQL database. After a longer wait, localhsm would terminate
- * the connection that holds the write lock, and 'localhsm doctor' must never do that.
+ * The time to wait for a busy PostgreSQL database. If localhsm waits much longer than this, it
+ * terminates the connection that holds the write lock. 'localhsm doctor' must never terminate
+ * another program's connection, so it gives up early.
  */
 #define SHARED_WAIT_MS 1500
 
@@ -70,9 +71,9 @@ static bool check_permissions(struct doctor *doctor, bool is_shared)
 }
 
 /*
- * Adds repair steps that create a new simulated account. If the client configuration is in a custom
- * location, the steps first remove the old clusters from it, because 'localhsm up' wouldn't remove
- * them.
+ * Adds repair steps that create a new simulated account with 'localhsm up'. That command doesn't
+ * remove old clusters from a client configuration in a custom location, so earlier steps remove
+ * them if necessary.
  */
 static void repair_by_new_estate(struct doctor *doctor)
 {
@@ -127,8 +128,8 @@ static void repair_database(struct doctor *doctor, const struct error *error)
 		doctor_append(doctor, " <INVITATION> --database <URL>");
 	} else {
 		/*
-		 * No local command can fix this error, and its message already says what to do.
-		 * Just suggest running 'localhsm doctor' again afterward.
+		 * We have no repair command for the remaining errors, and their messages already
+		 * say what to do. Just suggest running 'localhsm doctor' again afterward.
 		 */
 		doctor_localhsm(doctor, "doctor");
 	}
@@ -204,8 +205,9 @@ static long find_process_with_deleted_file(const glob_t *links, const char *home
 }
 
 /*
- * Warns about a process that still uses deleted SQLite journal files, and returns true if there is
- * one. If estate.db was deleted too, the whole account was replaced, so there is no risk.
+ * Warns if a process still has a deleted SQLite -wal or -shm file open, which can corrupt the
+ * database. Returns true if it issued a warning. There is no risk if the database file, estate.db,
+ * was deleted too.
  */
 static bool report_removed_files(struct doctor *doctor)
 {

@@ -15,8 +15,9 @@
 #include <stdlib.h>
 
 /*
- * Decides whether to tolerate a configuration mistake. Like localhsm's other clients, we tolerate
- * mistakes unless strict mode is on. Unlike them, we don't log the mistakes.
+ * Returns true if a connection should succeed despite a configuration mistake that AWS might
+ * reject. As in localhsm's clients, such mistakes are tolerated unless strict mode is on. Unlike
+ * those clients, 'localhsm doctor' doesn't log the mistakes.
  */
 static bool allows(void *context, enum leniency_id id UNUSED)
 {

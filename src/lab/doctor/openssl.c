@@ -90,9 +90,9 @@ static void repair_config(struct doctor *doctor, const char *path)
 }
 
 /*
- * Adds a step that appends the provider's path to the OpenSSL configuration file. This works
- * because a section can be reopened and its last setting wins. Setting OPENSSL_MODULES instead
- * would hide OpenSSL's own modules.
+ * Adds a repair step that appends the provider's path to the OpenSSL configuration file. Appending
+ * works because OpenSSL allows a section to appear twice, and uses the last value of each setting.
+ * We don't set OPENSSL_MODULES, because OpenSSL would then no longer find its own modules.
  */
 static void repair_provider(
     struct doctor *doctor, const char *path, const char *section, const char *dir)
@@ -150,7 +150,8 @@ static void check_module(void *context, const struct openssl_module *module)
 	if (is_installed && module->kind == OPENSSL_KIND_PROVIDER)
 		repair_provider(doctor, reading->path, module->section, installed);
 	/*
-	 * OpenSSL applies an engine's settings in order, so appending dynamic_path wouldn't work.
+	 * For an engine, set an environment variable instead of editing the file. OpenSSL applies
+	 * an engine's settings in order, so a dynamic_path at the end would come too late.
 	 */
 	else if (is_installed && has_module(installed, file))
 		doctor_export(doctor, kind->variable, installed);

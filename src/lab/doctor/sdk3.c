@@ -37,9 +37,9 @@ static void repair(struct doctor *doctor, const char *path, const struct doctor_
 }
 
 /*
- * Returns the severity of a Client SDK 3 connection error. If no hsm1.medium cluster exists, an
- * unsupported HSM type is just a warning. The user might not need Client SDK 3, because 'localhsm
- * up' configures it for every new cluster.
+ * Returns the severity of a Client SDK 3 connection error. 'localhsm up' configures Client SDK 3
+ * for every new cluster, even if the user doesn't need it. An unsupported HSM type is therefore
+ * just a warning, unless an hsm1.medium cluster exists that the SDK could use.
  */
 static enum doctor_result result_of(struct doctor *doctor, int rc)
 {

@@ -317,8 +317,9 @@ int baseline_run_again(
 	rc = run_next(setup, &run, err);
 	if (rc != 0 || run.runs[0].status != 0) {
 		/*
-		 * This extra fault-free run failed. Don't attempt any more, so that its results
-		 * never become part of the baseline.
+		 * This extra fault-free run failed. Prevent any further ones, because the next one
+		 * would recompute the expected results from all fault-free runs, including this
+		 * one.
 		 */
 		setup->n_baseline_runs = BASELINE_RUNS_MAX;
 		return rc;

@@ -20,7 +20,7 @@ struct request_log {
 	struct bytes text;
 	char *rest;
 	struct journal_report journal;
-	size_t next; /* The index in 'journal' at which the next search starts. */
+	size_t next; /* The index at which the next search of the command history starts. */
 };
 
 static int request_log_open(const struct setup *setup, size_t number, struct estate *estate,
@@ -32,8 +32,8 @@ static int request_log_open(const struct setup *setup, size_t number, struct est
 
 	request_log->rest = (char *)request_log->text.data;
 	/*
-	 * If the tested command replaced the simulated account, there is no command history. The
-	 * requests are then reported without command lines.
+	 * The command history can be unavailable if the tested command replaced the simulated
+	 * account. The report then can't show which command line sent each request.
 	 */
 	if (rc == 0 && estate_journal_is_on(estate))
 		rc = estate_journal_read(estate, 0, &request_log->journal, err);
@@ -93,8 +93,8 @@ static const char *describe(
 }
 
 /*
- * Counts requests by type. Rejected requests are included, so that the numbers match those that the
- * fault injector uses.
+ * Counts the requests of each type, so that each request can be numbered. Rejected requests are
+ * counted too, because the fault injector counts them when it looks for the request to fail.
  */
 struct request_counts {
 	const char *kinds[256];

@@ -42,8 +42,9 @@ static void add_repetition(
 }
 
 /*
- * Adds the test case 'original' if the user selected it with --only. If the selected name has a
- * suffix such as "+rerun", adds that variation of the test case instead.
+ * Adds the test case 'original' if its name matches 'only', the argument of --only. If 'only' is
+ * that name followed by a suffix such as "+rerun", adds the corresponding variant of the test case
+ * instead.
  */
 static void add_if_named(struct drill *drill, const struct drill_trial *original, const char *only)
 {
@@ -100,7 +101,10 @@ static size_t add_fault_trials(const struct drill_request *request, struct drill
 	return n_skipped;
 }
 
-/* Adds the first round of test cases. 'request->only' must be NULL or the name of one test case. */
+/*
+ * Adds the first round of test cases, each of which injects one fault or changes one assumption
+ * about AWS. 'request->only' must be NULL or the name of a single test case to add.
+ */
 static int add_first_round(const struct setup *setup, const struct drill_request *request,
     struct drill *drill, struct error *err)
 {
@@ -172,9 +176,11 @@ bool choose_wants_rerun(const struct setup *setup, const struct drill *drill)
 }
 
 /*
- * Returns the assumptions about AWS that don't need to be tested again in the second round of test
- * cases. Assumptions about how errors are reported are tested again, because a script that handles
- * an expected error may still mishandle an injected one.
+ * Returns the assumptions about AWS that the first round of test cases has already covered, so that
+ * the second round can skip them.
+ *
+ * Assumptions about how AWS reports errors are tested again if they passed. A script that handles
+ * an expected error may still mishandle an injected error.
  */
 static struct guess_set find_tested_guesses(const struct setup *setup, const struct drill *drill)
 {
@@ -192,12 +198,13 @@ static struct guess_set find_tested_guesses(const struct setup *setup, const str
 }
 
 /*
- * Returns true if an existing test case already combines this request type, fault, and assumption
- * about AWS. This shortcut applies only if the command sends three or more requests of that type,
- * because they probably come from a loop.
- *
- * Throttling is always tested together with the assumption about cloudhsm-cli's exit status. If a
- * script doesn't notice a failure, the effect depends on which request failed.
+ * Returns true if an existing test case already combines the same request type, injected fault, and
+ * assumption about AWS ('guess'). The caller then skips this combination. Always returns false in
+ * two cases:
+ * - The command sends fewer than three requests of this type, so they probably aren't repetitions
+ *   from a loop.
+ * - The fault is throttling, and the assumption is about cloudhsm-cli's exit status. The script may
+ *   then miss the failure, with a different effect for each request.
  */
 static bool is_already_covered(
     const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)

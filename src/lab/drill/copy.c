@@ -24,14 +24,14 @@ struct copy {
 	const char *left_out;        /* A path to exclude from the copy, or NULL. */
 	const struct covers *covers; /* Additional directories to exclude from the copy, or NULL. */
 	/*
-	 * Symbolic links into these directories are redirected to the copies. This field may be
-	 * NULL.
+	 * The other directories that are being copied, or NULL. A symbolic link into one of them is
+	 * changed to point into its copy.
 	 */
 	const struct private_directories *others;
 	/*
-	 * True when copying the CloudHSM client's configuration directory. Unreadable files are
-	 * then skipped. Symbolic links to files are replaced with copies, because we may edit those
-	 * files later.
+	 * True when copying the CloudHSM client's configuration directory. In that directory, we
+	 * skip unreadable files. We also replace each symbolic link to a file with a copy of the
+	 * file, so that editing it doesn't change the original.
 	 */
 	bool is_client;
 	bool keeps_links; /* If true, symbolic links are copied unchanged. */
@@ -203,7 +203,10 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 		   : 0;
 }
 
-/* Creates the parent directories of 'path' in the workspace, with their original permissions. */
+/*
+ * Re-creates the parent directories of 'path', with their permissions, in the directory tree that
+ * is copied for each test case.
+ */
 static int make_ancestors(const struct setup *setup, const char *path, struct error *err)
 {
 	for (const char *slash = path; slash; slash = strchr(slash + 1, '/')) {
@@ -263,9 +266,9 @@ int drill_copy_client(const char *client, bool is_own, const char *workspace,
 }
 
 /*
- * The directories of the user's simulated account and client configuration aren't copied with the
- * other files. This function replaces them with symbolic links to the test case's own account and
- * configuration.
+ * The user's simulated account and client configuration are left out when the user's files are
+ * copied. This function creates symbolic links in their place, which point to the test case's own
+ * account and configuration.
  */
 static int link_covers(const struct setup *setup, size_t number, struct error *err)
 {
@@ -284,7 +287,8 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 		    directory_make(trial_path(setup, number, cover->substitute, target), NULL, err);
 		(void)trial_file(setup, number, cover->real, link);
 		/*
-		 * Ignore the error if the parent directory wasn't copied, or is itself a symbolic
+		 * Skip the link if its parent directory wasn't copied (ENOENT). Also skip it if the
+		 * path already exists (EEXIST), as it can when the parent is itself a symbolic
 		 * link.
 		 */
 		if (rc == 0 && symlink(target, link) != 0 && errno != ENOENT && errno != EEXIST)

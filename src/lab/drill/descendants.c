@@ -180,8 +180,8 @@ void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses)
 
 	for (struct process process; next_process(processes, &process);) {
 		/*
-		 * Skip the session leader, 'localhsm run', because its idle server threads would
-		 * look like sleeps.
+		 * Skip the session leader, which is 'localhsm run'. Its idle server threads would
+		 * be mistaken for sleeping threads of the tested command.
 		 */
 		if (join_family(&family, session, &process) && process.pid != session)
 			add_sleepers(pauses, process.pid, &after);

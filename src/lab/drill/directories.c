@@ -122,9 +122,10 @@ static void add_scripts_in_line(
 }
 
 /*
- * Adds the directory of the tested script. The script can follow wrappers and interpreters, as in
- * "timeout 60 /bin/sh job.sh", so we take the first argument that names a file other than a
- * compiled program. Later files are assumed to be data unless they look like scripts.
+ * Finds the scripts in the tested command line, and adds their directories to 'found'. The main
+ * script isn't always the first word, as in "timeout 60 /bin/sh job.sh". We assume that it is the
+ * first file argument that isn't a compiled program. Later file arguments are treated as data
+ * unless they look like scripts.
  */
 static void add_scripts(const struct setup *setup, struct private_directories *found)
 {

@@ -1,6 +1,7 @@
 /*
- * Detects key loss in scripts that export keys and then delete them. The final state doesn't
- * include files, so this check counts the wrapped keys that the script saved.
+ * Detects whether a script that exports keys and then deletes them has lost a key. Exported keys
+ * are stored in files, outside the simulated account, so this check counts the wrapped keys in the
+ * script's files.
  */
 #include "lab/drill/private.h"
 
@@ -51,9 +52,9 @@ int exports_learn(struct setup *setup, const struct drill *drill, struct error *
 }
 
 /*
- * Returns true if the test case deleted as many keys as the fault-free run did. A key that the
- * command both creates and deletes appears in neither the initial state nor the final state. To
- * detect such a key, we look for a delete request instead.
+ * Returns true if the command deleted as many keys in this test case as it does without faults.
+ * Normally, we count the keys that existed before the run and are now gone. That misses a key that
+ * the command both creates and deletes, so in that case we look for a delete request instead.
  */
 static bool has_deleted_all(
     const struct setup *setup, const struct drill_state *state, const struct drill_trial *trial)

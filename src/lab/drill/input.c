@@ -19,8 +19,8 @@
 #define INPUT_MEGABYTES 256
 
 /*
- * Buffers standard input for all worker processes, which share this structure. A worker must lock
- * the file descriptor 'copy' before it changes the buffer.
+ * A buffer for standard input that all worker processes share. Before a worker changes the buffer,
+ * it must lock the file descriptor in the 'copy' field.
  */
 struct input {
 	mode_t type; /* The file type of standard input. */
@@ -99,8 +99,8 @@ static ssize_t peek(const struct input *input, char chunk[CHUNK_SIZE])
 }
 
 /*
- * Consumes the pending input, and appends the next chunk to the buffer. Call this only after a run
- * has read all buffered input.
+ * Consumes the bytes of standard input that were last peeked at. Then peeks at the next chunk, and
+ * appends it to the buffer. Call this only after the tested command has read all buffered input.
  */
 static int fetch_chunk(struct input *input, struct error *err)
 {

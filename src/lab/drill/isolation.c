@@ -46,9 +46,9 @@ static bool has_mirror(const struct isolation *isolation)
 }
 
 /*
- * Sets TMPDIR for a test case. The temporary directory's path can contain spaces, which would break
- * scripts that don't quote the output of mktemp. TMPDIR therefore points to a symbolic link to that
- * directory.
+ * Sets TMPDIR for a test case. If the temporary directory is inside one of the user's directories,
+ * TMPDIR points to a symbolic link to it. The real path could contain spaces, which would break
+ * scripts that don't quote the output of mktemp.
  */
 static bool set_temporary(const struct setup *setup, size_t number)
 {
@@ -123,8 +123,8 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 		added = POOL_ADD(setup->pool, chosen->items, chosen->count);
 		*added = wanted->items[i];
 		/*
-		 * Don't use an overlay mount inside a directory that is being copied instead of
-		 * mounted. The copied files would end up in the overlay's upper layer.
+		 * Don't use an overlay mount if an enclosing directory is isolated by copying. The
+		 * files copied for that directory would end up in the overlay's upper layer.
 		 */
 		added->has_overlay = !is_nested && !mounts_exist_below(added->path);
 		if (added->has_overlay && !can_mount(setup))
@@ -166,8 +166,9 @@ static int choose_temporary(const struct setup *setup, struct error *err)
 }
 
 /*
- * Each call moves the temporary directory into the next overlay mount. The working directory is the
- * last choice, because the script would then see the temporary directory among its own files.
+ * Moves TMPDIR to the next location that hasn't been tried. Each overlay mount is tried first. The
+ * working directory is tried last, because the tested script would then see the temporary directory
+ * among its own files.
  */
 int isolation_move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
 {

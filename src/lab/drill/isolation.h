@@ -30,7 +30,7 @@
  */
 struct private_directory {
 	const char *path; /* The absolute path, with symbolic links resolved. */
-	/* If true, the directory is isolated only if an overlay mount works. It is never copied. */
+	/* If true, the directory is skipped, rather than copied, when an overlay mount fails. */
 	bool is_optional;
 	/*
 	 * True if the directory is isolated with an overlay mount. Otherwise, it is replaced by a
@@ -38,8 +38,9 @@ struct private_directory {
 	 */
 	bool has_overlay;
 	/*
-	 * If true, the directory's files are linked instead of copied. This is set for the home
-	 * directory when HOME is unset, because programs then wouldn't find the copies.
+	 * If true, we create symbolic links to the directory's files instead of copying them. This
+	 * applies to the home directory if HOME is unset, because we then can't use HOME to direct
+	 * programs to the copies.
 	 */
 	bool only_links;
 };
@@ -75,7 +76,9 @@ struct isolation {
 	struct private_directories others;
 	struct covers covers;
 	bool has_mounts;
-	/* The TMPDIR directory if it is inside one of the sandbox's mounts, or NULL. */
+	/*
+	 * The path of the temporary directory if it was placed inside a mount, or NULL otherwise.
+	 */
 	const char *temporary;
 	/* The index of the next location that isolation_move_temporary() will try. */
 	size_t next_temporary;
@@ -88,12 +91,14 @@ struct isolation {
 /* isolation.c */
 
 /*
- * Call these two functions in the child process before it executes the tested command. On failure,
+ * Call these two functions in the child process, before it executes the tested command. On failure,
  * both return false and set errno.
  *
- * isolation_enter() switches to the test case's copies of the user's files, and may rewrite the
- * paths in 'argv'. isolation_describe() saves the sandbox's environment variables, so that a
- * subprocess can recover them if its environment was cleared.
+ * isolation_enter() makes the process use the test case's copies of the user's files. It may
+ * rewrite the paths in 'argv'.
+ *
+ * isolation_describe() saves the environment variables that define the sandbox. A subprocess that
+ * starts with an empty environment can then still find them.
  */
 MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **argv);
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
@@ -119,8 +124,8 @@ bool directory_is_public(const char *path);
 bool mounts_exist_below(const char *directory);
 /*
  * Enters a new mount namespace, and mounts private copies over the user's files. 'sandbox' is the
- * directory that contains the copies, which is either a test case's directory or the top-level
- * workspace. On failure, returns false and sets errno.
+ * directory that contains the copies. It is either one test case's directory or the temporary
+ * directory of the whole test. On failure, returns false and sets errno.
  */
 MUST_CHECK bool mounts_enter(const struct setup *setup, const char *sandbox);
 
@@ -162,8 +167,9 @@ MUST_CHECK bool copy_file(const char *from, const char *to, const struct stat *s
  */
 void copy_append_relative_target(struct bytes *out, const char *path, const char *target);
 /*
- * Creates the template, which is the directory tree that is copied for each test case. It starts
- * with a copy of the working directory, and an empty directory for each entry in 'others'.
+ * Creates the template, a directory tree that is later copied for each test case. Initially, the
+ * template contains a copy of the working directory and an empty directory for each entry in
+ * 'others'.
  */
 MUST_CHECK int copy_make_template(
     const struct setup *setup, const struct private_directories *others, struct error *err);
@@ -171,9 +177,9 @@ MUST_CHECK int copy_make_template(
 /* mirror.c */
 
 /*
- * Mirrors each directory that can't use an overlay mount, by copying its small files and linking to
- * the rest. The mirrors are added to the template that is copied for each test case. Fails with
- * ERR_RUN.
+ * Builds a partial copy (a mirror) of each directory that can't be isolated with an overlay mount.
+ * A mirror contains copies of small files and symbolic links to all other files. Each test case
+ * later gets its own copy of the mirrors. Fails with ERR_RUN.
  */
 MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 
@@ -208,7 +214,11 @@ MUST_CHECK int client_move_paths(const struct setup *setup, size_t number, struc
 
 /* descendants.c */
 
-#define PAUSE_MAX_MS 65000 /* Scripts commonly sleep for up to a minute between retries. */
+/*
+ * The longest sleep that isn't treated as a hang. Scripts commonly sleep for up to a minute between
+ * retries.
+ */
+#define PAUSE_MAX_MS 65000
 #define SLEEPERS_MAX 256
 
 /*
@@ -250,8 +260,9 @@ MUST_CHECK int watch_check(
 /* input.c */
 
 /*
- * Prepares to replay standard input for every run. Leaves '*input' unchanged unless standard input
- * is a pipe, a socket, or a regular file. Fails with ERR_RUN.
+ * Creates a buffer in '*input', so that every run of the tested command can read the same standard
+ * input. Does nothing unless standard input is a pipe, a socket, or a regular file. Fails with
+ * ERR_RUN.
  */
 MUST_CHECK int input_open(struct input **input, struct error *err);
 /*

@@ -177,7 +177,10 @@ int landlock_allow_public(const struct setup *setup, bool *has_changed, struct e
 	return pool_check(setup->pool, err);
 }
 
-/* Setting no_new_privs breaks sudo, so we set it only if the first attempt fails. */
+/*
+ * Unprivileged processes must set no_new_privs before they apply a Landlock ruleset. That flag
+ * breaks sudo, so we first try to apply the ruleset without it.
+ */
 bool landlock_enter(const struct landlock *landlock)
 {
 	return landlock->ruleset < 0 ||

@@ -1,6 +1,7 @@
 /*
- * Searches the output of a baseline run for errors that the drill's own sandbox caused. The kernel
- * doesn't notify us of denied operations, so the command's error messages are the only evidence.
+ * Searches the output of the tested command's fault-free run for errors that our sandbox caused.
+ * The kernel doesn't notify us of denied operations, so the command's error messages are the only
+ * evidence.
  */
 #include "lab/drill/isolation.h"
 
@@ -21,8 +22,8 @@
 #define OUTPUT_SEARCHED ((size_t)1 << 20)
 
 /*
- * A sentinel that is returned instead of an explanation if the blocked file is in a world-writable
- * directory such as /tmp.
+ * explain_path() returns this sentinel, instead of an explanation, if the sandbox blocked a write
+ * to a world-writable directory such as /tmp.
  */
 static const char in_public_directory[] = "public";
 

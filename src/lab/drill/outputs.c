@@ -87,8 +87,9 @@ int outputs_check(
 	struct drill_differences *found = &trial->differences;
 
 	/*
-	 * Don't look for output files if the command failed. Also skip the check if the fault was
-	 * injected into a second run of the command, which may have nothing left to write.
+	 * Don't look for output files if the command failed. Also skip test cases that run the
+	 * command to completion before they inject the fault into a second run, because the second
+	 * run may have nothing left to write.
 	 */
 	if (trial->runs[trial->n_runs - 1].status != 0 || trial->variant == VARIANT_RERUN)
 		return 0;

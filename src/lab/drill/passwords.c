@@ -27,9 +27,8 @@ struct password_check {
 };
 
 /*
- * Returns the first log record in which the given password was set or used to log in, or NULL if
- * there is none. A new password is set before it is used, so this record shows whether the command
- * created the password.
+ * Returns the first log record in which the password was set or used to log in, or NULL if there is
+ * none. If the tested command created the password, this is the record in which it was set.
  */
 static const struct trial_password *find_note(const struct password_notes *notes, uint64_t verifier)
 {
@@ -69,8 +68,8 @@ static bool search_for_password(const struct password_check *c, const struct dri
 	if (!password)
 		password = find_note(&baseline->runs[0], login->verifier);
 	/*
-	 * The password isn't lost if the command never used it, or if it appears in the command's
-	 * arguments, environment, output, or files.
+	 * The password counts as safe if the tested command never used it. It is also safe if it
+	 * appears in the command's arguments, environment, output, or files.
 	 */
 	if (!password || trace_is_in_command(c->setup, c->trial, password) ||
 	    trace_is_in_files(c->setup, c->number, password))
@@ -79,8 +78,9 @@ static bool search_for_password(const struct password_check *c, const struct dri
 		return !c->login_failed &&
 		       (is_untraced || !trace_was_in_original_files(c->setup, password));
 	/*
-	 * If both fault-free runs set this same password, the command can reproduce it, so it isn't
-	 * lost. The exception is a password that the command read from a file.
+	 * If both fault-free runs set this same password, the command can generate it again, so it
+	 * isn't lost. This doesn't apply to a password that came from one of the user's files,
+	 * because that file no longer contains it.
 	 */
 	if (is_set_in(&baseline->runs[0], password) && is_set_in(&baseline->runs[1], password) &&
 	    !trace_was_in_original_files(c->setup, password))

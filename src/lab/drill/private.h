@@ -1,4 +1,4 @@
-/* Declares the functions that the drill's source files share. For an overview, see run.c. */
+/* Declares the internal functions of 'localhsm drill'. For an overview, see run.c. */
 #ifndef LOCALHSM_LAB_DRILL_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_PRIVATE_H
 
@@ -11,9 +11,11 @@
 #include <limits.h>
 
 /*
- * The maximum number of fault-free (baseline) runs. There are always two, and more are added if a
- * name might contain a timestamp. The test cases' directories are numbered from this value, because
- * the lower numbers are reserved for the baseline runs.
+ * The maximum number of times that the tested command is run without faults to get the expected
+ * results. It always runs twice. It may run more often if it creates names that might contain
+ * timestamps.
+ *
+ * Each run has a numbered directory. Numbers below this value are reserved for the fault-free runs.
  */
 #define BASELINE_RUNS_MAX 4
 
@@ -31,12 +33,12 @@ struct baseline_passwords {
 /* Contains the settings that all test cases share, and the results of the fault-free runs. */
 struct setup {
 	const struct drill_request *request;
-	struct pool *pool; /* The memory pool of the struct drill that is being filled in. */
+	struct pool *pool; /* The memory pool that owns the test results. */
 	struct isolation *isolation;
 	unsigned limit_ms; /* The time limit for each run of the command. */
 	/*
-	 * If the command makes no changes for this long, the simulated clock is advanced. A value
-	 * of 0 disables this behavior.
+	 * If the tested command changes nothing for this long, it may be waiting for a background
+	 * operation, so we advance the simulated clock. A value of 0 disables this behavior.
 	 */
 	unsigned idle_ms;
 	struct drill_state *start, *baseline;
@@ -44,8 +46,8 @@ struct setup {
 	struct baseline_passwords passwords;
 	size_t n_baseline_runs;
 	/*
-	 * True while a failed command is being rerun to find out whether strict mode caused the
-	 * failure.
+	 * If true, the command runs with strict mode off, so localhsm accepts some requests that
+	 * AWS rejects. This is used to find out whether strict mode made the command fail.
 	 */
 	bool is_lenient;
 	struct drill_names outputs; /* The output files that every baseline run writes. */
@@ -55,7 +57,8 @@ struct setup {
 	 */
 	size_t n_wraps, n_saved;
 	/*
-	 * True if the command deletes a key in a fault-free run, but never unwraps or imports one.
+	 * True if, in a fault-free run, the tested command deletes a key and never unwraps or
+	 * imports any key. Such a command might be exporting keys to files.
 	 */
 	bool only_exports;
 	/*
@@ -80,9 +83,9 @@ const char *trial_path(
  */
 MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 /*
- * Moves TMPDIR into another of the sandbox's mounts for later runs. The command can then rename
- * temporary files into that mount. Sets '*has_moved' to false if every mount has already been
- * tried.
+ * Moves TMPDIR to a different mount in the sandbox. rename(2) fails across mounts, so this can help
+ * a command that renames temporary files. Sets '*has_moved' to false if every mount has already
+ * been tried.
  */
 MUST_CHECK int isolation_move_temporary(
     const struct setup *setup, bool *has_moved, struct error *err);
@@ -95,9 +98,10 @@ void isolation_end(struct setup *setup, struct drill *drill);
 /* landlock.c */
 
 /*
- * Allows later runs to create files in directories such as /tmp. Landlock then no longer protects
- * the user's files below those directories, so the files are checked after each run instead. Sets
- * '*has_changed' to false if those directories were already allowed. Fails with ERR_RUN.
+ * Allows later runs of the tested command to create files in world-writable directories such as
+ * /tmp. Landlock then can't protect the user's files in those directories, so we check them for
+ * changes after each run. Sets '*has_changed' to false if this was already allowed. Fails with
+ * ERR_RUN.
  */
 MUST_CHECK int landlock_allow_public(
     const struct setup *setup, bool *has_changed, struct error *err);
@@ -115,8 +119,10 @@ MUST_CHECK int copy_for_trial(const struct setup *setup, size_t number, struct e
 int64_t milliseconds_now(void);
 /*
  * Runs the tested command once under 'localhsm run', and then kills any processes that it left
- * behind. 'target' names the fault to inject. 'guess' names an assumption about AWS that this run
- * treats as wrong. Either may be NULL. Fails with ERR_RUN or ERR_INTERRUPTED.
+ * behind. Fails with ERR_RUN or ERR_INTERRUPTED.
+ *
+ * 'target' names the fault to inject. 'guess' names one of localhsm's assumptions about AWS, which
+ * is reversed for this run. Either may be NULL.
  */
 MUST_CHECK int process_run(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err);
@@ -124,11 +130,12 @@ MUST_CHECK int process_run(const struct setup *setup, size_t number, const char 
 /* run.c */
 
 /*
- * Runs the pending test cases in parallel worker processes. Their directory numbers start at
- * 'first', and 'what' is the label for the progress display.
+ * Runs the test cases that have no result yet, in parallel worker processes. Each test case uses a
+ * numbered directory, starting from the number 'first'. 'what' is the label for the progress
+ * display.
  *
- * All workers are stopped if one reports an error, or if a result is 'stop_on' or worse. To
- * continue after any result, pass DRILL_VERDICTS as 'stop_on'.
+ * All workers stop if one of them reports an error, or if a test result is at least as severe as
+ * 'stop_on'. To never stop because of a result, pass DRILL_VERDICTS.
  */
 MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size_t count,
     size_t first, const char *what, enum drill_verdict stop_on, struct error *err);
@@ -139,9 +146,9 @@ MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size
 MUST_CHECK int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
 /*
- * Runs the command once more without faults, to detect names that change slowly, such as those that
- * contain the current minute. Sets '*baseline_changed' if this changes the expected results. The
- * test cases that didn't match the old results must then be rerun.
+ * Runs the tested command once more without faults. This detects resource names that vary slowly,
+ * such as names that contain the current minute. If the expected results change, sets
+ * '*baseline_changed', and the caller must rerun the test cases that didn't match the old results.
  */
 MUST_CHECK int baseline_run_again(
     struct setup *setup, struct drill *drill, bool *baseline_changed, struct error *err);
@@ -154,21 +161,23 @@ MUST_CHECK int baseline_run_again(
  */
 MUST_CHECK int choose_trials(const struct setup *setup, struct drill *drill, struct error *err);
 /*
- * Returns true if the command ignored a failed read request in any test case. Such a command might
- * create duplicates when it is run a second time.
+ * Returns true if faults should also be injected into a second run of the tested command. This is
+ * the case if the command ignored a failed read request, because it could then overlook an existing
+ * resource and create a duplicate.
  */
 bool choose_wants_rerun(const struct setup *setup, const struct drill *drill);
 /*
- * Adds the second round of test cases, based on the results of the first round. Set 'may_rerun'
- * only if running the command twice gives the same result as running it once.
+ * Adds the second round of test cases, which repeats some of the first round under different
+ * conditions. Set 'may_rerun' to allow test cases that run the command twice. Do so only if the
+ * command is idempotent.
  */
 void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
 
 /* traces.c */
 
 /*
- * The size of the buffer that is used to search files for a password. It exceeds the maximum
- * password length.
+ * The size of the sliding window that is used to search files for a password. It must exceed the
+ * maximum password length.
  */
 #define TRACE_MAX 64
 
@@ -208,8 +217,8 @@ MUST_CHECK int exports_check(const struct setup *setup, size_t number,
  */
 MUST_CHECK int outputs_learn(struct setup *setup, struct error *err);
 /*
- * Stops expecting any output file that the fault-free run 'number' didn't write. Returns true if
- * the list of expected files changed.
+ * Removes a file from the list of expected output files if the fault-free run 'number' didn't write
+ * that file. Returns true if any file was removed from the list.
  */
 bool outputs_narrow(struct setup *setup, size_t number);
 /* Returns true if the name of an output file contains a digit, and so might contain a timestamp. */
@@ -223,9 +232,9 @@ MUST_CHECK int outputs_check(
 
 /* obstacles.c */
 
-/* Describes the errors in a run's output that the drill's sandbox caused. */
+/* Describes the errors that the sandbox caused in one run of the tested command. */
 struct obstacles {
-	/* An explanation of the first error, in complete sentences, or NULL. */
+	/* Explains to the user how the sandbox caused the first error. This field may be NULL. */
 	const char *explanation;
 	/* True if the command couldn't create a file in a directory such as /tmp. */
 	bool needs_public_directory;
@@ -275,13 +284,16 @@ MUST_CHECK int trial_load(
 
 /* changes.c */
 
-/* Reads the requests that a baseline run sent, and the assumptions about AWS that it relied on. */
+/*
+ * Reads the requests that the command sent in a fault-free run. Also reads the unconfirmed
+ * assumptions about AWS that localhsm relied on to handle them.
+ */
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
 /*
- * Reads a test case's request log to find out whether the fault was injected and what the command
- * did afterward. The results are stored in 'trial'. 'run_end' is the offset in the log at which the
- * command's first run ends.
+ * Reads a test case's request log, and records in 'trial' whether the fault was injected and what
+ * the command did afterward. The log can cover several runs of the command. 'run_end' is the offset
+ * at which the run with the fault ends.
  */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err);

@@ -110,8 +110,8 @@ static off_t size_of(const struct setup *setup, size_t number, const char *name)
 }
 
 /*
- * Returns the command's longest sleep so far. That time doesn't count toward the time limit,
- * because a slow retry is not a hang.
+ * Returns the duration of the tested command's longest sleep so far. That sleep doesn't count
+ * toward the time limit, because a command that waits before it retries isn't hanging.
  */
 static int64_t longest_pause(struct pauses *pauses, pid_t child, int64_t now)
 {
@@ -149,8 +149,9 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 		    events[0].revents != 0)
 			rc = error_raise(err, ERR_INTERRUPTED);
 		/*
-		 * If the command has been idle, advance the simulated clock. This can fail while
-		 * the command is replacing the database, in which case the next iteration retries.
+		 * An idle command may be waiting for a background operation, so advance the
+		 * simulated clock. This fails if the command is replacing the database at that
+		 * moment, in which case the next iteration tries again.
 		 */
 		if (!run->advanced_clock && setup->idle_ms > 0 && now - changed > setup->idle_ms)
 			run->advanced_clock =
@@ -220,8 +221,9 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 }
 
 /*
- * Registers this worker process as the owner of the test case's sandbox. Also sets TRIAL_DIRECTORY,
- * which keeps the worker from opening any remote database that the tested command has configured.
+ * Registers this worker process as the owner of the test case's sandbox. Also sets the
+ * TRIAL_DIRECTORY environment variable. While it is set, the worker won't connect to a remote
+ * database, even if the tested command has configured one.
  */
 static int claim_sandbox(
     const struct setup *setup, size_t number, sigset_t *denial, struct error *err)
@@ -252,9 +254,9 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 	if (rc == 0)
 		rc = watch_check(setup, &before, err);
 	/*
-	 * The sandbox sends a signal if the command tries to use the user's own simulated account.
-	 * Report the attempt only if the command succeeded, because a failed command's output
-	 * already shows the error.
+	 * We receive a signal if the sandbox blocks the tested command from using the user's own
+	 * simulated account. Report this only if the command succeeded anyway. If it failed, its
+	 * output already shows the error.
 	 */
 	if (sigtimedwait(&denial, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,

@@ -31,8 +31,8 @@ static _Noreturn void work(
     struct setup *setup, size_t number, struct drill_trial *trial, const int stop[2])
 {
 	/*
-	 * Start a new session so that Ctrl-C reaches only the parent. The worker stops when the
-	 * parent closes the pipe or dies.
+	 * Start a new session, so that Ctrl-C reaches only the parent process. This worker stops
+	 * when the 'stop' pipe is closed, which also happens if the parent dies.
 	 */
 	(void)setsid();
 	(void)close(stop[1]);
@@ -140,9 +140,9 @@ static void reset_differing_trials(struct drill *drill, size_t from)
 }
 
 /*
- * Runs the test cases from index 'from' onward. If any result is unexpected, the command may be run
- * once more without faults to refine the expected results. If those change, the test cases that
- * didn't match are run again.
+ * Runs the test cases from index 'from' onward. An unexpected result might just be caused by a
+ * timestamp in a name, so the command may then be run once more without faults. If that run changes
+ * the expected results, the test cases that didn't match are repeated.
  */
 static int run_round(
     struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
@@ -185,9 +185,9 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 }
 
 /*
- * Removes the test cases that never ran. Also removes each "+rerun" test case in which no fault was
- * injected. Those cases target the command's second run, which may send fewer requests than the
- * first.
+ * Removes the test cases that never ran. Also removes the "+rerun" test cases whose fault was never
+ * injected. Such a test case targets a request in a second run of the command, and the second run
+ * may not send that request.
  */
 static void drop_unused_trials(const struct drill_request *request, struct drill *drill)
 {

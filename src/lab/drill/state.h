@@ -34,11 +34,12 @@ struct password_notes {
  * Reads the simulated account's contents into a new '*state', which remains valid after the account
  * is closed. Don't call this function inside a transaction.
  *
- * 'start' is the account's initial state, or NULL to read the initial state. The initial state must
- * outlive every state that is based on it, and it can't be passed to drill_state_compare().
+ * Before the tested command runs, pass NULL as 'start' to read the initial state. In later calls,
+ * pass that initial state as 'start'. It must outlive the later states, and it can't be passed to
+ * drill_state_compare().
  *
- * 'notes' lists the passwords that the command set, and may be NULL. Without it, a password that
- * was set on each HSM separately appears to differ between the HSMs.
+ * 'notes' lists the passwords that the command set. If it is NULL, a password that was set on each
+ * HSM separately appears to differ between the HSMs.
  */
 MUST_CHECK int drill_state_read(struct estate *estate, const struct drill_state *start,
     const struct password_notes *notes, struct drill_state **state, struct error *err);
@@ -46,8 +47,8 @@ MUST_CHECK int drill_state_read(struct estate *estate, const struct drill_state 
 void drill_state_free(struct drill_state *state);
 
 /*
- * Lists the differences between two final states, which must have been read against the same
- * initial state. The differences are allocated from 'pool'. Fails with ERR_MEMORY.
+ * Lists the differences between the final states of two runs. Both states must have been read with
+ * the same 'start' argument. The differences are allocated from 'pool'. Fails with ERR_MEMORY.
  */
 MUST_CHECK int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
     const struct drill_state *state, struct drill_differences *differences, struct error *err);
@@ -64,9 +65,9 @@ size_t drill_state_count_removed(const struct drill_state *state);
  */
 bool drill_state_has_numbered_name(const struct drill_state *state);
 /*
- * Finds the labels and names that differ between the baseline runs, and derives a pattern for each.
- * States that are read afterward contain the pattern instead of the name. '*patterns' is sorted,
- * and is allocated from 'pool'. Fails with ERR_MEMORY.
+ * Finds the key labels and resource names that vary between fault-free runs, such as names with
+ * timestamps, and derives a pattern for each. Later calls to drill_state_read() replace those names
+ * with their patterns. '*patterns' is sorted, and is allocated from 'pool'. Fails with ERR_MEMORY.
  */
 MUST_CHECK int drill_state_learn_names(struct drill_state *start,
     struct drill_state *const *baseline, size_t n_baselines, struct pool *pool,

@@ -15,8 +15,9 @@
 
 struct scan {
 	const struct trial_password *wanted;
-	uint64_t sum;    /* The rolling hash of the last 'wanted->len' bytes. */
-	uint64_t oldest; /* The weight of the window's oldest byte in the rolling hash. */
+	uint64_t sum; /* The rolling hash of the most recently scanned 'wanted->len' bytes. */
+	/* The multiplier that is used to remove the oldest byte from the rolling hash. */
+	uint64_t oldest;
 	unsigned char window[TRACE_MAX];
 	size_t at;
 	bool is_found;

@@ -1,5 +1,5 @@
 /*
- * Executes one trial, which is a test case of a fault-injection test. The trial runs in a worker
+ * Executes one trial, which is a single test case of 'localhsm drill'. Each trial runs in a worker
  * process, which passes the result back to its parent through a file.
  */
 #include "lab/drill/private.h"
@@ -63,8 +63,10 @@ struct execution {
 	struct drill_trial *trial;
 	/* The total time by which the simulated clock has been advanced between runs. */
 	unsigned minutes;
-	size_t fault_run_end;  /* The size of the request log after the first run. */
-	size_t last_run_begin; /* The size of the password log before the last run. */
+	/* The offset in the request log at which the run with the injected fault ends. */
+	size_t fault_run_end;
+	/* The offset in the password log at which the command's latest run begins. */
+	size_t last_run_begin;
 };
 
 static size_t file_size(const struct execution *execution, const char *name)
@@ -86,8 +88,9 @@ static int wait_until(struct execution *execution, unsigned minutes, struct erro
 }
 
 /*
- * Runs the tested command once. If the test case has a fault, it is injected only into the first
- * run. If the test case changes an assumption about AWS, that change applies to every run.
+ * Runs the tested command once. The test case's fault is injected only on the first call, so that a
+ * retry can succeed. If the test case changes an assumption about AWS, the change applies on every
+ * call.
  */
 static int run_once(struct execution *execution, struct error *err)
 {
@@ -123,7 +126,7 @@ static int read_state(
 
 /*
  * Lets background operations finish, and records whether they changed the simulated account. If
- * they did, a later test case reruns the command without waiting for them.
+ * they did, timing may matter, so a later test case retries the failed command without this wait.
  */
 static int wait_and_compare(struct execution *execution, struct error *err)
 {
@@ -287,8 +290,8 @@ void trial_work(const struct setup *setup, size_t number, struct drill_trial *tr
 	const int rc = execute_trial(setup, number, trial, &err);
 
 	/*
-	 * Delete the test case's directory. Fault-free baseline runs, which have no name, keep
-	 * their directories because the parent process reads them later.
+	 * Delete the test case's directory, unless this is a fault-free run (which has no name).
+	 * The parent process reads the directories of those runs later.
 	 */
 	(void)trial_path(setup, number, "", path);
 	if (trial->name)

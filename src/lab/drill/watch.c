@@ -1,7 +1,8 @@
 /*
- * Detects changes to the user's files when there is no mount namespace, by comparing file metadata
- * before and after each run. Where Landlock blocks writes, only permissions are compared, because
- * Landlock can't block chmod or chown.
+ * Detects whether the tested command changed the user's files, by comparing file metadata before
+ * and after each run. This is needed when there is no mount namespace to protect the files. If
+ * Landlock protects their contents, we still compare their permissions, because Landlock can't
+ * block chmod or chown.
  */
 #include "lab/drill/isolation.h"
 
@@ -136,7 +137,7 @@ static bool is_same(const struct stat *one, const struct stat *other)
 
 /*
  * Returns true if any process has the file open for writing. The tested command has already exited,
- * so the writer must be the drill itself or an unrelated program.
+ * so that process is assumed to be responsible for any change to the file.
  */
 static bool is_being_written(const glob_t *descriptors, const struct listed_file *file)
 {
@@ -153,9 +154,9 @@ static bool is_being_written(const glob_t *descriptors, const struct listed_file
 }
 
 /*
- * Returns true if the tested command could have changed the file. Landlock may block direct writes,
- * but the command might still change the user's database by sending requests to a 'localhsm serve'
- * process.
+ * Returns true if the tested command could have changed the file. Even if Landlock blocks direct
+ * writes, the command might change the user's database indirectly, by sending requests to a running
+ * 'localhsm serve' process.
  */
 static bool is_writable(const struct setup *setup, const char *path)
 {

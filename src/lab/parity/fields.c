@@ -83,8 +83,8 @@ static size_t mask_word(const struct parity_comparison *comparison, enum parity_
 		bytes_append_format(out, number > 0 ? "<reference %zu>" : "<reference>", number);
 	} else if (digits == CHECK_VALUE_DIGITS && !starts_with(text, "0x010001")) {
 		/*
-		 * Six hex digits are a key check value, except for the common RSA exponent
-		 * 0x010001.
+		 * Treat a six-digit hex number as a key check value (KCV), unless it is the common
+		 * RSA exponent 0x010001.
 		 */
 		bytes_append_text(out, "<check value>");
 	} else if (digits >= ENCODED_MIN) {
@@ -94,8 +94,8 @@ static size_t mask_word(const struct parity_comparison *comparison, enum parity_
 	} else if (len >= ENCODED_MIN && padded % 4 == 0 && text[padded] == '"' && out->len > 0 &&
 		   out->data[out->len - 1] == '"') {
 		/*
-		 * Mask base64 only if it is the entire string. Inside a sentence, it could be a
-		 * long name.
+		 * Replace base64 data with a placeholder only if it is an entire JSON string.
+		 * Inside a sentence, a word that looks like base64 could just be a long name.
 		 */
 		bytes_append_format(out, "<%zu bytes in base64>", len * 3 / 4);
 		return padded;
@@ -147,9 +147,9 @@ static bool is_reference(const char *text)
 }
 
 /*
- * Records that a new key reference from localhsm corresponds to the reference that the real cluster
- * returned in the same field. Does nothing if the real cluster's reference was already matched
- * earlier in this response.
+ * Records that the key references 'local' (from localhsm) and 'recorded' (from the real cluster)
+ * identify corresponding keys. Does nothing if 'local' is already paired, or if 'recorded' was
+ * paired earlier in this response.
  */
 static void pair_references(struct field_walk *walk, const char *local, const char *recorded)
 {
@@ -237,9 +237,9 @@ static bool varies(const struct field_walk *walk, const struct json *parent,
 }
 
 /*
- * Returns true if the field describes the default admin's account. Such fields aren't compared,
- * because they depend on how the owner set up the real cluster. Their format is still checked,
- * using the users that the probe script creates.
+ * Returns true if the field describes the state of the default admin's account. Such fields aren't
+ * compared, because they depend on how the real cluster was set up. The same fields are still
+ * compared for the test users that scripts/probe creates.
  */
 static bool is_default_admin_state(
     const struct field_walk *walk, const struct json *child, const struct json *match)
@@ -263,9 +263,9 @@ static bool is_default_admin_state(
 static void compare(struct field_walk *walk, const struct json *local, const struct json *recorded);
 
 /*
- * Compares the children of a JSON object or array with those of 'other'. If 'parent' is from
- * localhsm's response, every child is compared. If it is from the real cluster's response, only the
- * children that are missing from 'other' are reported.
+ * Compares the children of the JSON object or array 'parent' with those of 'other'. This function
+ * is called once for each side. If 'parent' is from localhsm, it compares every child. If 'parent'
+ * is from the real cluster, it reports only the children that localhsm's response is missing.
  */
 /* NOLINTNEXTLINE(misc-no-recursion): json_parse limits the depth */
 static void compare_children(struct field_walk *walk, enum parity_side side,

@@ -25,11 +25,13 @@ static const char *const results[] = {"open", "confirmed", "open", "refuted"};
 struct guess {
 	const char *name, *kind, *text;
 	/*
-	 * The ID of the assumption about AWS, from guess_find_line(). It is -1 if the assumption is
-	 * about the wording of an error message.
+	 * Identifies one of localhsm's assumptions about AWS (see guess_find_line()). The ID is -1
+	 * for the assumed wording of an error message.
 	 */
 	int id;
-	/* If 'id' is -1, this is the error whose wording on AWS is unconfirmed. */
+	/*
+	 * The error whose message has unconfirmed wording. This field is used only if 'id' is -1.
+	 */
 	enum error_code error;
 };
 
@@ -40,14 +42,14 @@ struct guess {
 static const struct guess_scope {
 	const char *paths[4]; /* fnmatch() patterns for the affected JSON fields. */
 	/*
-	 * The names of the steps that test this assumption about AWS. They are needed only if the
-	 * assumption doesn't show up in localhsm's command history.
+	 * The names of the steps in scripts/probe that test this assumption about AWS. Most
+	 * assumptions need no list, because localhsm logs which commands relied on them.
 	 */
 	const char *steps[3];
 	bool wording, file, extra_output;
 	/*
-	 * True if the steps test only part of this assumption about AWS. They can then refute the
-	 * assumption, but can't confirm it.
+	 * True if scripts/probe tests only part of this assumption about AWS. Its results can then
+	 * refute the assumption, but can't confirm it.
 	 */
 	bool is_partly_tested;
 } scopes[GUESS_COUNT + LENIENCY_COUNT] = {
@@ -133,9 +135,9 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 	static const struct guess_scope text = {.wording = true};
 	const struct guess_scope *scope = guess->id < 0 ? &text : &scopes[guess->id];
 	/*
-	 * Some steps deliberately send a request that localhsm allows but AWS is expected to
-	 * reject. If such a step fails on the real cluster, that doesn't refute any other
-	 * assumption about AWS.
+	 * Some test steps deliberately send a request that localhsm allows but AWS is expected to
+	 * reject. If the real cluster rejects it, that is no evidence against the other assumptions
+	 * about AWS that the step relies on.
 	 */
 	const bool is_explained =
 	    guess->id < GUESS_COUNT && step->guesses && strstr(step->guesses, GUESS_LENIENCY_MARK);
@@ -167,9 +169,10 @@ static const char *find_argument(const char *text, const char *argument, size_t 
 }
 
 /*
- * Converts the real cluster's error message, 'theirs', into a template by replacing each argument
- * with "{}". To find the arguments, we match localhsm's message, 'ours', against its own template,
- * 'form'. Returns false if 'theirs' doesn't contain all of the arguments.
+ * Converts the real cluster's error message, 'theirs', into a template by replacing each variable
+ * part, such as a username, with "{}". We find the variable parts by comparing localhsm's message,
+ * 'ours', with the template that produced it, 'form'. Returns false if any of them is missing from
+ * 'theirs'.
  */
 static bool replace_arguments(
     const char *form, const char *ours, const char *theirs, struct bytes *out)
@@ -196,8 +199,8 @@ static bool replace_arguments(
 }
 
 /*
- * Appends the response's error message. A startup error is printed as Error: "MESSAGE", so only the
- * MESSAGE part is appended, to match the format of errors.def.
+ * Appends the response's error message in the form that errors.def uses. cloudhsm-cli prints
+ * startup errors as 'Error: "MESSAGE"', so the prefix and quotation marks are removed from those.
  */
 static void append_message(const struct response *response, struct bytes *out)
 {
@@ -213,9 +216,9 @@ static void append_message(const struct response *response, struct bytes *out)
 }
 
 /*
- * Returns true if an error message template is suitable for errors.def. The template must not
- * contain a test user's name, a test key's label, or a masked value. Such text would have to be an
- * argument, which localhsm doesn't supply.
+ * Returns true if an error message template can be added to errors.def. A template is rejected if
+ * it still contains a value that is specific to this test, such as a username, key label, or masked
+ * ID. localhsm has no argument from which to fill in that value.
  */
 static bool is_usable_template(const char *template)
 {
@@ -257,8 +260,9 @@ static void append_line(const struct step *step, struct bytes *line)
 }
 
 /*
- * Writes a suggested errors.def line that matches the real cluster's wording of an error. Writes
- * nothing unless all steps that failed with this error produce the same suggestion.
+ * Suggests a line for errors.def that would make localhsm's message for 'error' match the real
+ * cluster's. Several test steps can cause the same error. Writes nothing unless they all lead to
+ * the same suggestion.
  */
 static void write_line(
     struct json_writer *out, const struct parity_comparison *comparison, enum error_code error)

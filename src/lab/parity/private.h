@@ -73,20 +73,20 @@ struct step {
 	 */
 	bool has_diverged;
 	/*
-	 * True if both clusters returned the same type of response, and both exit statuses are
-	 * known.
+	 * True if the exit statuses from localhsm and the real cluster can be compared. Both must
+	 * be known, and both responses must be of the same type.
 	 */
 	bool has_statuses;
 	struct json *differences;
 	/* The first prompt or log line that the real cluster printed but localhsm didn't. */
 	struct bytes extra_output;
 	/*
-	 * Lists what localhsm relied on to run this step, one item per line. An item is either an
-	 * unconfirmed assumption about AWS, or something that localhsm allows but AWS may reject.
-	 * This field may be NULL.
+	 * The places in this step where localhsm might differ from AWS, one per line, or NULL. Each
+	 * line is either an unconfirmed assumption about AWS, or a request that localhsm allows but
+	 * AWS may reject.
 	 */
 	const char *guesses;
-	enum error_code error; /* The error code that the local command returned. */
+	enum error_code error; /* The error code that the step's command returned on localhsm. */
 };
 
 struct parity_comparison {

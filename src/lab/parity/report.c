@@ -13,9 +13,10 @@
 #include <string.h>
 
 /*
- * Advances the index '*next' in the command history past the cloudhsm-cli commands that were run
- * for 'record'. The last of them is the step's main command. If 'step' isn't NULL, it receives that
- * command's details. If the history is too short, '*next' ends up past the last entry.
+ * Reads the entries in localhsm's command history that belong to one record of the probe script's
+ * output, and advances the index '*next' past them. If 'step' isn't NULL, it receives the error
+ * code and the assumptions about AWS from the last entry. If the history has too few entries,
+ * '*next' ends up greater than their number.
  */
 static void consume_entries(const struct journal_report *journal, size_t *next,
     const struct json *record, struct step *step)
@@ -34,9 +35,9 @@ static void consume_entries(const struct journal_report *journal, size_t *next,
 }
 
 /*
- * Pairs each step that ran on localhsm with the step of the same name that ran on the real cluster.
- * Returns false if localhsm's command history has an unexpected number of entries, because entries
- * could then be attributed to the wrong steps.
+ * Pairs each test step that ran on localhsm with the step of the same name that ran on the real
+ * cluster. Also assigns the entries of localhsm's command history to the steps, in order. Returns
+ * false if the history has too many or too few entries, because the assignment is then unreliable.
  */
 static bool list_steps(struct parity_comparison *comparison, const struct recording *local,
     const struct journal_report *journal, const struct recording *recorded)
@@ -165,8 +166,9 @@ static void write_notes(struct json_writer *out, const struct recording *recorde
 }
 
 /*
- * Differences in exit statuses and in extra output affect many steps, so each is reported only
- * once. There is one finding for the exit status of each response type, and one for extra output.
+ * Two kinds of differences from the real cluster can affect many test steps: exit statuses, and
+ * extra prompts or log lines. The report therefore summarizes them. It has at most one finding
+ * about extra output, and one about the exit status for each type of response.
  */
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {

@@ -48,8 +48,9 @@ const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
 };
 
 /*
- * Returns true if localhsm and the real cluster disagree on whether the named step, or a step that
- * it depends on, succeeded. 'name' is 'len' bytes long, and doesn't have to be NUL-terminated.
+ * Returns true if the named test step succeeded only on localhsm or only on the real cluster. Also
+ * returns true if that happened to a step that it depends on. 'name' is 'len' bytes long, and
+ * doesn't have to be NUL-terminated.
  */
 static bool has_diverged(const struct parity_comparison *comparison, const char *name, size_t len)
 {
@@ -64,8 +65,9 @@ static bool has_diverged(const struct parity_comparison *comparison, const char 
 }
 
 /*
- * Returns true if two key listings differ because an earlier step created a key only in localhsm or
- * only on the real cluster. Each key's label contains the name of the step that created the key.
+ * Returns true if the key listings from localhsm and the real cluster differ because an earlier
+ * test step failed to create a key on one of them. We can identify that step because its name is
+ * part of the key's label.
  */
 static bool lists_diverged_key(const struct parity_comparison *comparison, const struct step *step)
 {

@@ -43,8 +43,9 @@ static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_
 extern const char aws_wrapper_sh[];
 
 /*
- * Holds the settings that point the AWS CLI and SDKs at localhsm. The 'aws' wrapper script exports
- * each environment variable again, in case the user's command has changed it.
+ * Holds the settings that point the AWS CLI and SDKs at localhsm. 'wrapper' is the text of a script
+ * that wraps the 'aws' command. That script sets our environment variables again, in case the
+ * user's command has changed them.
  */
 struct redirection {
 	const struct run_variables *variables;
@@ -192,8 +193,8 @@ static int redirect(struct redirection *to, struct error *err)
 	if (rc == 0)
 		rc = bypass_proxies(to->variables, err);
 	/*
-	 * Install the wrapper only if the AWS CLI is installed, so that scripts can still detect a
-	 * missing CLI.
+	 * Create the 'aws' wrapper script only if the AWS CLI is installed. Otherwise, scripts that
+	 * check for the AWS CLI would wrongly find it.
 	 */
 	if (rc != 0 || !path_search(to->variables->get("PATH"), "aws", aws))
 		return rc;

@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * These settings are copied from every AWS profile except the default one, whose Region and output
- * format come from the caller.
+ * These settings are copied from the user's named AWS profiles to the dummy profiles. For the
+ * default profile, the caller supplies them instead.
  */
 static const char *const resolved[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",

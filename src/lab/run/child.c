@@ -151,8 +151,8 @@ static bool has_reached_child(const struct child *child, const siginfo_t *info)
 	if (sigismember(&child->early_signals, info->si_signo))
 		return false;
 	/*
-	 * If the child sent the signal, assume that it signaled its whole process group, as with
-	 * 'kill 0'.
+	 * If the signal came from the child, assume that the child received it too. It probably
+	 * signaled its whole process group, as 'kill 0' does.
 	 */
 	if (info->si_code != SI_KERNEL)
 		return info->si_pid == child->pid;
@@ -191,8 +191,8 @@ static bool has_terminal(void)
 static void suspend_with_child(const struct child *child, int number)
 {
 	/*
-	 * Without a terminal, the child wasn't stopped by a shell's job control. Keep running,
-	 * because whoever stopped the child might resume only the child.
+	 * If there is no terminal, the child was suspended by something other than a shell's job
+	 * control. Don't suspend this process, because nothing might ever resume it.
 	 */
 	if (number == SIGSTOP ? tcgetpgrp(STDIN_FILENO) < 0 : !has_terminal())
 		return;

@@ -25,11 +25,11 @@
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
 /*
- * Of the ERRORS_SHOWN errors that are printed, this many are reserved for secondary errors, which
- * are unlikely to be the root cause of a failure.
+ * The number of places in the printed list of errors that are reserved for secondary errors. A
+ * secondary error is one that usually results from an earlier failure.
  */
 #define SECONDARY_ERRORS_RESERVED 3
-/* Of the messages that differ only in a number or a label, at most this many are printed. */
+/* If several messages differ only in a number or a label, at most this many are printed. */
 #define VARIANTS_SHOWN 3
 #define WARNINGS_SHOWN 5
 /* The printed explanation of an error's cause or fix is truncated to this many bytes. */
@@ -230,9 +230,9 @@ static bool is_variant(const char *text, const char *other)
 }
 
 /*
- * Selects messages of one type for printing, until 'limit' messages are selected. Each pass takes
- * only one message from each set of similar messages, so that hundreds of similar errors can't
- * crowd out other problems.
+ * Selects messages of the given type for printing, until 'limit' messages are selected. Similar
+ * messages are selected one per pass, so that hundreds of variants of one error can't crowd out
+ * other errors.
  */
 static void choose(struct group_list *list, enum diagnostic_kind kind, size_t limit)
 {

@@ -19,8 +19,8 @@
 
 /*
  * Hides the user's simulated account and client configuration by mounting temporary directories
- * over them. Mount errors are ignored, because localhsm's programs refuse to open those locations
- * in the sandbox anyway.
+ * over them. The mounts are only an extra safeguard, so mount errors are ignored. Inside the
+ * sandbox, localhsm's programs refuse to open those directories anyway.
  */
 static int cover_places(
     const struct scratch *scratch, const struct bytes *places, struct error *err)
@@ -60,8 +60,8 @@ int run_hide_user_directories(
     const struct scratch *scratch, const struct bytes *places, struct error *err)
 {
 	/*
-	 * Don't create a new sandbox under 'localhsm drill', because the drill's own sandbox is
-	 * stricter.
+	 * If we were started by 'localhsm drill', keep its sandbox, which is stricter than the one
+	 * that we would create.
 	 */
 	const bool is_new = places && !sandbox_variable(TRIAL_DIRECTORY);
 	const char *directory = is_new ? scratch->path : sandbox_value("directory");

@@ -43,7 +43,8 @@ static bool status_is_strict(const struct status_view *view)
 /* Clusters */
 
 /*
- * These two macros are also used for the output of 'localhsm up', which has different struct types.
+ * The next two macros list the JSON fields that 'localhsm status' and 'localhsm up' both print.
+ * They are macros because the two commands use different struct types.
  */
 #define KIND_COLUMNS(X)                                                                            \
 	X(TEXT, "cluster-id", cluster->cluster_id)                                                 \

@@ -41,7 +41,8 @@ static void append_row(struct bytes *out, enum check_list list, const struct che
 }
 
 /*
- * Appends the rows for one cluster and rule to the test case's details, and returns how many match.
+ * Appends the entries of 'list' that concern the given cluster and rule to the JUnit test case's
+ * details. Returns the number of matching entries, including any that were too many to show.
  */
 static size_t append_rows(struct junit *junit, const struct check_result *result,
     enum check_list list, const char *cluster_id, const char *rule)
@@ -98,7 +99,7 @@ static void add_rule(struct junit *junit, const struct check_result *result, con
 				     : JUNIT_PASSED);
 }
 
-/* Adds a skipped test case for each piece of missing data that affects all rules. */
+/* Adds a skipped JUnit test case for each note about missing data that applies to all rules. */
 static void add_general_omissions(
     struct junit *junit, const struct check_result *result, enum check_list list, const char *kind)
 {

@@ -70,7 +70,10 @@ static void say_subject(struct page *page, const struct check_row *row, bool has
 	}
 }
 
-/* Writes one finding. 'shared' holds any text that was already written once for the whole group. */
+/*
+ * Writes one finding. If all findings in its group have the same message or advice, that text is
+ * passed in 'shared' and isn't repeated here.
+ */
 static void put_finding(struct page *page, const struct check_row *row,
     const struct check_finding *shared, bool has_one_cluster)
 {
@@ -109,9 +112,11 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 }
 
 /*
- * Rules that were skipped for the same reason share one line of output. If rows[at] is the last
- * rule in its group, this function writes the names of the other rules and returns true. For an
- * earlier rule in the group, it writes nothing and returns false.
+ * Starts the output line for the skipped rule rows[at]. Rules that were skipped for the same reason
+ * share one line, which is written for the last of those rules.
+ *
+ * If rows[at] is that last rule, writes the names of the earlier rules and returns true. Otherwise,
+ * writes nothing and returns false.
  */
 static bool begin_omission(struct page *page, const struct check_row *rows, size_t count, size_t at)
 {
@@ -161,7 +166,7 @@ static void put_heading(
 	(void)snprintf(
 	    detail, sizeof(detail), "(%s, %zu %s)", rule->name, COUNTED(count, "finding"));
 	page_say(page, "%s ", rule->title);
-	/* In plain text, quoting keeps the detail from being split across lines. */
+	/* In plain text, page_quote() prevents a line break inside the parentheses. */
 	if (page->form == PAGE_TEXT)
 		page_quote(page, detail);
 	else

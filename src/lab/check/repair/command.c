@@ -134,11 +134,12 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, b
 	if (needs_session && checker->repairs.has_faults)
 		return defer_repair(checker, CLEAR_FAULTS_FIRST);
 	/*
-	 * If this host isn't configured for the cluster yet, the repair normally starts with
-	 * 'localhsm join'. In two cases, the user must run that command first instead:
-	 * - The repair needs an interactive session, which can't run 'localhsm join'.
-	 * - Another cluster is already configured. Adding a second cluster would break the repair
-	 *   commands for the first, because they would then need --cluster-id.
+	 * 'localhsm join' configures this host for a cluster. If it is needed, it is normally the
+	 * first step of the repair command. In two cases, we ask the user to run it separately
+	 * instead:
+	 * - The repair needs an interactive cloudhsm-cli session, which can't run other programs.
+	 * - The host is already configured for another cluster. Adding a second cluster would break
+	 *   the first cluster's repair commands, which don't pass --cluster-id.
 	 */
 	if ((needs_session || checker->cluster->client_has_other_clusters) &&
 	    must_join(checker->cluster))
@@ -192,9 +193,9 @@ bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 }
 
 /*
- * Checks whether the owner can change the key. Returns NULL if so, or else advice on what to fix
- * first. By default, a key must exist on at least two HSMs, but we don't require that of a key that
- * is being deleted.
+ * Returns NULL if the key's owner can change the key. Otherwise, returns advice on what to fix
+ * first. By default, the client refuses to use a key that exists on only one HSM. We skip that
+ * check if the key is being deleted.
  */
 static const char *find_key_obstacle(const struct inventory *cluster, const struct key_record *key,
     const struct inventory_user *owner)

@@ -7,8 +7,8 @@
 #include <string.h>
 
 /*
- * The advice to replace HSMs lists at most this many of the users and keys that would be deleted.
- * If there are more, no repair command is suggested.
+ * Before the user replaces HSMs, we list the users and keys that would be lost. This is the maximum
+ * length of that list. If there are more, no repair command is suggested.
  */
 #define NAMES_MAX 20
 
@@ -210,11 +210,12 @@ struct name_list {
 struct impact {
 	/* The users, keys, and changes that exist only on the HSMs to be deleted. */
 	struct name_list losses;
-	/*
-	 * The users and keys that were meant to be deleted, but remain on the HSMs to be replaced.
-	 */
+	/* The partially deleted users and keys that now exist only on the HSMs to be replaced. */
 	struct name_list leftovers;
-	/* Sentences that describe the KMS resources and key quorums that would stop working. */
+	/*
+	 * Sentences that describe the KMS resources and key quorums that replacing the HSMs would
+	 * break.
+	 */
 	struct name_list effects;
 };
 
@@ -247,8 +248,9 @@ static void add_name(
 }
 
 /*
- * Records what would happen to one user or key if only the HSMs in 'survivors' remained. 'is_alike'
- * is true if every copy that would be deleted matches a copy on a remaining HSM.
+ * Records in 'impact' how one user or key would be affected if only the HSMs in 'survivors'
+ * remained. 'is_alike' is true if each of its copies on the other HSMs is identical to a copy on a
+ * remaining HSM.
  */
 static void assess_item(struct impact *impact, const struct spread *spread, uint64_t survivors,
     bool is_alike, const char *name, const struct key_record *key)
@@ -381,9 +383,9 @@ static void impact_done(struct checker *checker, struct impact *impact)
 /* Choosing the HSMs to replace */
 
 /*
- * Evaluates the option of keeping the HSMs in 'survivors' and replacing the rest. Saves this option
- * if it loses less data than the best one so far. In a tie, the option that replaces fewer HSMs
- * wins.
+ * Evaluates a plan to keep the HSMs in 'survivors' and replace the rest. If this plan loses less
+ * data than the best plan so far, it becomes the best plan. In a tie, the plan that replaces fewer
+ * HSMs wins.
  */
 static void consider_survivors(struct checker *checker, uint64_t survivors, size_t *fewest_losses)
 {
@@ -498,7 +500,10 @@ static void replace_hsms(struct checker *checker, uint64_t to_replace)
 	for (uint64_t hsms = to_replace; hsms != 0; hsms &= hsms - 1)
 		step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id", cluster->cluster_id,
 		    "--hsm-id", cluster->hsms[__builtin_ctzll(hsms)].hsm_id);
-	/* Add the replacements after the deletions, so that none is cloned from a bad HSM. */
+	/*
+	 * Create the new HSMs after the deletions. A new HSM is cloned from an existing one, and
+	 * must not be cloned from an HSM that is being replaced.
+	 */
 	for (uint64_t hsms = to_replace; hsms != 0; hsms &= hsms - 1)
 		step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
 		    "--availability-zone", cluster->hsms[__builtin_ctzll(hsms)].zone);

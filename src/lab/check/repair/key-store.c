@@ -1,6 +1,6 @@
 /*
- * Builds the repair that lets KMS log in again, by resetting the password for kmsuser and passing
- * the new password to the key store.
+ * Builds the shell command that lets KMS log in to the cluster again. The command resets the
+ * password for kmsuser, and gives the new password to the KMS key store.
  */
 #include "lab/check/repair/repair.h"
 
@@ -32,8 +32,8 @@ static void step_password(struct checker *checker, const char *command)
 }
 
 /*
- * Adds the steps that reset the password for kmsuser. It is safe to run the command twice: if the
- * second run fails, the failure occurs before the key store is disconnected.
+ * Adds repair steps that reset the password for kmsuser. It is safe to run the steps twice. If the
+ * second run fails, it does so before it disconnects the key store.
  */
 static void write_steps(struct checker *checker, const struct inventory_user *user, bool connects)
 {

@@ -10,8 +10,9 @@
 #include <string.h>
 
 /*
- * These attributes can change in only one direction. If one has changed on any HSM, the only
- * possible repair is to change it on the other HSMs too.
+ * These key attributes can't be changed back once they are false (ENDS_FALSE) or true (ENDS_TRUE).
+ * If one has changed on some HSMs, the only way to make the key consistent is to change it on the
+ * other HSMs too.
  */
 #define ENDS_FALSE (ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE))
 #define ENDS_TRUE ATTRIBUTE(WRAP_WITH_TRUSTED)
@@ -181,9 +182,9 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 }
 
 /*
- * Counts users whose access to the key differs between HSMs. If 'are_shared' is true, counts only
- * those who have access on the HSM 'model'. Otherwise, counts only those who have no access on that
- * HSM.
+ * Counts the users with whom the key is shared on some HSMs but not on others. 'are_shared' selects
+ * which of them to count: those who have access to the key on the HSM 'model' (true), or those who
+ * don't (false).
  */
 static size_t count_shares(const struct spread *spread, uint64_t model, bool are_shared)
 {
@@ -221,10 +222,11 @@ static void set_shares(
 }
 
 /*
- * Adds the steps that make the key match 'model' on every HSM.
+ * Adds the repair steps that make every HSM's copy of the key match the copy 'model'.
  *
- * If the key has a quorum, the steps share the key before they unshare it, so that enough approvers
- * remain. Otherwise, they unshare it first, to stay within the limit on shared users.
+ * The steps may have to both add and remove shared users. If the key has a quorum, users are added
+ * first, so that there are always enough approvers. Otherwise, users are removed first, so that the
+ * key stays within the limit on shared users.
  */
 static void repeat_changes(struct checker *checker, const struct key_record *key,
     const struct key_view *model, uint64_t model_hsm)
@@ -258,8 +260,9 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 }
 
 /*
- * Returns true if the repair would leave too few approvers for a key quorum that can be met now.
- * The repair unshares the key from every user who has no access to it on the HSM 'model'.
+ * Returns true if making all copies of the key match the copy on the HSM 'model' would break the
+ * key's quorum. This can happen because some approvers may lose access to the key. Returns false if
+ * the quorum already has too few approvers.
  */
 static bool breaks_quorum(
     const struct inventory *cluster, const struct key_record *key, uint64_t model)
@@ -285,9 +288,9 @@ static bool can_make_consistent(
 	    count_shares(spread, model, true) + count_shares(spread, model, false);
 	const size_t choices = shares + count_attributes(attributes & ~(ENDS_FALSE | ENDS_TRUE));
 	/*
-	 * 'n_missed' counts the changes that the most up-to-date HSM received but another HSM
-	 * missed. If the copies of the key have more differences than that, even the most
-	 * up-to-date HSM has missed a change.
+	 * Find out whether even the most up-to-date HSM has missed a change to the key. 'n_missed'
+	 * counts only the changes that the other HSMs missed. If the key's copies have more
+	 * differences than that, the most up-to-date HSM must have missed a change too.
 	 */
 	const bool is_model_behind =
 	    spread->has_diverged && shares + count_attributes(attributes) > spread->n_missed;
@@ -324,7 +327,7 @@ static bool can_make_consistent(
 	return false;
 }
 
-/* Builds the repair for a key that exists on every HSM but differs between them. */
+/* Builds the repair command for a key that exists on every HSM, but whose copies differ. */
 static int make_consistent(struct checker *checker, const struct key_record *key,
     const struct spread *spread, struct error *err)
 {

@@ -1,6 +1,6 @@
 /*
- * Builds the repair for an inconsistent quorum value, which repeats the change that some HSMs
- * missed.
+ * Builds the command that repairs a quorum value that differs between HSMs. The command sets the
+ * latest value again, so that it reaches the HSMs that missed it.
  */
 #include "lab/check/repair/repair.h"
 
@@ -22,9 +22,9 @@ bool repair_may_change_users(const struct checker *checker)
 }
 
 /*
- * Returns true if AWS would allow the latest quorum value for 'service' to be set on all HSMs. The
- * value for the 'user' service can't exceed the value for the 'quorum' service, except when the
- * 'quorum' service's value is 1.
+ * Returns true if AWS would allow the most recently set quorum value for 'service' on every HSM.
+ * The 'user' service can't require more approvals than the 'quorum' service, unless the 'quorum'
+ * service requires none.
  */
 static bool respects_quorum_order(const struct inventory *cluster, enum quorum_service service)
 {

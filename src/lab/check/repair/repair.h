@@ -24,17 +24,19 @@
 /* Fills in 'checker->repairs'. Call this before any other function in this header. */
 void repair_prepare(struct checker *checker);
 /*
- * These functions choose the HSM user who must run the cloudhsm-cli repair command, and name that
- * user in the finding's advice. If the repair isn't possible yet, they explain why and return
- * false. The caller must not add any steps in that case.
+ * These functions choose the HSM user who must run a cloudhsm-cli repair command, and name that
+ * user in the finding's advice. If the command can't work yet, they explain why and return false.
+ * The caller must then not add any steps to the command.
  *
- * Pass QUORUM_SERVICES as 'service' if the operation never requires a quorum.
+ * 'service' is the quorum service that must approve the operation. Pass QUORUM_SERVICES if the
+ * operation never needs approval.
  */
 bool repair_run_as_admin(struct checker *checker, enum quorum_service service);
 bool repair_run_as_owner(struct checker *checker, const struct key_record *key, bool needs_quorum);
 /*
- * Works like repair_run_as_admin(), for a user who is known to be able to log in. 'approval' is the
- * name of the quorum service that must approve the operation, or NULL.
+ * Advises running the repair command as 'user', who must be able to log in. 'approval' names the
+ * quorum service that must approve the operation, or is NULL. If the command can't work yet,
+ * explains why and returns false.
  */
 bool repair_run_as_user(
     struct checker *checker, const struct inventory_user *user, const char *approval);
@@ -53,9 +55,9 @@ bool repair_run_as_user(
 	    repair_add_region_option(checker))
 #define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
 /*
- * Starts a cloudhsm-cli step in the repair command. A repair that runs in an interactive session
- * can have only one step, so this function returns false for any further step. The next run of
- * 'localhsm check' then suggests that step.
+ * Starts a cloudhsm-cli step in the repair command. Returns false if the command must run in an
+ * interactive session and already has a step, because such a command can have only one. The next
+ * run of 'localhsm check' suggests the omitted step.
  */
 bool repair_begin_cli_step(struct checker *checker);
 void repair_add_cluster_option(struct checker *checker);
@@ -66,8 +68,9 @@ void repair_add_region_option(struct checker *checker);
 void repair_add_key_step(struct checker *checker, const struct key_record *key,
     const char *attribute, const char *value);
 /*
- * These functions cache a repair. repair_save() moves the current finding's advice and repair
- * command into 'spread', and repair_load() copies them from there into the current finding.
+ * These functions cache a finding's advice and repair command, so that other findings can reuse
+ * them. repair_save() moves both from the current finding into 'spread'. repair_load() copies both
+ * from 'spread' into the current finding.
  */
 void repair_save(struct checker *checker, struct pool *pool, struct spread *spread);
 void repair_load(struct checker *checker, const struct spread *spread);
@@ -89,8 +92,9 @@ MUST_CHECK int repair_key(struct checker *checker, size_t index, struct error *e
 /* Adds the repair for a quorum value that differs between the HSMs of a simulated cluster. */
 void repair_quorum_value(struct checker *checker, enum quorum_service service);
 /*
- * Returns true if the report might suggest a command that repairs a user account. Enabling or
- * disabling a quorum beforehand would make that command fail.
+ * Returns true if the report might suggest a command that changes a user account. The report must
+ * then not suggest enabling or disabling a quorum, because the account change would fail if the
+ * quorum were changed first.
  */
 bool repair_may_change_users(const struct checker *checker);
 
@@ -112,8 +116,8 @@ void repair_by_replacement(struct checker *checker);
  */
 bool check_is_kms_user(const struct inventory *cluster, const char *username);
 /*
- * Adds the repair that resets the password for kmsuser and passes it to KMS. A key store that is
- * already disconnected is connected afterward only if 'connects' is true.
+ * Adds a repair command that resets the password for kmsuser and gives the new password to KMS. If
+ * the key store is currently disconnected, the command connects it only if 'connects' is true.
  */
 void repair_kms_login(struct checker *checker, bool connects);
 

@@ -1,4 +1,4 @@
-/* Builds the repair for a user who is locked, or whose account differs between HSMs. */
+/* Builds the command that repairs a user account that is locked or that differs between HSMs. */
 #include "lab/check/repair/repair.h"
 
 #include "localhsm/api-kms.h"
@@ -54,9 +54,9 @@ static bool can_create(const struct inventory_user *helper, const struct invento
 }
 
 /*
- * Returns true if the admin 'helper' can unlock the admin 'helped' when each of them is locked on
- * some HSMs. The helper can log in only if the HSMs on which the helper is locked are unreachable,
- * so the repair cuts them off temporarily.
+ * Returns true if the admin 'helper' can unlock the admin 'helped', although both are locked on
+ * some HSMs. A lock on any reachable HSM blocks a login. The repair therefore disconnects the
+ * client temporarily from the HSMs on which 'helper' is locked.
  */
 static bool can_unlock(const struct inventory *cluster, const struct inventory_user *helper,
     const struct inventory_user *helped)
@@ -195,8 +195,8 @@ static void repair_missing(struct checker *checker, const struct inventory_user 
 /* Users who exist on all HSMs */
 
 /*
- * Adds a step that changes the user's password. The step also removes an MFA key or signing key
- * that the newest copy of the account doesn't have.
+ * Adds a repair step that changes the user's password. If the user's MFA key or signing key was
+ * deregistered on only some HSMs, the step deregisters it on the rest.
  */
 static void step_password(struct checker *checker, const struct inventory_user *user)
 {
@@ -315,14 +315,15 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 		repair_present(checker, user);
 }
 
-/* The repair is cached, because every key that the user owns can have a finding that needs it. */
+/*
+ * Tells the reader of the current finding how to repair a user account. The advice and the repair
+ * command are cached, because they may be needed again for every key that the user owns.
+ */
 void repair_user(struct checker *checker, const struct inventory_user *user)
 {
 	struct spread *kept = &checker->repairs.user_repairs[user - checker->cluster->users];
 
-	/*
-	 * The finding must still be empty, or its existing text would be cached with this repair.
-	 */
+	/* The finding must have no advice or command yet, because that text would be cached too. */
 	assert(checker->advice.len == 0 && checker->command.len == 0);
 	if (!kept->advice) {
 		write_repair(checker, user);

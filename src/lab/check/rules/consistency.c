@@ -5,7 +5,8 @@
 #include "lab/check/repair/repair.h"
 
 /*
- * Adds the repair that check_find_repairs() stored for the key, or general advice if there is none.
+ * Adds the key's cached advice and repair command to the finding. If check_find_repairs() didn't
+ * cache any, adds general advice instead.
  */
 static void load_key_repair(struct checker *checker, const struct spread *spread)
 {

@@ -26,7 +26,10 @@ static bool is_gap(
 	return strcmp(note->cluster_id, cluster->cluster_id) == 0;
 }
 
-/* Finishes a finding about a damaged file, and records that the damage might affect every rule. */
+/*
+ * Finishes a finding about a damaged file in the saved listing of a cluster. Also notes in the
+ * report that the results of all rules may be incomplete.
+ */
 static void finish_damage_finding(struct checker *checker)
 {
 	advise(checker, "Fix the cause of the error, and then collect the inventory again.");
@@ -68,8 +71,8 @@ void rule_old_list(struct checker *checker)
 	const struct inventory_lists *lists = &checker->cluster->lists;
 	const int64_t saved = lists->saved_at != 0 ? lists->saved_at : lists->modified;
 	/*
-	 * Use the report's time to compute the age of the saved listing. cluster->now won't work,
-	 * because it can be derived from a backup date in that same listing.
+	 * Measure the age of the cluster's saved listing from the time of the report. Don't use
+	 * cluster->now, because that time may have been estimated from the listing itself.
 	 */
 	const int64_t age = checker->report->now - saved;
 	char date[TIME_TEXT_SIZE];

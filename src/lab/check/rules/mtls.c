@@ -102,7 +102,10 @@ void rule_mtls_anchor(struct checker *checker)
 	}
 }
 
-/* Returns true, and reports the rule as not checked, if the client's certificate can't be read. */
+/*
+ * Returns true if the client's certificate can't be read. In that case, also records that the
+ * current rule couldn't be checked.
+ */
 static bool lacks_certificate(struct checker *checker)
 {
 	const struct inventory_client_certificate *certificate =

@@ -204,12 +204,15 @@ static bool has_finding(const struct checker *checker, const struct key_record *
 }
 
 /*
- * Adds 'advice' to the finding if the key is modifiable. Returns true if the caller may also add a
- * repair command.
+ * Adds 'advice', which recommends changing the key's attributes, to the finding. If the key isn't
+ * modifiable, recommends replacing it instead. Returns true if the caller may also add a repair
+ * command.
  */
 static bool advise_change(struct checker *checker, const struct key_record *key, const char *advice)
 {
-	/* Skip advice that won't be shown, because a cluster can have thousands of keys. */
+	/*
+	 * Don't build advice that won't be shown. This saves time if there are thousands of keys.
+	 */
 	if (checker->severity < checker->min_severity || checker->report->is_brief)
 		return false;
 	if (may_be_false(checker->cluster, key, ATTR_MODIFIABLE) &&
@@ -227,8 +230,9 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
 }
 
 /*
- * Returns true if we can suggest an irreversible change to the key. This requires that the key and
- * its key pair have no other reported problems, and that the owner can run the command.
+ * Returns true if we can suggest a command that changes the key irreversibly. The key's owner must
+ * be able to run the command. There must also be no other finding about the key, or about the other
+ * key of its pair.
  */
 static bool allows_irreversible_repair(
     struct checker *checker, const struct key_record *key, bool needs_quorum)
@@ -246,10 +250,9 @@ static bool allows_irreversible_repair(
 }
 
 /*
- * Returns true if the key is a permanent trusted key, which can wrap keys that have
+ * Returns true if the key is a trusted wrapping key that can be relied on to export keys that have
  * 'wrap-with-trusted' set. RSA keys don't qualify, because we haven't confirmed that AWS allows
- * them to wrap such keys. A migration's temporary wrapping keys don't qualify, because they will be
- * deleted.
+ * this use. A migration's temporary wrapping keys don't qualify, because they will be deleted.
  */
 static bool is_lasting_trusted_key(const struct inventory *cluster, const struct key_record *key)
 {
@@ -291,8 +294,8 @@ static void find_wrapping_keys(struct checker *checker)
 }
 
 /*
- * Returns true if setting 'wrap-with-trusted' on the key wouldn't break exports that use the
- * owner's wrapping keys. Otherwise, explains the problem in the finding's advice.
+ * Returns true if the owner could still export the key as before after 'wrap-with-trusted' is set
+ * on it. Otherwise, explains the problem in the finding's advice and returns false.
  */
 static bool keeps_exports_working(struct checker *checker, const struct key_record *key)
 {

@@ -110,9 +110,9 @@ static void advise_service(struct checker *checker, enum quorum_service service)
 }
 
 /*
- * Lowers the finding's severity to a warning if we can't be sure that the quorum has too few
- * approvers. A saved listing of a real cluster shows only the highest quorum value among its HSMs.
- * The HSMs that are missing an approver therefore might not require a quorum at all.
+ * Lowers the finding's severity to a warning if the quorum might have enough approvers after all.
+ * Each HSM has its own quorum value, but a listing of a real cluster shows only the highest one. An
+ * HSM that is missing an approver's account or key might therefore not require any approvals.
  */
 static void downgrade_if_uncertain(struct checker *checker, enum quorum_service service)
 {

@@ -178,8 +178,9 @@ static const struct row {
 };
 
 /*
- * Chooses the type of resource to use in the example of how to fix a problem. If a resource ended
- * up in the wrong state, its type is used. Otherwise, the type comes from the request that failed.
+ * Returns the type of resource, such as a user or a cluster, that the suggested fix should use as
+ * its example. This is the type of the first resource that ended up in the wrong state. If there is
+ * none, it is the type that the failed request acted on.
  */
 static enum drill_resource topic_of(const struct drill_trial *trial)
 {

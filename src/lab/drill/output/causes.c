@@ -72,8 +72,8 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	const struct drill_difference *worst =
 	    trial->differences.count > 0 ? trial->differences.items : NULL;
 	/*
-	 * Some test cases repeat an earlier one under different conditions. Blame those conditions
-	 * only if the result got worse.
+	 * A test case can repeat an earlier one with one change, such as a different assumption
+	 * about AWS. That change counts as the cause only if it made the result worse.
 	 */
 	const bool is_worse = drill_severity(trial) > trial->original_severity;
 
@@ -116,8 +116,9 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
 {
 	/*
-	 * With --only, the same fault wasn't also tested on its own. We therefore can't tell
-	 * whether the fault or the changed assumption about AWS caused the failure.
+	 * A test case can both inject a fault and change an assumption about AWS. If it was run by
+	 * itself with --only, there is no result for the fault alone. We then can't tell whether
+	 * the changed assumption caused the failure.
 	 */
 	if (view->shows_output && trial->change)
 		return false;

@@ -309,8 +309,8 @@ static void put_other_trials(
 }
 
 /*
- * Prints how to reproduce and fix the problem. If the rerun failed too, also prints its output,
- * which shows the error that an operator would see.
+ * Prints how to reproduce and fix the problem. If the tested command failed again when it was
+ * retried, also prints the retry's output, which shows the error that an operator would see.
  */
 static void put_next_steps(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial)
@@ -371,8 +371,9 @@ static void put_finding(struct page *page, const struct drill_view *view,
 }
 
 /*
- * Prints one section of problems. On a terminal, the worst problem comes last, because earlier
- * lines scroll out of view.
+ * Prints one section of the report's list of problems. If 'of_guesses' is true, it contains the
+ * problems that occur only if AWS behaves differently from localhsm. On a terminal, the worst
+ * problem comes last, because earlier lines scroll out of view.
  */
 static void put_section(
     struct page *page, const struct drill_view *view, bool of_guesses, struct numbering *numbering)

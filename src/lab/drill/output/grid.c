@@ -309,10 +309,12 @@ static const char *suffix_of(const struct drill_trial *trial)
 }
 
 /*
- * Test cases whose names have the same suffix, such as "+rerun", form a group. Returns the test
- * case with the worst result in the group of trials[first], and sets '*n_alike' to the group's
- * size. Returns NULL unless trials[first] is the first in its group, so that each group is listed
- * only once.
+ * Finds the worst result among the test cases that have the same name suffix (such as "+rerun") as
+ * trials[first]. Returns the test case with that result, and sets '*n_alike' to the number of test
+ * cases with the suffix.
+ *
+ * Returns NULL if an earlier test case has the suffix, so that the caller lists each suffix only
+ * once.
  */
 static const struct drill_trial *find_worst(
     const struct drill_trial *trials, size_t count, size_t first, size_t *n_alike)

@@ -1,4 +1,4 @@
-/* Declares the functions that the drill's output formats share. */
+/* Declares the functions that are shared by the output formats of 'localhsm drill'. */
 #ifndef LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 
@@ -46,9 +46,7 @@ enum problem_kind {
 	PROBLEM_EXIT_STATUS,
 	PROBLEM_WORDING,
 	PROBLEM_ORDER,
-	/*
-	 * The command relies on an unconfirmed assumption about AWS that has no entry of its own.
-	 */
+	/* The command relies on some other unconfirmed assumption about AWS. */
 	PROBLEM_GUESS,
 	PROBLEM_NOT_INJECTED,
 	PROBLEM_TIMEOUT,
@@ -79,13 +77,14 @@ struct cause_key {
  */
 struct cause_key drill_cause(const struct drill_trial *trial);
 /*
- * Returns true if the test case changed one of localhsm's assumptions about AWS, and that change
- * made the result worse.
+ * Returns true if the test case reversed one of localhsm's unconfirmed assumptions about AWS, and
+ * had a worse result because of that.
  */
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
 /*
- * Returns true if the report uses this test case to illustrate a problem. Of all test cases with
- * the same cause, the report uses the one with the worst result, or the earliest in a tie.
+ * Returns true if the report uses this test case as its example of a problem. When several test
+ * cases fail for the same reason, the example is the one with the worst result. In a tie, it is the
+ * earliest one.
  */
 bool drill_represents_finding(const struct drill_view *view, const struct drill_trial *trial);
 /* Returns true if the test cases 'trial' and 'lead' are reported as the same problem. */
@@ -101,10 +100,7 @@ struct drill_advice {
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
 
 /* grid.c */
-/*
- * Returns the name of a test case's result, such as "recovered". If a more specific name applies
- * ("damage", "hang", or "missed"), that name is returned instead.
- */
+/* Returns the word that the report shows as a test case's result, such as "recovered" or "hang". */
 const char *drill_result_name(const struct drill_trial *trial);
 /* Prints a legend that explains each type of result and says how many test cases had it. */
 void drill_put_legend(struct page *page, const struct drill *drill);

@@ -1,5 +1,6 @@
 /*
- * Computes the overall result of a drill, and builds the sentences that all output formats share.
+ * Computes the overall result of a fault-injection test, and builds the sentences that all output
+ * formats share.
  */
 #include "lab/drill/output/private.h"
 
@@ -32,9 +33,9 @@ static size_t count_failed(const struct drill_view *view)
 }
 
 /*
- * Returns true if injecting a fault into one of the requests also counts as testing the other. All
- * read requests of one type are equivalent, because the number of polling requests can vary between
- * runs.
+ * Returns true if a test of request 'a' also counts as a test of request 'b'. Read requests of the
+ * same type are interchangeable, because a command that polls can send a different number of them
+ * in each run.
  */
 static bool is_equivalent_request(const struct drill_change *a, const struct drill_change *b)
 {
@@ -64,8 +65,8 @@ size_t drill_count_untested(const struct drill *drill)
 }
 
 /*
- * Returns true if at least one test case injected a fault. A test case that just changes an
- * assumption about AWS also counts, but only if the user selected it with --only.
+ * Returns true if at least one test case injected a fault. If the user selected test cases with
+ * --only, changing an assumption about AWS counts as a fault too.
  */
 static bool has_injected_fault(const struct drill_view *view)
 {

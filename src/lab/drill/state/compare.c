@@ -26,8 +26,8 @@ static struct drill_difference *report(struct state_comparison *c, enum drill_di
 }
 
 /*
- * Returns true if key material is gone after the test case, although it survives a fault-free run.
- * A private key counts as lost even if its public key remains.
+ * Returns true if the test case destroyed key material that still exists after a fault-free run. A
+ * private key counts as lost even if its public key remains.
  */
 static bool is_lost(const struct state_comparison *c, const struct known_value *old)
 {
@@ -52,8 +52,9 @@ size_t drill_state_count_removed(const struct drill_state *state)
 }
 
 /*
- * Describes how one "name=value" property differs from the baseline. An empty value or a missing
- * property means that the property is not set.
+ * Appends a description of how a resource's property differs from its expected value, 'baseline'.
+ * Both strings have the form "name=value". An empty string or an empty value means that the
+ * property isn't set.
  */
 static void append_change(struct bytes *out, const char *baseline, const char *actual)
 {
@@ -137,9 +138,9 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 }
 
 /*
- * Decides whether having too many or too few copies of a resource counts as damage. Leftover
- * resources whose names were replaced with the same placeholder aren't duplicates, because their
- * real names may differ.
+ * Decides whether an unexpected number of resources with the same name counts as a loss, a
+ * duplicate, or neither. Leftover resources don't count as duplicates of each other if their name
+ * contains a placeholder, because their real names may differ.
  */
 static enum drill_damage classify_count(
     const struct state_comparison *c, const struct state_item *item, size_t count, size_t wanted)
@@ -202,8 +203,9 @@ static const struct state_item **subtract(const struct drill_state *a, const str
 }
 
 /*
- * Merges two sorted lists of unmatched items by name. An item that appears in both lists is
- * reported as changed, and any other item is reported as missing or extra.
+ * Reports the resources that differ between the expected state and the actual state. Each list
+ * contains the differing resources of one state, sorted by name. A resource that is in both lists
+ * is reported as changed. Any other resource is reported as missing or extra.
  */
 static void report_items(
     struct state_comparison *c, const struct state_item **baseline, const struct state_item **state)

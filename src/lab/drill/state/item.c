@@ -56,9 +56,9 @@ static void append_masked(struct state_reader *r, const char *text, struct bytes
 
 		memcpy(id, text + at[1].rm_so, (size_t)(at[1].rm_eo - at[1].rm_so));
 		/*
-		 * An ordinary name such as "backup-certificate" can look like an ID. We know the ID
-		 * of every cluster and backup, even deleted ones, so any other string with these
-		 * prefixes is not an ID.
+		 * An ordinary name such as "backup-certificate" can look like an ID. A string that
+		 * starts with "cluster-" or "backup-" therefore counts as an ID only if it belongs
+		 * to a known cluster or backup, including deleted ones.
 		 */
 		is_id = !(starts_with(id, "cluster-") || starts_with(id, "backup-")) ||
 			state_find_value(r->state, id);
@@ -85,8 +85,8 @@ void state_add_item(struct state_reader *r, enum drill_resource resource, const 
 	*r->item = (struct state_item){
 	    .subject = pool_take(&state->pool, &masked), .holders = 1, .resource = resource};
 	/*
-	 * If memory has run out, POOL_ADD() returned a dummy item that is never freed. Mark the
-	 * item's buffers as failed, so that they don't allocate memory that would leak.
+	 * If memory has run out, POOL_ADD() returned a dummy item that is never freed. Any memory
+	 * that the item's buffers allocated would leak, so disable them by marking them as failed.
 	 */
 	r->item->properties.failed = r->item->exact.failed = state->pool.failed;
 }

@@ -77,9 +77,9 @@ static size_t word_start(const char *name, size_t at)
 }
 
 /*
- * Computes the lengths of the common prefix and suffix of two names, counting only whole words. A
- * number next to the differing part is treated as differing too, because it may be a slowly
- * changing part of a timestamp, such as the hour.
+ * Computes the lengths of the common prefix and the common suffix of two names, counting only whole
+ * words. Numbers next to the part that differs are excluded from both. They might belong to a
+ * timestamp, like an hour that happens to be the same in both names.
  */
 static void measure_common_parts(const char *name, const char *other, size_t *before, size_t *after)
 {
@@ -101,8 +101,9 @@ static void measure_common_parts(const char *name, const char *other, size_t *be
 }
 
 /*
- * Adds a pattern for a name that the command generated in its first fault-free run. The pattern is
- * the prefix and suffix that the name shares with the most similar new name from a later run.
+ * Adds a pattern that matches a name that varies between runs of the tested command. 'name' comes
+ * from the first fault-free run. We find the most similar name in the later runs, and use the
+ * prefix and suffix that both names share as the pattern.
  */
 static void add_pattern(struct drill_state *start, struct drill_state *const *baseline,
     size_t n_baselines, const char *name)

@@ -28,19 +28,19 @@
 enum material_kind { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
 
 /*
- * Records a resource ID, or a hash of data such as a key. If the value didn't exist before the
- * tested command ran, it is expected to differ between runs.
+ * A resource ID, or a hash of data such as a key, that was found in the simulated account. Values
+ * that the tested command creates are expected to differ between runs.
  */
 struct known_value {
 	char text[65]; /* This field must come first, because it is the key for tsearch(). */
 	/*
-	 * The type of key material. Both keys of a pair have the same hash, so if both exist, this
-	 * field describes the private key.
+	 * The type of key material that was hashed. A public key and its private key have the same
+	 * hash. If both exist, this field describes the private key.
 	 */
 	enum material_kind material;
 	/*
-	 * The index of the item that contains this value. It is set only in the state that is read
-	 * before the command runs.
+	 * The index of the resource that contains this value. This field is set only in the
+	 * snapshot of the account that is taken before the tested command runs.
 	 */
 	size_t item;
 	const char *name; /* The display name of a cluster that has a Name tag, or NULL. */
@@ -56,8 +56,8 @@ struct state_item {
 	 */
 	struct bytes properties;
 	/*
-	 * The properties with their actual values instead of placeholders. They are used to detect
-	 * differences between HSMs.
+	 * The same list as 'properties', but with actual values instead of placeholders. It is used
+	 * to detect differences between HSMs.
 	 */
 	struct bytes exact;
 	/* Describes how the HSMs disagree about the resource. It is empty if they agree. */
@@ -74,14 +74,14 @@ struct state_item {
 	uint64_t reference;
 	int64_t version;
 	/*
-	 * For a user, this is the actual username, whereas 'subject' may contain a placeholder. It
-	 * is NULL for other resources.
+	 * The actual username if the resource is a user, and NULL otherwise. Unlike 'subject', this
+	 * string never contains a placeholder.
 	 */
 	const char *name;
 	enum drill_resource resource;
 	size_t n_active_hsms; /* The number of active HSMs, if the item is a cluster. */
 	bool is_unusable; /* True for a locked user, or for a KMS key that is pending deletion. */
-	/* True if the command created this cluster, and had already created another one. */
+	/* True if the tested command created several clusters, and this one isn't the first. */
 	bool is_extra_cluster;
 };
 
@@ -100,21 +100,22 @@ struct name_pattern {
 struct drill_state {
 	struct pool pool;
 	/*
-	 * The state from before the command ran, or NULL if this is that initial state. In the
-	 * initial state, the items aren't sorted, and the copies from different HSMs aren't merged.
+	 * The state of the account before the tested command ran. This field is NULL in that
+	 * initial state itself, whose items are neither sorted nor merged across HSMs.
 	 */
 	const struct drill_state *start;
 	struct state_item *items;
 	size_t n_items;
 	struct known_value *values;
-	void *value_tree;       /* A tsearch() tree that indexes 'values'. */
-	struct name_list names; /* The labels and names that are absent from the initial state. */
+	void *value_tree; /* A tsearch() tree that indexes 'values'. */
+	/* The key labels and resource names that didn't exist before the tested command ran. */
+	struct name_list names;
 	struct drill_login *logins;
 	size_t n_logins;
 	/* The remaining fields are used only in the state that is read before the command runs. */
 	/* The final state that would result if the tested command changed nothing. */
 	struct drill_state *unchanged;
-	/* The names that the command creates identically in every fault-free run. */
+	/* The new labels and names that are the same in every fault-free run of the command. */
 	struct name_list fixed_names;
 	struct name_pattern *patterns;
 	size_t n_patterns;
@@ -124,7 +125,8 @@ struct state_reader {
 	struct store *store;
 	struct error *err;
 	struct drill_state *state;
-	const struct password_notes *notes; /* The passwords that the run used, or NULL. */
+	/* The passwords that the tested command set or used, or NULL. */
+	const struct password_notes *notes;
 	regex_t id_pattern;
 	struct cluster_row *clusters;
 	size_t n_clusters;
@@ -140,14 +142,16 @@ const struct known_value *state_find_value(const struct drill_state *state, cons
 bool state_existed_before(const struct state_reader *r, const char *id);
 
 /*
- * state_add_item() starts a new item, and state_set_property() adds a property to that item. Both
- * replace any ID that the run generated with "<new>".
+ * state_add_item() adds a resource to the state, and state_set_property() adds a property to that
+ * resource. IDs that were generated while the tested command ran differ between runs, so both
+ * functions replace them with "<new>".
  */
 void state_add_item(struct state_reader *r, enum drill_resource resource, const char *subject, ...)
     PRINTF_LIKE(3, 4);
 void state_set_property(struct state_reader *r, const char *property, ...) PRINTF_LIKE(2, 3);
 /*
- * Adds a property that records whether the data was created by the run, and returns true if it was.
+ * Adds a property for data such as a key or password. The property shows whether the data is new,
+ * meaning that it didn't exist before the tested command ran. Returns true if the data is new.
  * 'name' appears in reports, so it must be a noun such as "password".
  */
 bool state_set_data(struct state_reader *r, const char *name, const void *data, size_t len,
@@ -166,8 +170,9 @@ void state_item_done(struct state_item *item);
 
 #define NAME_VARIES "<varies>"
 /*
- * Records a label or name that the tested command chose. If the name varies between runs, returns
- * its pattern. Otherwise, returns the name itself.
+ * Records a key label or resource name that the tested command chose, and returns a form of it that
+ * can be compared between runs. If part of the name varies between runs, that part is replaced with
+ * a placeholder.
  */
 const char *state_normalize_name(struct state_reader *r, const char *name);
 

@@ -49,11 +49,11 @@ static void add_login(struct state_reader *r, const char *cluster, const struct 
 }
 
 /*
- * Adds a property that identifies the user's password. Each password change uses a new salt, so
- * equal passwords can have different hashes. We therefore use the password's recorded fingerprint,
- * which we look up by its salt.
+ * Adds a property that identifies the user's password. The stored hash is unsuitable, because each
+ * password change uses a new salt, so equal passwords can have different hashes. Instead, we use
+ * the salt to look up the fingerprint that was logged when the password was set.
  *
- * Repairing a user can reuse a salt with a different password. The lookup is then ambiguous, so we
+ * Repairing a user can reuse a salt for a different password. The lookup is then ambiguous, so we
  * fall back to the hash.
  */
 static void set_password(struct state_reader *r, const struct password_verifier *verifier)
@@ -124,8 +124,9 @@ static int add_certificates(
 }
 
 /*
- * Adds the key material property, and returns true if the material is new. A key pair is identified
- * by its public key, both in a cluster and in KMS.
+ * Adds a property that identifies a key's material. Returns true if the material didn't exist
+ * before the tested command ran. For a key pair, the public key is used as the identifier, both in
+ * a cluster and in KMS.
  */
 static bool set_material(
     struct state_reader *r, const struct secret *key, const struct bytes *public_key)
@@ -155,7 +156,10 @@ static void describe_key(struct state_reader *r, const struct key_object *object
 	state_set_property(r, "public-exponent=%" PRIu64, key.spec.public_exponent);
 	state_set_property(r, "parameters=%s%s", key_curve_name(key.spec.curve),
 	    mldsa_algorithm_name(key.spec.mldsa_algorithm));
-	/* Ignore the value of a new key's ID, because scripts often generate IDs at random. */
+	/*
+	 * If the tested command created the key, record only whether it has an 'id' attribute.
+	 * Scripts often generate that attribute's value at random.
+	 */
 	if (set_material(r, &object->material, &object->public_material) && id[0] != '\0')
 		id = PHRASE_MARKER "an ID";
 	else
@@ -237,8 +241,8 @@ static int add_cluster_id(struct state_reader *r, const struct cluster_row *row)
 	int rc = store_tag_list(r->store, row->cluster_id, &tags, &count, r->err);
 
 	/*
-	 * This call inserts the cluster ID at the head of the 'values' list, where the loop below
-	 * expects to find it.
+	 * state_add_value() inserts the cluster ID at the head of 'r->state->values'. The loop
+	 * below relies on this when it stores the cluster's name.
 	 */
 	state_add_value(r, row->cluster_id, NO_MATERIAL);
 	for (size_t i = 0; !r->state->pool.failed && row->state != CLUSTER_DELETED && i < count;
@@ -252,9 +256,9 @@ static int add_cluster_id(struct state_reader *r, const struct cluster_row *row)
 }
 
 /*
- * Returns a name that identifies the cluster in every run of the tested command. An existing
- * cluster is identified by its original Name tag if that is unique, and by its ID otherwise.
- * Clusters that the command created are numbered.
+ * Returns a name for the cluster that is the same in every run of the tested command. A cluster
+ * that existed before the run is named by its original Name tag, or by its ID if the tag is missing
+ * or not unique. New clusters are named "new cluster 1", "new cluster 2", and so on.
  */
 static const char *name_cluster(const struct state_reader *r, const char *id, char name[NAME_SIZE])
 {
@@ -308,8 +312,8 @@ static int add_cluster(struct state_reader *r, const struct cluster_row *row)
 }
 
 /*
- * Adds a backup to the state. New automatic backups and expirations are ignored, because they
- * depend on how far the simulated clock has advanced.
+ * Adds a backup to the state. We ignore the automatic creation and expiration of backups, because
+ * both depend on how far the simulated clock has advanced.
  */
 static void add_backup(struct state_reader *r, const struct backup_row *row)
 {

@@ -75,7 +75,9 @@ static bool has_findings(const struct status *status, const struct status_cluste
 	return check_next_group(&status->checks, cluster->cluster_id, &group);
 }
 
-/* Says that 'count' of 'all' clusters are in a condition, such as "are not ready". */
+/*
+ * Writes a sentence such as "2 of 3 clusters are not ready", where 'condition' is "are not ready".
+ */
 static void say_condition(struct page *page, size_t count, size_t all, const char *condition)
 {
 	if (all == 1)
@@ -89,9 +91,9 @@ static void say_condition(struct page *page, size_t count, size_t all, const cha
 }
 
 /*
- * Writes a sentence that says how many clusters are usable but have warnings. The usual sentence
- * pattern doesn't work here, because "1 of 3 clusters is usable" would suggest that the others
- * aren't.
+ * Writes a sentence that says how many clusters are usable but have warnings. We don't use
+ * say_condition(), because its wording, "1 of 3 clusters is usable", would suggest that the other
+ * clusters are unusable.
  */
 static void say_warnings(struct page *page, size_t count, size_t all)
 {
@@ -116,7 +118,10 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 	static const struct {
 		enum page_tone tone;
 		bool is_usable; /* True if the cluster is usable, even if it has warnings. */
-		/* The phrases for the headline, or NULL if say_warnings() writes the headline. */
+		/*
+		 * The verb phrase for one cluster and for several. If both are NULL, say_warnings()
+		 * writes the headline instead.
+		 */
 		const char *singular, *plural_form;
 	} ranks[] = {{PAGE_BAD, false, "cannot be used", "cannot be used"},
 	    {PAGE_WARNING, false, "needs attention", "need attention"},

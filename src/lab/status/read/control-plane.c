@@ -32,8 +32,8 @@ int status_add_backups(struct collector *collector, struct error *err)
 }
 
 /*
- * Describes the task types that are shown. The remaining types are periodic, are steps of these
- * tasks, or belong to KMS.
+ * The descriptions of the background tasks that appear in the status output. Tasks without a
+ * description aren't shown, because they are periodic, are part of another task, or belong to KMS.
  */
 static const char *const task_texts[TASK_KINDS + 1] = {
     [TASK_CLUSTER_CREATED] = "cluster is being created",

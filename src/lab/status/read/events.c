@@ -64,9 +64,9 @@ static bool is_same_change(const struct audit_row *a, const struct audit_row *b)
 }
 
 /*
- * Adds information from one HSM to an event. Looks up the label of the affected key, if it isn't
- * known yet. Also increments 'event->missed' if the HSM existed at the time of the event but didn't
- * log it.
+ * Completes an audit event with information from one HSM. If the label of the affected key is still
+ * unknown, looks it up on that HSM. If the HSM existed at the time of the event but didn't log it,
+ * increments 'event->missed'.
  */
 static int add_details_from_hsm(struct store *store, int64_t partition,
     const struct audit_row *rows, size_t count, struct status_event *event, struct error *err)

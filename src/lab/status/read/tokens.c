@@ -14,8 +14,9 @@ static bool is_same(const struct status_token *a, const struct status_token *b)
 }
 
 /*
- * Adds a quorum token to the status, unless an equivalent token is already listed. The caller sets
- * the cluster and the Client SDK 3 fields of 'token'. The other fields are filled in from 'row'.
+ * Adds a quorum token to the status, unless an equivalent token is already listed. The caller must
+ * set the token's cluster and any fields that are specific to Client SDK 3. This function fills in
+ * the other fields from 'row'.
  */
 static void add_token(struct status *status, const struct partition *hsm,
     const struct token_row *row, struct status_token token)
