@@ -20,7 +20,8 @@
 /* The state of an iteration over the clusters that a client can connect to. */
 struct visit {
 	struct app *app;
-	struct lab lab; /* The context for the current cluster's Region. */
+	/* The arguments for the lab_*() functions, set to the current cluster's Region. */
+	struct lab lab;
 	int (*callback)(struct visit *visit, const struct cluster_view *cluster, struct error *err);
 	size_t n_new;    /* Number of clusters that weren't configured yet. */
 	bool by_address; /* True if the configuration identifies its cluster only by IP address. */
@@ -122,9 +123,9 @@ static int advise_adding(struct visit *visit, const struct cluster_view *cluster
 	if (rc != 0)
 		return rc;
 	/*
-	 * A configuration without cluster IDs contains only an IP address that matches no cluster.
-	 * In that case, omit "add-cluster" from the first suggested command, so that the command
-	 * replaces the address.
+	 * Normally, suggest 'configure-cli add-cluster'. But if the configuration has no cluster
+	 * IDs, it contains only an outdated IP address. The first suggested command then omits
+	 * "add-cluster", so that it replaces that address.
 	 */
 	bytes_append_text(&visit->commands, "\n  ");
 	quoted_append_words(&visit->commands, "configure-cli");

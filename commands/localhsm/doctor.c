@@ -166,7 +166,10 @@ static void put_finding(struct bytes *text, const struct doctor_finding *finding
 	bytes_append_format(text, "%s%s%s" SCREEN_PLAIN "  ", is_trouble ? "\n" : "",
 	    screen_colour(tones[finding->result]), result_names[finding->result]);
 	bytes_append_format(text, is_trouble ? "%s\n  " : "%-16s  ", finding->check);
-	/* Shorten a long path to its file name, so that a successful check fits on one line. */
+	/*
+	 * If the check passed, shorten a long path in its message to the file name, so that the
+	 * message fits on one line.
+	 */
 	if (finding->result == DOCTOR_OK && path != strrchr(message, '/') &&
 	    strlen(message) > OK_MESSAGE_COLUMNS) {
 		visible_append(text, VISIBLE_LINE, message, (size_t)(path - message));

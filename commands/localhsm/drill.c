@@ -214,9 +214,9 @@ static int create_initial_estate(struct command_context *context, const struct s
     struct fresh_contents *contents, struct error *err)
 {
 	/*
-	 * Key handles are normally random, but are partly derived from the key while
-	 * fault-injection hooks are installed. Install no-op hooks, so that the keys that --apply
-	 * creates are always listed in the same order.
+	 * Install fault-injection hooks that do nothing, because their presence makes key handles
+	 * partly deterministic instead of random. The keys that --apply creates are then listed in
+	 * the same order every time.
 	 */
 	static const struct trial_port no_faults = {begin_no_change, end_no_change};
 	struct app *app = context->app;
@@ -318,8 +318,8 @@ static int run_trials(struct command_context *context, const struct args *args,
 }
 
 /*
- * Builds the shell command that the user can run to repeat a single test run (trial). The command
- * includes every option that affects the result.
+ * Builds the 'localhsm drill' command line that the user can run to repeat a single test case. The
+ * command line includes every option that affects the result.
  */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {

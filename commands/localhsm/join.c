@@ -114,8 +114,8 @@ static int check_estate(struct join_job *job, struct error *err)
 	if (rc != 0 || job->n_usable > 0)
 		return rc;
 	/*
-	 * A host may join a shared database that has no clusters, because the host can create the
-	 * first one.
+	 * It isn't an error to join a shared database that has no clusters yet, because this host
+	 * can create the first cluster.
 	 */
 	if (job->invitation && !job->cluster_id)
 		return 0;

@@ -9,9 +9,9 @@
 #include "localhsm/logs.h"
 
 /*
- * If reduced logging has left a gap in the log, prints a hint after the output. If 'reply' is not
- * NULL, also describes the gap in its "logs" and "logs-until" fields. 'left_out' names the events
- * that weren't logged, such as "Session keys".
+ * Prints a hint after the command's output if some events weren't logged because the user reduced
+ * logging. 'left_out' names those events, such as "Session keys". If 'reply' is not NULL, the
+ * function also adds the "logs" and "logs-until" fields to it.
  */
 void log_gap_reply(struct command_context *context, struct reply *reply, const struct log_gap *gap,
     const char *left_out);

@@ -18,8 +18,8 @@ enum output_format {
 extern const char *const output_text_aliases[];
 
 /*
- * The values of the --output option. Each command accepts the formats in either FORMATS_BASIC or
- * FORMATS_PAGE, and may accept others as well.
+ * The choices for the --output option. Every command accepts FORMATS_BASIC. Commands that produce a
+ * report use FORMATS_PAGE, which adds Markdown and HTML.
  */
 #define FORMATS_BASIC                                                                              \
 	{"text", "Plain text for reading in a terminal", output_text_aliases},                     \

@@ -67,9 +67,9 @@ static bool has_run_made_changes(const char *directory)
 }
 
 /*
- * Returns true if the earlier plan was to change the cluster's HSM type in place, and the type has
- * since changed. This detects a migration that left no migrate.sh logs, such as one started in the
- * AWS console.
+ * Returns true if the earlier plan was to change the cluster's HSM type in place, and the cluster
+ * now has the new type. This detects a migration that was done without migrate.sh, for example in
+ * the AWS console.
  */
 static bool was_migrated_in_place(const struct bytes *earlier_plan, const struct plan *new_plan)
 {

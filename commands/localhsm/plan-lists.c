@@ -41,8 +41,9 @@ static bool is_collected(const struct listed_cluster *cluster)
 }
 
 /*
- * Chooses the migration's source cluster when the user didn't specify one. Apart from the
- * destination, exactly one cluster must have had its users or keys collected.
+ * Chooses the migration's source cluster when the user didn't specify one. The candidates are the
+ * clusters whose users or keys are in the saved listing, other than the destination cluster. Fails
+ * unless there is exactly one candidate.
  */
 static int choose_source(const struct lists *lists, struct plan_request *request, struct error *err)
 {
@@ -145,8 +146,9 @@ int plan_from_lists(const char *directory, const struct plan_request *request, s
 	if (rc != 0)
 		return rc;
 	/*
-	 * Plan without a client configuration. The only one available is generated for the
-	 * temporary simulated cluster, and may differ from the user's real configuration.
+	 * Don't give the planner a client configuration. The plan is computed on a temporary
+	 * simulated cluster, whose generated configuration may differ from the one that the user's
+	 * real clients have.
 	 */
 	ours.config = NULL;
 	ours.lists = lists;

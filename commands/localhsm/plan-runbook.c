@@ -86,8 +86,8 @@ static int apply_to_file(const struct runbook *runbook, const struct runbook_fil
 }
 
 /*
- * Calls 'action' for each script to write: first the 'collect' script, and then the files that this
- * type of migration needs.
+ * Calls 'action' for each script file that must be written to the output directory. These are the
+ * 'collect' script and the files that the planned type of migration needs.
  */
 static int each_wanted_file(const struct runbook *runbook, file_action *action, struct error *err)
 {

@@ -325,9 +325,9 @@ static int plan_in_estate(
 	request.config = host->config;
 	host_judge_leniencies(host);
 	/*
-	 * Where AWS's behavior is unconfirmed, 'localhsm run --guess' can select an alternative
-	 * behavior. Ignore that selection, because the migration plan always states the default
-	 * assumptions.
+	 * 'localhsm run --guess' makes the simulator behave as if one of its assumptions about AWS
+	 * were wrong. Turn that off here, because the migration plan always says that it relies on
+	 * the default assumptions.
 	 */
 	guess_choose(GUESS_COUNT);
 	return plan_make(host->estate, &request, plan, err);

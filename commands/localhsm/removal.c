@@ -80,8 +80,9 @@ static int list_known(
 }
 
 /*
- * Collects the IDs of the clusters to remove from the client configuration. On failure, the list is
- * left empty. Returns false if clusters are configured but couldn't be looked up in the database.
+ * Collects the IDs of the clusters to remove from the client configuration. If an error occurs, the
+ * list is left empty. Returns false only if the configuration lists clusters and looking them up in
+ * the database failed.
  */
 static bool list_configured(struct app *app, struct ids *ids)
 {

@@ -20,8 +20,9 @@
 #include <string.h>
 
 /*
- * Returns true if the commands that create clusters and the commands that edit the client
- * configuration would use the same configuration directory. They choose it by different rules.
+ * Returns true if all commands agree on the location of the client configuration directory.
+ * Commands that create clusters and commands that edit the configuration use different rules to
+ * find it.
  */
 static bool has_one_client(const struct host *host)
 {
@@ -53,9 +54,9 @@ int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 }
 
 /*
- * Prepares the copy of the user's client configuration for strict mode. By default, a client
- * library without a configuration file falls back to cloudhsm-cli's file. Strict mode turns off
- * that fallback, so this function explicitly shares the file with the libraries.
+ * Prepares a temporary copy of the user's client configuration, so that it also works in strict
+ * mode. A client library that has no configuration file normally uses cloudhsm-cli's file. Strict
+ * mode turns off that fallback, so this function configures the libraries explicitly.
  */
 static int keep_client(struct command_context *context, struct error *err)
 {
@@ -166,7 +167,10 @@ static int choose_home(
 	 */
 	int rc = host_choose(host, workspace_path(scratch, TRIAL_ESTATE, path), err);
 
-	/* Unset these variables, because they refer to resources in the user's own account. */
+	/*
+	 * These variables refer to the user's own simulated account, so they don't apply to the
+	 * temporary account.
+	 */
 	if (!has_users_client) {
 		(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");
 		(void)unsetenv("LOCALHSM_LUNA");
@@ -195,8 +199,8 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 	if (rc == 0 && contents->n_crypto_users > 0)
 		rc = create_cluster(app, contents, err);
 	/*
-	 * Cancel any pending update of client configuration files that list deleted clusters. A
-	 * temporary account has no such files.
+	 * Creating a cluster can schedule a cleanup of outdated client configuration files. Cancel
+	 * the cleanup, because a new temporary account has no outdated files.
 	 */
 	app->renewal = (struct renewal){.stale = 0};
 	return rc;

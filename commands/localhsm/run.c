@@ -180,8 +180,9 @@ static int prepare_estate(struct run *run, struct error *err)
 }
 
 /*
- * Applies the --guess option, which names an unconfirmed assumption about AWS. The simulator then
- * uses the alternative behavior, both in the child process and in this process's API endpoint.
+ * Applies the --guess option, which names one of localhsm's unconfirmed assumptions about AWS. The
+ * simulator then behaves as if that assumption were wrong, both in the child process and in this
+ * process's API endpoint.
  */
 static int choose_guess(const char *name, struct error *err)
 {
@@ -232,8 +233,8 @@ static int read_users(struct run *run, struct error *err)
 }
 
 /*
- * Sets the login variables if there is exactly one crypto user. If there are several, the command
- * has to choose one itself.
+ * Sets CLOUDHSM_ROLE and CLOUDHSM_PIN, so that the child process logs in as the crypto user from
+ * --crypto-user. Does nothing unless exactly one crypto user was specified.
  */
 static int export_credentials(const struct run *run, struct error *err)
 {

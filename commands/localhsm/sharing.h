@@ -33,7 +33,10 @@ void sharing_reply_fill(struct reply *reply, const struct share_view *view);
  */
 MUST_CHECK int sharing_check(const struct args *args, const char *invitation, struct error *err);
 
-/* Builds a request to share or join a database, using the app's directories and --database. */
+/*
+ * Builds a request to share or join a database, from the simulated account's directory and the
+ * --database option.
+ */
 struct share_request sharing_request(
     const struct app *app, const struct args *args, const char *invitation);
 /*

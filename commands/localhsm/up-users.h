@@ -13,7 +13,10 @@ struct lab_user;
 struct up_users {
 	struct lab_user *at;
 	size_t count;
-	/* The number of admins (--admins). A crypto user can't have the same name as an admin. */
+	/*
+	 * The value of --admins. It determines which usernames are reserved for admins, and so
+	 * can't be used for crypto users.
+	 */
 	unsigned admins;
 };
 

@@ -66,7 +66,10 @@ enum lab_kind {
  */
 struct lab_report {
 	struct pool pool;
-	/* LAB_REMADE items count as created, and LAB_UNTRIED items count as unchanged. */
+	/*
+	 * The number of resources with each result. A re-created cluster (LAB_REMADE) counts as
+	 * created, and a resource that couldn't be verified (LAB_UNTRIED) counts as unchanged.
+	 */
 	size_t created, changed, unchanged;
 	size_t removed; /* Number of partially created clusters that were deleted. */
 	struct lab_item {
@@ -81,7 +84,7 @@ struct lab_report {
 	size_t n_items;
 	struct lab_named_cluster {
 		const char *name, *cluster_id; /* The ID is empty if the cluster wasn't created. */
-	} * clusters;                          /* The clusters are listed in document order. */
+	} * clusters;                          /* In the same order as in the JSON document. */
 	size_t n_clusters;
 	/* 'key_stores' and 'kms_keys' are NULL unless the document has a "kms" field. */
 	struct lab_key_store {

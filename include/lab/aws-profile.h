@@ -1,4 +1,4 @@
-/* Defines the callbacks through which a command passes the user's AWS CLI profiles to a tool. */
+/* Defines the callbacks that give 'localhsm run' access to the user's AWS CLI profiles. */
 #ifndef LOCALHSM_LAB_AWS_PROFILE_H
 #define LOCALHSM_LAB_AWS_PROFILE_H
 

@@ -17,11 +17,12 @@ struct json_writer;
 struct check_ignore {
 	size_t line;
 	enum rule_id rule;
-	enum severity max_severity;           /* The highest severity that this entry ignores. */
+	/* Findings that are more severe than this are still reported. */
+	enum severity max_severity;
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the entry applies to all clusters. */
 	/*
-	 * If 'subject' is a number, this is that number formatted as a key reference. Otherwise, it
-	 * is empty.
+	 * The user can identify a key by a number in 'subject'. This is that number in the standard
+	 * format of a key reference. It is empty if 'subject' isn't a number.
 	 */
 	char reference[KEY_REFERENCE_SIZE];
 	const char *subject, *reason;
@@ -37,8 +38,8 @@ struct check_row {
 	const struct check_finding *finding;
 	size_t line; /* The line number of an unused entry in the ignore file, or 0. */
 	/*
-	 * True if this unused entry can safely be removed from the ignore file. That is the case if
-	 * the entry's rule was fully checked.
+	 * True if this row is an entry of the ignore file that can safely be removed, because its
+	 * rule was fully checked and no finding matched the entry.
 	 */
 	bool is_stale;
 };
@@ -71,8 +72,9 @@ struct check_result {
  */
 MUST_CHECK int check_read_ignores(const char *path, struct check_result *result, struct error *err);
 /*
- * Applies the ignore file to the report, and decides whether the check passed. 'cluster_id' is the
- * only cluster that was checked, or NULL. If 'fail_on' is SEVERITIES, the check always passes.
+ * Filters out the findings that the user's ignore file lists, and decides whether the check passed.
+ * 'cluster_id' is the cluster that was checked, or NULL if all clusters were. The check fails if a
+ * remaining finding is at least as severe as 'fail_on'. Pass SEVERITIES to make it always pass.
  */
 MUST_CHECK int check_conclude(
     struct check_result *result, const char *cluster_id, enum severity fail_on, struct error *err);

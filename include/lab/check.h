@@ -46,8 +46,9 @@ struct check_finding {
 	 * The affected resource: a username, a key reference, a quorum service, or a resource ID.
 	 */
 	const char *name;
-	const char *label;   /* The key's label, or NULL if the resource isn't a key. */
-	const char *subject; /* The resource's name, followed by "(LABEL)" for a key. */
+	const char *label; /* The key's label, or NULL if the resource isn't a key. */
+	/* The resource's name for display. For a key, the label follows in parentheses. */
+	const char *subject;
 	const char *message; /* A description of the problem, in complete sentences. */
 	const char *advice;  /* What the user should do next, in complete sentences. */
 	/*
@@ -61,12 +62,16 @@ struct check_finding {
 
 /* Records that a rule was skipped for a cluster, or was applied only in part. */
 struct check_omission {
-	enum rule_id rule;                    /* The skipped rule, or RULE_COUNT for all rules. */
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if no single cluster is affected. */
-	const char *reason;                   /* Why the rule was skipped, in complete sentences. */
+	enum rule_id rule; /* The skipped rule, or RULE_COUNT for all rules. */
 	/*
-	 * True if the rule needs data that this type of input never contains. False if the data was
-	 * expected but is missing.
+	 * The cluster for which the rule was skipped, or empty if this isn't about one specific
+	 * cluster.
+	 */
+	char cluster_id[RESOURCE_ID_MAX + 1];
+	const char *reason; /* Why the rule was skipped, in complete sentences. */
+	/*
+	 * True if the rule was skipped because of a known limitation: it needs data that this type
+	 * of input never contains. False if the input should have contained the data but didn't.
 	 */
 	bool is_limit;
 };
@@ -135,9 +140,9 @@ struct check_request {
 MUST_CHECK int check_estate(struct estate *estate, const struct check_request *request,
     struct check_report *report, struct error *err);
 /*
- * Checks the real clusters whose inventory is saved in 'directory'. 'now' is in microseconds since
- * 1970. Fails with ERR_FILE_READ if the inventory can't be read, or with ERR_LAB if it doesn't
- * contain the requested cluster.
+ * Checks real clusters, using the listing of their users and keys that is saved in 'directory'.
+ * 'now' is in microseconds since 1970. Fails with ERR_FILE_READ if the listing can't be read, or
+ * with ERR_LAB if it doesn't contain the requested cluster.
  */
 MUST_CHECK int check_lists(const char *directory, int64_t now, const struct check_request *request,
     struct check_report *report, struct error *err);

@@ -38,7 +38,11 @@ enum difference_kind {
 	DIFFERENCE_USER,          /* The user exists on only one cluster. */
 	DIFFERENCE_ROLE,
 	DIFFERENCE_LOCKED,
-	DIFFERENCE_PASSWORD, /* Password hashes are salted, so they are compared only for clones. */
+	/*
+	 * The user's password differs. Passwords can be compared only between cloned clusters,
+	 * because the hashes are salted.
+	 */
+	DIFFERENCE_PASSWORD,
 	DIFFERENCE_MFA,
 	DIFFERENCE_QUORUM, /* The user's registered quorum signing key differs. */
 
@@ -49,18 +53,23 @@ enum difference_kind {
 	DIFFERENCE_KEY,
 	DIFFERENCE_MATERIAL,
 	DIFFERENCE_OWNER,
-	DIFFERENCE_ATTRIBUTE, /* 'member' is the attribute name. */
-	DIFFERENCE_SHAREE,    /* 'member' is the user that the key is shared with. */
-	/* 'member' is "manage-key-quorum-value" or "use-key-quorum-value". */
+	DIFFERENCE_ATTRIBUTE, /* A key attribute differs. The 'member' field names the attribute. */
+	/* The key is shared with a user on only one cluster. The 'member' field names that user. */
+	DIFFERENCE_SHAREE,
+	/*
+	 * One of the key's quorum values differs. The 'member' field is "manage-key-quorum-value"
+	 * or "use-key-quorum-value".
+	 */
 	DIFFERENCE_KEY_QUORUM_VALUE,
 	DIFFERENCE_KEY_COVERAGE,
 
 	/*
-	 * 'name' is the trust anchor's certificate reference. If both clusters have the trust
-	 * anchor, the source cluster's reference is used.
+	 * A mutual TLS trust anchor differs. The 'name' field is its certificate reference, which
+	 * is taken from the source cluster if both clusters have the trust anchor.
 	 */
 	DIFFERENCE_TRUST_ANCHOR,
-	DIFFERENCE_MTLS, /* 'name' is always "enforcement". */
+	/* Mutual TLS enforcement differs. The 'name' field is always "enforcement". */
+	DIFFERENCE_MTLS,
 
 	/*
 	 * A property can't be compared, because the inventory of a real cluster doesn't show it.
@@ -72,9 +81,9 @@ enum difference_kind {
 const char *difference_kind_name(enum difference_kind kind);
 
 /*
- * The command that fixes a difference, or the first of several such commands. A suggested command
- * never undoes an earlier one, so the user can safely repeat the comparison and run the commands
- * until none are left.
+ * The cloudhsm-cli command that is suggested to fix a difference. If the fix takes several
+ * commands, only the first is suggested. No suggested command undoes an earlier one, so the user
+ * can keep comparing and fixing until no more commands are suggested.
  */
 enum fix {
 	FIX_NONE, /* No command can fix the difference in the clusters' current state. */
@@ -103,7 +112,8 @@ struct difference {
 	enum fix fix;
 	/*
 	 * The key's reference on the destination cluster, which the suggested command uses to
-	 * select the key. NULL unless keys are matched by key material.
+	 * select the key. NULL if the comparison matches keys by reference, because the reference
+	 * is then the same on both clusters.
 	 */
 	const char *destination_reference;
 	/* The key owner who must run the command, or NULL if an admin runs it. */
@@ -143,8 +153,8 @@ struct compare_summary compare_summary(const struct comparison *comparison);
 struct compare_request {
 	const char *source_id, *destination_id;
 	/*
-	 * The estate (simulated account) that contains the source cluster, or NULL if both clusters
-	 * are in the same estate. No commands are suggested for clusters in different estates.
+	 * The simulated account that contains the source cluster, or NULL if both clusters are in
+	 * the same account. No repair commands are suggested for clusters in different accounts.
 	 */
 	struct estate *source_estate;
 	/* If true, a suggested command may delete the only remaining copy of a key. */
@@ -164,17 +174,19 @@ MUST_CHECK int compare_request_configure(struct estate *estate, struct compare_r
  * reach. On success, the caller must free *comparison with comparison_done(). Returns ERR_LAB if a
  * cluster doesn't exist, isn't ACTIVE, has no HSMs, or is compared with itself.
  *
- * A command is suggested only if the HSMs would accept it after the preceding commands have run.
- * Logins and quorum approvals are not checked. Some fixes delete a user or key and then re-create
- * it. The deletion is suggested only if the second step would succeed.
+ * The result suggests commands that fix the differences. A command is suggested only if the HSMs
+ * would accept it after the preceding commands have run. Logins and quorum approvals are not
+ * checked. If a fix deletes a user or key in order to re-create it, the deletion is suggested only
+ * if the re-creation would succeed.
  *
  * If the clusters are clones, keys are matched by key reference. Otherwise, they are matched by key
  * material.
  *
- * A cluster can be a local replica of another cluster, with dummy keys. There are two cases:
- * - The source cluster is the replica's original, in another simulated account. Keys are matched by
- *   reference. Key material, passwords, and signing keys are not compared.
- * - The replica represents a real cluster. Values that weren't collected from the real cluster are
+ * Special rules apply to a local replica (a copy of a cluster in which the keys are dummies):
+ * - If the replica was built from the source cluster, and that cluster is in another simulated
+ *   account, keys are matched by reference. Key material, passwords, and signing keys are not
+ *   compared.
+ * - If the replica was built from a real cluster, some of the real values may be unknown. They are
  *   reported as DIFFERENCE_UNKNOWN, and no suggested command depends on them.
  */
 MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_request *request,

@@ -1,6 +1,6 @@
 /*
- * Hides the user's localhsm directories by mounting a sandbox's temporary directories over them.
- * See also base/sandbox.h.
+ * Hides the user's localhsm directories from a sandboxed command by mounting temporary directories
+ * over them. See also base/sandbox.h.
  */
 #ifndef LOCALHSM_LAB_COVER_H
 #define LOCALHSM_LAB_COVER_H
@@ -14,8 +14,12 @@ struct bytes;
 struct pool;
 
 struct cover {
-	const char *real;       /* The user's directory, with symbolic links resolved. */
-	const char *substitute; /* The directory to mount over 'real', relative to the sandbox. */
+	const char *real; /* The user's directory, with symbolic links resolved. */
+	/*
+	 * The temporary directory to mount over 'real'. The path is relative to the sandbox
+	 * directory.
+	 */
+	const char *substitute;
 };
 struct covers {
 	struct cover *items;
@@ -23,9 +27,12 @@ struct covers {
 };
 
 /*
- * Finds the user's directories that the sandbox must hide. These are the simulated accounts listed
- * in 'places', and each client's configuration and log directories. A directory is skipped if it
- * doesn't exist, or if it contains the current directory or a path in 'needed'.
+ * Finds the directories to hide from a sandboxed command. 'places' lists the user's simulated
+ * accounts and CloudHSM clients. An account's whole directory is hidden, but only the configuration
+ * and log directories of a client are hidden.
+ *
+ * A directory is skipped if it doesn't exist, or if it contains the current directory or a path in
+ * 'needed'.
  */
 void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
     size_t n_needed, struct covers *covers);

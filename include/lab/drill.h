@@ -31,7 +31,8 @@ enum drill_verdict {
 	DRILL_SAME, /* The command succeeded, with the same outcome as a run without faults. */
 	/* The command failed, but running it again produced the correct final state. */
 	DRILL_RECOVERED,
-	DRILL_STUCK,  /* The command failed again when it was rerun, or it timed out. */
+	/* The tested command timed out, or it failed and then failed again when it was rerun. */
+	DRILL_STUCK,
 	DRILL_SILENT, /* The command reported success, but the final state is wrong. */
 	DRILL_LOST,   /* The command destroyed a key that a fault-free run keeps. */
 	DRILL_VERDICTS
@@ -39,13 +40,17 @@ enum drill_verdict {
 const char *drill_verdict_name(enum drill_verdict verdict);
 
 enum drill_difference_kind {
-	DIFF_LOST,       /* The key material no longer exists in any cluster or in KMS. */
-	DIFF_LOCKED_OUT, /* The command lost a user's password, so that user can't log in. */
-	DIFF_MISSING,    /* The resource is missing, although it exists after a fault-free run. */
+	DIFF_LOST, /* The key material no longer exists in any cluster or in KMS. */
+	/* A user can't log in, because the tested command set a password and didn't save it. */
+	DIFF_LOCKED_OUT,
+	DIFF_MISSING, /* The resource is missing, although it exists after a fault-free run. */
 	/* The test run left more copies of the resource than a fault-free run does. */
 	DIFF_DUPLICATED,
 	DIFF_LEFT_OVER, /* The resource exists, although it doesn't exist after a fault-free run. */
-	/* The resource differs between HSMs, although a fault-free run leaves it consistent. */
+	/*
+	 * The resource differs between the cluster's HSMs. After a run without injected faults, it
+	 * is the same on all of them.
+	 */
 	DIFF_INCONSISTENT,
 	DIFF_CHANGED, /* The resource has different properties than after a fault-free run. */
 	DIFF_KINDS
@@ -64,14 +69,14 @@ enum drill_resource {
 };
 
 /*
- * The type of damage that a command caused. Duplicating a resource, deleting it, or making it
- * unusable counts as damage. Leaving work unfinished does not.
+ * The type of damage that the tested command caused. A command causes damage if it duplicates a
+ * resource, deletes it, or makes it unusable. Unfinished work doesn't count as damage.
  */
 enum drill_damage { DAMAGE_NONE, DAMAGE_DUPLICATE, DAMAGE_LOSS };
 
 /*
- * One difference between the final state of a fault-injection test and that of a fault-free run.
- * The strings can contain user-supplied labels and names, so escape them before printing.
+ * Describes one way in which an injected fault changed the final state, compared with a run without
+ * faults. The strings can contain user-supplied labels and names, so escape them before printing.
  */
 struct drill_difference {
 	enum drill_difference_kind kind;
@@ -111,8 +116,8 @@ struct drill_change {
 	const char *command;
 	bool is_read;
 	/*
-	 * The request's zero-based index among the recorded requests of its type, and the total
-	 * number of those requests.
+	 * 'n_of_kind' is the number of recorded requests that have the same type as this one.
+	 * 'index_in_kind' is this request's zero-based position among them.
 	 */
 	size_t index_in_kind, n_of_kind;
 };
@@ -122,8 +127,8 @@ struct drill_run {
 	int status;     /* The exit status, as a shell would report it. */
 	bool timed_out; /* True if the run exceeded the time limit or the output size limit. */
 	/*
-	 * The last part of the command's combined standard output and standard error. More output
-	 * is kept if the user selects tests with --only.
+	 * The last part of the command's combined standard output and standard error. A larger part
+	 * is kept if the user runs specific test cases with --only.
 	 */
 	const char *output;
 	/*
@@ -136,8 +141,9 @@ struct drill_run {
 enum drill_variant {
 	VARIANT_NONE,
 	/*
-	 * Reruns the failed command immediately, without waiting for background AWS operations. If
-	 * the command fails again, it is run a third time after those operations have finished.
+	 * If the injected fault makes the command fail, the command is rerun immediately, while AWS
+	 * operations may still be in progress. If it fails again, it is run a third time after
+	 * those operations have finished.
 	 */
 	VARIANT_AT_ONCE,
 	/* Runs the command once without faults, and then injects the fault into a second run. */
@@ -147,8 +153,9 @@ enum drill_variant {
 
 struct drill_trial {
 	/*
-	 * The name that selects this test case with --only, such as "user-create:2:refuses",
-	 * "guess:ADMIN_KEY_LIST", or "login:1:throttled+rerun".
+	 * The test case's name, which the user can pass to --only to run just this test case. An
+	 * example is "user-create:2:refuses", in which an HSM rejects the second request to create
+	 * a user.
 	 */
 	const char *name;
 	/*
@@ -162,11 +169,14 @@ struct drill_trial {
 	 * This is the ID of that assumption (an enum guess_id), or -1 if there is none.
 	 */
 	int guess;
-	/* If this test case repeats an earlier one, the variant says how the conditions differ. */
+	/*
+	 * Some test cases repeat an earlier test case under different conditions. This field
+	 * selects those conditions.
+	 */
 	enum drill_variant variant;
 	/*
-	 * If this test case repeats an earlier one, this is the earlier result. It is DRILL_SAME if
-	 * the earlier test case didn't run.
+	 * Some test cases repeat an earlier test case under different conditions. This field is the
+	 * result of the earlier test case, or DRILL_SAME if that test case wasn't run.
 	 */
 	enum drill_verdict original_severity;
 
@@ -180,19 +190,22 @@ struct drill_trial {
 	/* True if the command tried to delete a key at any point in this test case. */
 	bool deleted_key;
 	/*
-	 * True if background AWS operations changed any resource between the command's first run
-	 * and its rerun.
+	 * True if an asynchronous AWS operation, such as creating an HSM, changed a resource after
+	 * the tested command failed and before it was rerun.
 	 */
 	bool had_pending_work;
-	/* The command line into which the fault was injected, or NULL if there was no fault. */
+	/*
+	 * The command line that was running when the fault was injected, or NULL if no fault was
+	 * injected.
+	 */
 	const char *command;
 	struct drill_run runs[DRILL_RUNS_MAX];
 	/* Number of times that the command was run. It is 0 until the test case is executed. */
 	size_t n_runs;
 	struct drill_differences differences;
 	/*
-	 * The number of key wrap requests that the command sent, not counting one into which the
-	 * fault was injected.
+	 * Number of requests to wrap a key that the tested command sent. A request isn't counted if
+	 * the fault was injected into it.
 	 */
 	size_t n_wraps;
 	/* The unconfirmed assumptions about AWS that this test case relied on. */
@@ -206,8 +219,9 @@ bool drill_is_repetition(const struct drill_trial *trial);
 bool drill_has_damage(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
- * Returns the test result that is compared with the --fail-on threshold. If the command caused
- * damage or timed out, DRILL_STUCK is upgraded to the more severe DRILL_SILENT.
+ * Returns the test case's result for the purpose of deciding whether it failed (see --fail-on).
+ * This is normally trial->verdict. However, a DRILL_STUCK result is raised to the more severe
+ * DRILL_SILENT if the tested command caused damage or timed out.
  */
 enum drill_verdict drill_severity(const struct drill_trial *trial);
 
@@ -249,13 +263,14 @@ struct drill {
 	const char **varying;
 	size_t n_varying;
 	/*
-	 * The users whose passwords don't appear in the command's files or output, even after a
-	 * fault-free run. The command is assumed to store these passwords somewhere else.
+	 * The users whose passwords the tested command never writes to a file or prints, even when
+	 * no fault is injected. The command is assumed to store these passwords somewhere else, so
+	 * they aren't reported as lost.
 	 */
 	struct drill_names untraced_users;
 	/*
-	 * The clusters in which the command leaves no admin able to log in, even if no fault is
-	 * injected.
+	 * The clusters from which the tested command locks out all admins, even when no fault is
+	 * injected. These lockouts are assumed to be intentional.
 	 */
 	struct drill_names locked_clusters;
 	unsigned limit_seconds;         /* The time limit for each run of the command. */
@@ -267,8 +282,9 @@ struct drill {
 	bool has_mounts;
 	bool has_landlock; /* True if Landlock protected the user's files. */
 	/*
-	 * If the sandbox made one of the command's operations fail during a fault-free run, this
-	 * string explains the failure. Otherwise, it is NULL.
+	 * The tested command runs in a sandbox that restricts file and network access. If the
+	 * sandbox blocked an operation during a run without injected faults, this string describes
+	 * the failure. Otherwise, it is NULL.
 	 */
 	const char *obstacle;
 	bool has_input; /* True if the tested command read from standard input. */
@@ -310,9 +326,9 @@ struct drill_request {
 	uint64_t copy_megabytes; /* The size limit for copying the command's working directory. */
 };
 /*
- * Copies the user's CloudHSM client directory into 'workspace', omitting the logs. Set 'is_own' if
- * the directory belongs to localhsm. If it doesn't, only the "etc" subdirectory is copied. Fails
- * with ERR_RUN.
+ * Copies the user's CloudHSM client directory into 'workspace', omitting the logs. Pass true for
+ * 'is_own' if localhsm manages that directory. Otherwise, only its "etc" subdirectory is copied.
+ * Fails with ERR_RUN.
  */
 MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *workspace,
     const struct ports *ports, struct error *err);
@@ -327,33 +343,33 @@ MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *wo
 MUST_CHECK int drill_run(const struct drill_request *request, struct drill *drill,
     struct bytes *explanation, struct error *err);
 
-/*
- * The results of the fault-injection tests, and the options for printing them. The report shows how
- * to rerun a single test. It builds that command line from 'before_only', "--only NAME", and
- * 'after_only'.
- */
+/* The results of the fault-injection tests, and the options for printing them. */
 struct drill_view {
 	const struct drill *drill;
 	/*
-	 * The shell-quoted part of the command line that precedes --only. For example: "localhsm
-	 * drill --apply estate.json".
+	 * The report prints a command line that reruns a single test case with "--only NAME". This
+	 * is the shell-quoted text before that option, such as "localhsm drill --apply
+	 * estate.json".
 	 */
 	const char *before_only;
-	/* The part that follows the --only option, such as "-- sh rotate.sh". */
+	/*
+	 * The text after "--only NAME" in the command line that reruns a single test case, such as
+	 * "-- sh rotate.sh".
+	 */
 	const char *after_only;
 	/*
 	 * True if the report includes the tested command's output. The --only option turns this on.
 	 */
 	bool shows_output;
 	/*
-	 * The overall test fails if any test case has this result or a worse one. DRILL_VERDICTS
-	 * means that it never fails.
+	 * The failure threshold. 'localhsm drill' fails if any test case has this result or a worse
+	 * one. The value DRILL_VERDICTS turns off the threshold.
 	 */
 	enum drill_verdict fail_on;
 };
 /*
- * Returns true if no test case has a result of 'fail_on' or worse, and every selected request was
- * tested.
+ * Returns true if the command passed the fault-injection tests. It fails if a test case reached the
+ * 'fail_on' threshold, or if a request that was selected for testing wasn't tested.
  */
 bool drill_passes(const struct drill_view *view);
 /*

@@ -23,8 +23,8 @@ struct error;
 struct pool;
 
 /*
- * In this module, a "fact" is one property of a key. Every enum key_attribute is a fact, and this
- * enum adds the properties that aren't key attributes.
+ * Identifiers for the properties of a key, which this module calls "facts". These values continue
+ * enum key_attribute, and cover the properties that aren't key attributes.
  */
 enum { FACT_OWNER = ATTR_COUNT, FACT_SHAREES, FACT_MANAGE_QUORUM, FACT_USE_QUORUM, KEY_FACTS };
 /* Returns the display name of a key property, such as "label" or "manage-quorum". */
@@ -65,8 +65,9 @@ enum key_provenance {
 	 */
 	PROVENANCE_COPY,
 	/*
-	 * The key's origin is unknown. It is in a local replica of a real cluster, and the older
-	 * localhsm release that built the replica didn't record the real keys.
+	 * The key is in a local replica of a real cluster, but it might be either a stand-in for a
+	 * real key or a key that was created later. An older localhsm release built the replica
+	 * without recording which keys the real cluster had.
 	 */
 	PROVENANCE_UNRECORDED,
 };
@@ -82,11 +83,11 @@ struct key_record {
 	uint64_t reference; /* Must be the first field, for compare_references(). */
 	uint64_t known;
 	/*
-	 * Bit mask of the attributes that have assumed default values because the saved inventory
-	 * omits them.
+	 * Bit mask of the attributes that are missing from the saved listing of the real cluster.
+	 * Default values are assumed for them.
 	 */
 	uint64_t presumed;
-	/* Attributes that the saved inventory reports as inconsistent across HSMs. */
+	/* Bit mask of the attributes whose values differ between the HSMs of the real cluster. */
 	uint64_t disputed;
 	/*
 	 * Bit mask of the Boolean attributes that are true. The bit for a wrap or unwrap template
@@ -99,8 +100,9 @@ struct key_record {
 	enum key_provenance provenance;
 	const char *label, *owner;
 	/*
-	 * The key's label, or its key reference as a string if the label is empty. A migration
-	 * labels an unlabeled key with its reference, so the key and its copy have the same name.
+	 * The key's label, or its key reference as a string if the label is empty. When an
+	 * unlabeled key is migrated, the copy gets the original's key reference as its label. Both
+	 * keys therefore have the same name.
 	 */
 	const char *name;
 	/* Sorted, NULL-terminated names of the users that the key is shared with. */
@@ -130,8 +132,9 @@ struct key_record {
 };
 
 /*
- * Initializes 'key' from 'view', with the provenance PROVENANCE_OWN. 'known' selects the valid
- * properties. Properties that don't apply to the key's type are marked as unknown.
+ * Initializes a key record from 'view', and marks it as a key that was created in the simulator
+ * (PROVENANCE_OWN). 'known' is a bit mask of the properties that are valid in 'view'. Properties
+ * that don't apply to the key's type are marked as unknown.
  */
 void key_record_make(
     struct pool *pool, struct key_record *key, const struct key_view *view, uint64_t known);
@@ -168,9 +171,11 @@ const char *key_value(const struct key_record *key, unsigned fact);
  */
 uint64_t key_differences(const struct key_record *a, const struct key_record *b, uint64_t facts);
 /*
- * Returns a mask of the attributes that make 'copy' harder to export, change, or delete than
- * 'original'. Applications can still use such a copy. The mask also includes operations that were
- * turned off on a wrapping key as 'localhsm check' recommends.
+ * Returns a bit mask of the attributes in which 'copy' is more restricted than 'original' but still
+ * usable by applications. The following restrictions qualify:
+ * - The copy is harder to export, change, or delete.
+ * - The copy doesn't allow an operation that 'localhsm check' recommends turning off, such as
+ *   decryption with a wrapping key.
  */
 uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy);
 /*
@@ -223,10 +228,12 @@ enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
 /*
  * Determines whether two keys have the same class and key material.
  *
- * Simulated keys are compared by fingerprint. Keys from a saved inventory of a real cluster match
- * if their RSA moduli or EC points are equal. Equal key check values aren't enough, because they
- * have only 24 bits, so the keys must also have the same name or reference. An inventory never has
- * enough data to prove that two generic secret keys are equal.
+ * Simulated keys are compared by a fingerprint of their key material. The key material of a real
+ * cluster isn't available, so its keys are compared by their listed attributes:
+ * - RSA and EC keys match if their moduli or EC points are equal.
+ * - Generic secret keys can never be proved to match.
+ * - Other keys match if they have the same key check value, and also the same name or reference. A
+ *   key check value alone isn't enough, because it has only 24 bits.
  *
  * If the result is MATCH_UNKNOWN and 'reason' isn't NULL, *reason is set to a static string that
  * explains why. The string has no final period.
@@ -234,26 +241,29 @@ enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
 enum key_match key_same_material(
     const struct key_record *a, const struct key_record *b, const char **reason);
 
-/* The tests that a search can use to compare the key material of two keys. */
+/* The conditions under which a search considers the key material of two keys to match. */
 
 enum material_test {
-	POSSIBLE_MATERIAL, /* key_same_material() doesn't return MATCH_DIFFERENT. */
+	/* The key material might be the same, because nothing proves that it differs. */
+	POSSIBLE_MATERIAL,
 	/*
-	 * The public keys or key check values are equal, and nothing proves that the keys differ.
+	 * The two keys have the same public key or key check value, and no other attribute proves
+	 * that their key material differs.
 	 */
 	EQUAL_EVIDENCE,
-	SAME_MATERIAL, /* key_same_material() returns MATCH_SAME. */
+	SAME_MATERIAL, /* The key material is known to be the same (see key_same_material()). */
 	/*
-	 * The key material in the simulator is identical. It may be dummy material that stands in
-	 * for a real key.
+	 * The two simulated keys have identical key material. If they are dummy keys that stand in
+	 * for real keys, the real keys might still differ.
 	 */
 	EQUAL_FINGERPRINT,
 	ANY_MATERIAL,
 };
 
 /*
- * Extra bits for key_round.facts. BY_NAME requires matching keys to have the same name, and
- * BY_REFERENCE requires them to have the same key reference.
+ * Additional matching criteria that can be set in the bit mask key_round.facts. With BY_NAME, two
+ * keys match only if they have the same name. With BY_REFERENCE, they match only if they have the
+ * same key reference.
  */
 #define BY_NAME FACT(KEY_FACTS)
 #define BY_REFERENCE FACT(KEY_FACTS + 1)
@@ -263,7 +273,11 @@ enum material_test {
  * for one round.
  */
 struct key_round {
-	uint64_t facts; /* Properties that must be equal, or unknown for both keys. */
+	/*
+	 * Bit mask of the properties that must be equal for two keys to match. An unknown value
+	 * matches only another unknown value.
+	 */
+	uint64_t facts;
 	enum material_test material;
 	unsigned purpose; /* Caller-defined tag, which the pairing callbacks can read. */
 };
@@ -276,7 +290,10 @@ struct key_index {
 	struct key_round round;
 	struct key_entry *entries;
 	size_t count;
-	/* The index sorts keys into groups. This mask has a bit set for each nonempty group. */
+	/*
+	 * The index divides its keys into groups to speed up searches. This mask has one bit set
+	 * for each group that contains a key.
+	 */
 	unsigned groups;
 	bool needs_sort; /* True if keys were added after the last key_index_sort(). */
 };
@@ -284,8 +301,8 @@ struct key_index {
 void key_index_add(struct pool *pool, struct key_index *index, const struct key_record *key);
 void key_index_sort(struct key_index *index);
 /*
- * Returns an indexed key for which key_same_material() returns 'match', or NULL if there is none.
- * 'match' must be MATCH_SAME or MATCH_UNKNOWN.
+ * Searches the index for a key with the same key material as 'key', and returns NULL if there is
+ * none. Pass MATCH_SAME to find a certain match, or MATCH_UNKNOWN to find a key that might match.
  */
 const struct key_record *key_index_find(const struct key_index *index, const struct key_record *key,
     enum key_match match, const char **reason);
@@ -293,7 +310,7 @@ const struct key_record *key_index_find(const struct key_index *index, const str
 /* Links a key to its counterpart in the other cluster, once the two keys are paired. */
 
 struct key_slot {
-	const struct key_record *key; /* If NULL, the slot is never paired. */
+	const struct key_record *key; /* NULL if the slot has no key to match. */
 	struct key_slot *partner;
 };
 
@@ -305,20 +322,24 @@ struct key_pairing {
 	struct key_slot *originals, *copies;
 	size_t n_originals, n_copies;
 	/*
-	 * Optional callbacks that restrict which keys are paired. If offers() returns false, the
-	 * copy is skipped in this round. If accepts() returns false, the original isn't paired with
-	 * that copy.
+	 * Optional callbacks that restrict which original keys are paired with which copies.
+	 * offers() returns false to exclude a copy from the current round of matching. accepts()
+	 * returns false to reject one specific pair.
 	 */
 	bool (*offers)(void *context, const struct key_round *round, size_t copy);
 	bool (*accepts)(void *context, const struct key_round *round, size_t original, size_t copy);
 	void *context;
 };
-/* Allocates an unpaired slot for each key in an array. Returns NULL if memory runs out. */
+/*
+ * Allocates an array with one struct key_slot for each key in 'keys'. No slot has a partner yet.
+ * Returns NULL if memory runs out.
+ */
 struct key_slot *key_slots(struct pool *pool, const struct key_record *keys, size_t count);
 void key_pair(struct key_slot *original, struct key_slot *copy);
 /*
- * Runs the matching rounds in order. Each round considers only the keys that are still unpaired. If
- * memory runs out, the pool is marked as failed.
+ * Pairs original keys with their copies by trying each set of matching criteria in 'rounds', in
+ * order. Each round considers only the keys that are still unpaired. If memory runs out, the pool
+ * is marked as failed.
  */
 void key_pair_rounds(
     struct pool *pool, struct key_pairing *pairing, const struct key_round *rounds, size_t count);

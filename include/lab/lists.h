@@ -60,8 +60,9 @@ struct listed_user {
 	 */
 	bool mfa, quorum;
 	/*
-	 * The local replica of the cluster gives the user a dummy signing key. This is that key's
-	 * 1-based index, or 0 if the user has no signing key.
+	 * In a local replica of the cluster, the user's signing key is replaced with a dummy key.
+	 * This is the number of that dummy key, starting at 1. It is 0 if the user has no signing
+	 * key.
 	 */
 	size_t material;
 	/*
@@ -89,7 +90,8 @@ struct listed_key {
 	bool has_quorum_values;
 	bool is_inconsistent; /* True if the key differs between HSMs. */
 	bool has_conflict;    /* True if the inventory files disagree about the key. */
-	bool is_omitted;      /* True if the cluster's local replica omits this key. */
+	/* True if the key is left out of the simulated copy of the real cluster. */
+	bool is_omitted;
 	/*
 	 * Fingerprint of the dummy key that represents this key in the cluster's local replica. It
 	 * is all zeros until the dummy key is stored.
@@ -97,9 +99,9 @@ struct listed_key {
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
 	/* The remaining fields are temporary, and aren't saved in the database. */
 	/*
-	 * The 1-based index of the dummy key material that replaces the real material in the
-	 * cluster's local replica. All copies of a key have the same index, and so do both keys of
-	 * a key pair.
+	 * In a local replica of the cluster, the key gets dummy key material. This number selects
+	 * that material, and starts at 1. Copies of the same key share a number, and so do the
+	 * public and private keys of a key pair.
 	 */
 	size_t material;
 	/*
@@ -128,8 +130,8 @@ struct unmatched_key_store {
 };
 
 /*
- * Flags for the cluster properties that a saved inventory contains. If a flag isn't set, the
- * property has an assumed default value.
+ * Flags that say which of a real cluster's properties are known from its saved listing. If a flag
+ * isn't set, a default value is assumed for the property.
  */
 enum shown_fact {
 	SHOWN_TYPE = 1U << 0,
@@ -146,8 +148,8 @@ enum shown_fact {
 	SHOWN_MTLS = 1U << 11,
 	SHOWN_KEY_STORES = 1U << 12,
 	/*
-	 * Clusters that have matching keys are assumed to be clones of each other. This flag is
-	 * cleared if that assumption was made for the cluster.
+	 * The cluster's clone relationships are known. This flag is not set if the cluster is only
+	 * assumed to be a clone of another cluster because the two have matching keys.
 	 */
 	SHOWN_CLONES = 1U << 13,
 	SHOWN_NETWORK_TYPE = 1U << 14,
@@ -198,7 +200,8 @@ struct listed_cluster {
 	size_t n_omitted;
 	struct listed_backup *backups;
 	size_t n_backups;
-	bool skips_backups; /* If true, twin_write() doesn't create the cluster's backups. */
+	/* If true, the cluster's backups aren't re-created when its local replica is built. */
+	bool skips_backups;
 	/* Number of approvals that each service requires, or QUORUM_OFF. */
 	unsigned quorum[QUORUM_VALUES];
 	const char **anchors; /* Trust anchors for mutual TLS, in PEM format. */
@@ -224,7 +227,11 @@ struct listed_cluster {
 
 /* The reason why data is missing from a saved inventory. */
 enum gap_cause {
-	GAP_DAMAGED,     /* A file is empty, truncated, or contradictory, or a command failed. */
+	/*
+	 * A saved file is empty, truncated, or inconsistent, or it contains an error from the
+	 * command that produced it.
+	 */
+	GAP_DAMAGED,
 	GAP_UNCOLLECTED, /* No command was run to list a user's keys. */
 	GAP_PRESUMED,    /* A missing value was replaced with an assumed one. */
 };
@@ -242,12 +249,12 @@ struct lists_note {
 	enum gap_cause cause;
 	bool is_about_backups; /* True if the note concerns only backups. */
 	/*
-	 * If this note only reports that one crypto user's keys are missing, this is the user's
-	 * name in lowercase. Otherwise, it is empty. The value corresponds to the "keys-of" field
-	 * in gaps.json.
+	 * If the note says only that one crypto user's keys weren't listed, this is that user's
+	 * name in lowercase. For other notes, it is empty. It corresponds to the "keys-of" field in
+	 * gaps.json.
 	 *
-	 * Callers use this field to tolerate missing kmsuser keys, which can't be listed while a
-	 * KMS key store is connected.
+	 * Callers use the name to recognize notes about kmsuser. Those notes are expected, because
+	 * kmsuser's keys can't be listed while a KMS key store is connected.
 	 */
 	char keys_of[USERNAME_MAX + 1];
 };
@@ -293,8 +300,9 @@ void lists_gap(struct lists *lists, const struct listed_cluster *cluster, const 
 /* Returns the cluster with the given ID, or NULL if the inventory doesn't contain it. */
 struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id);
 /*
- * Returns true if the inventory contains the cluster's users or keys. Both can be missing, because
- * describe-clusters also lists clusters that the user didn't collect data from.
+ * Returns true if the saved listing includes the cluster's users or keys. It may include neither,
+ * because the describe-clusters output covers every cluster in the Region, even those that the user
+ * never connected to.
  */
 bool listed_cluster_has_contents(const struct listed_cluster *cluster);
 /*
@@ -304,8 +312,8 @@ bool listed_cluster_has_contents(const struct listed_cluster *cluster);
 size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster);
 
 /*
- * Parses JSON from an inventory. Returns NULL if the text is invalid or if memory runs out. In the
- * second case it also marks the pool as failed, so that valid text is never reported as damaged.
+ * Parses the JSON in a saved file. Returns NULL if the text is invalid or if memory runs out.
+ * Running out of memory also marks the pool as failed, so the caller can tell the two cases apart.
  */
 struct json *lists_parse_json(struct pool *pool, const void *text, size_t len);
 
@@ -345,8 +353,8 @@ MUST_CHECK int lists_read(const char *directory, struct lists *lists, struct err
  */
 const char *lists_format_cluster_ids(const struct lists *lists, struct bytes *ids);
 /*
- * Fails with the error 'code' if the inventory doesn't contain the cluster. A NULL 'cluster_id' is
- * accepted.
+ * Checks that the saved listing contains the cluster, and fails with the error 'code' if it
+ * doesn't. Always succeeds if 'cluster_id' is NULL.
  */
 MUST_CHECK int lists_require_cluster(
     const struct lists *lists, const char *cluster_id, enum error_code code, struct error *err);

@@ -1,11 +1,12 @@
 /*
- * Determines where token keys were copied during a practice migration, and which security settings
- * were weakened. The analysis covers everything that happened since command recording was started.
- * Keys are identified by their key material, so it doesn't matter which program migrated them.
+ * Analyzes a practice migration to find out where each token key was copied, and which security
+ * settings were weakened. The analysis covers the period since the user turned on the command
+ * history. Keys are identified by their key material, so it doesn't matter which program migrated
+ * them.
  *
- * A cluster counts as a source if a key was copied from it, or if one of its backups was restored.
- * The analysis includes the keys that a source had when recording started, and the keys that were
- * created on it later. Temporary wrapping keys don't count as keys of the source.
+ * A cluster counts as a migration source if a key was copied from it, or if one of its backups was
+ * restored. The analysis includes every key that existed on a source cluster during that period,
+ * except for temporary wrapping keys.
  */
 #ifndef LOCALHSM_LAB_MOVEMENT_H
 #define LOCALHSM_LAB_MOVEMENT_H
@@ -27,8 +28,8 @@ enum movement_outcome {
 	OUTCOME_ARRIVED,   /* The key was imported from outside the simulated account. */
 	OUTCOME_LEFT_OVER, /* The key is a temporary wrapping key that wasn't deleted. */
 	/*
-	 * The saved inventory doesn't show whether the real destination cluster already has the
-	 * key.
+	 * The destination cluster might already have the key, but the saved listing of that cluster
+	 * has too little data to tell.
 	 */
 	OUTCOME_UNKNOWN,
 	OUTCOMES
@@ -41,8 +42,12 @@ enum movement_route {
 	MOVED_BY_WRAP,
 	MOVED_BY_IMPORT, /* A public key was exported and imported as a PEM file. */
 	MOVED_TO_KMS,
-	MOVED_EARLIER,  /* The destination cluster already had the key before the migration. */
-	MOVED_UNTRACED, /* The key was copied while command recording was turned off. */
+	MOVED_EARLIER, /* The destination cluster already had the key before the migration. */
+	/*
+	 * The migration method is unknown, because the command history was turned off when the key
+	 * was copied.
+	 */
+	MOVED_UNTRACED,
 	MOVEMENT_ROUTES
 };
 
@@ -53,7 +58,10 @@ enum in_place { IN_PLACE_NONE, IN_PLACE_RUNNING, IN_PLACE_DONE, IN_PLACE_ROLLED_
  * in microseconds since the Unix epoch.
  */
 struct rollback {
-	int64_t rollback_until; /* Deadline for rolling back an in-place migration, or 0. */
+	/*
+	 * The deadline for rolling back a change of the cluster's HSM type, or 0 if there is none.
+	 */
+	int64_t rollback_until;
 	bool can_roll_back;
 	size_t n_gone; /* Number of keys that were deleted from the cluster. */
 	/*
@@ -62,21 +70,22 @@ struct rollback {
 	 */
 	size_t n_in_backups, n_backups;
 	/*
-	 * Recovering the deleted keys can require several backups. This is the ID of the one that
-	 * expires first.
+	 * ID of the backup that expires first, among the backups that are needed to recover the
+	 * deleted keys.
 	 */
 	char backup_id[RESOURCE_ID_MAX + 1];
 	int64_t backup_until; /* When backup 'backup_id' expires, or 0 if it never expires. */
 	/*
-	 * True if the backup's contents or its retention period, respectively, had to be assumed.
-	 * That happens if the saved inventory of the real cluster doesn't show them.
+	 * The saved listing of a real cluster may lack details about a backup. 'presumes_contents'
+	 * is true if the backup's contents had to be assumed, and 'presumes_retention' is true if
+	 * its retention period had to be assumed.
 	 */
 	bool presumes_contents, presumes_retention;
 };
 
 /*
- * The values that a report may have to assume, because the real cluster's inventory doesn't show
- * them. Each row is X(constant, JSON name, display text).
+ * The properties of a real cluster that the migration report assumes if they are missing from the
+ * saved listing of the cluster. Each row is X(constant, JSON name, display text).
  */
 #define EACH_PRESUMPTION(X)                                                                        \
 	X(PRESUMED_ALL, "facts", "what an earlier localhsm version assumed")                       \
@@ -102,8 +111,12 @@ struct movement_site {
 	enum cluster_mode mode;
 	enum in_place in_place;
 	bool is_twin;
-	unsigned presumed; /* A bit mask of the assumed values, indexed by enum presumption. */
-	size_t gaps;       /* Number of items that are missing from the real cluster's inventory. */
+	/*
+	 * Bit mask (enum presumption) of the real cluster's properties that are unknown and had to
+	 * be assumed.
+	 */
+	unsigned presumed;
+	size_t gaps; /* Number of items that are missing from the real cluster's inventory. */
 	/* Number of keys that originated in this cluster, including deleted keys. */
 	size_t n_keys;
 	struct rollback rollback;
@@ -113,8 +126,8 @@ struct movement_key {
 	enum movement_outcome outcome;
 	const struct movement_site
 	    /*
-	     * The cluster that the key is migrated from. For an imported key or a leftover wrapping
-	     * key, this is the key's current location instead.
+	     * The cluster that the key is migrated from. Imported keys and temporary wrapping keys
+	     * have no source cluster, so this is their current location.
 	     */
 	    *site;
 	uint64_t reference;
@@ -139,7 +152,7 @@ struct movement_copy {
 	const char *kms_key_id; /* NULL unless the copy is in KMS. */
 };
 
-/* A flow counts the keys that have the same source, destination, outcome, and migration method. */
+/* A group of keys that have the same source, destination, outcome, and migration method. */
 struct movement_flow {
 	/* NULL if the keys were imported from outside the simulated account. */
 	const struct movement_site *from;
@@ -179,14 +192,18 @@ struct downgrade {
 	/* The cluster or KMS Region in which security was weakened. */
 	const struct movement_site *site;
 	/*
-	 * Number of affected keys for DOWNGRADE_FIPS and DOWNGRADE_KMS. Always 1 for other
-	 * downgrades.
+	 * Number of affected keys if 'kind' is DOWNGRADE_FIPS or DOWNGRADE_KMS. For every other
+	 * kind, the count is 1.
 	 */
 	size_t count;
-	/* The affected key's label, or NULL if the downgrade doesn't apply to a single key. */
+	/* The affected key's label, or NULL if the entry isn't about one specific key. */
 	const char *label;
 	uint64_t reference;
-	const char *detail; /* The change, such as "user: from 2 to none", or a username. */
+	/*
+	 * Describes the change, such as "from alice to bob" for a new key owner. If the entry is
+	 * about a user, this is the username.
+	 */
+	const char *detail;
 };
 
 /*
@@ -198,26 +215,30 @@ struct movement_loss {
 	enum copy_kind copy;
 	/* The cluster that the new HSM or backup belongs to. */
 	char cluster_id[RESOURCE_ID_MAX + 1];
-	char hsm_id[RESOURCE_ID_MAX + 1]; /* The HSM whose contents were copied. */
+	/* The out-of-sync HSM from which the backup or new HSM was copied. */
+	char hsm_id[RESOURCE_ID_MAX + 1];
 	struct lack lack;
 	/*
-	 * True if this loss makes the migration count as failed. The flag is set for losses in a
-	 * cloned cluster and in a completed in-place migration. It isn't set for a key that is
-	 * missing from a clone, because that key is already reported as not migrated.
+	 * True if this lost item makes the migration count as failed. That applies to items that
+	 * are lost when a cluster is cloned or its HSM type is changed. A key that is missing from
+	 * a clone is an exception, because it is already reported as not migrated.
 	 */
 	bool affects_verdict;
 };
 
 enum movement_verdict {
 	/*
-	 * The command history was started by an older localhsm version, which didn't record keys.
+	 * The result is unknown, because an older localhsm version started the command history and
+	 * didn't record the clusters' keys.
 	 */
 	VERDICT_UNKNOWN,
 	VERDICT_NO_MIGRATION,
 	VERDICT_ROLLED_BACK,
 	VERDICT_RUNNING,
 	VERDICT_ALL_MOVED,
-	/* The outcome is unknown for some keys, but all the other keys were migrated. */
+	/*
+	 * No key is known to have been left behind, but some keys can't be confirmed as migrated.
+	 */
 	VERDICT_KEYS_UNKNOWN,
 	VERDICT_KEYS_LEFT,
 	VERDICT_KEYS_DELETED,
@@ -233,8 +254,8 @@ struct movement {
 	 */
 	size_t gaps;
 	/*
-	 * The values that had to be assumed for any cluster in the migration, as a bit mask of enum
-	 * presumption.
+	 * Bit mask (enum presumption) of the properties that were unknown, and had to be assumed,
+	 * for at least one cluster in the migration.
 	 */
 	unsigned presumed;
 	size_t counts[OUTCOMES];
@@ -262,8 +283,8 @@ struct movement {
 	/* Sorted by the type of copy (backup or HSM), then by cluster, type of loss, and name. */
 	struct movement_loss *losses;
 	/*
-	 * 'n_losses' is the length of the array. 'n_lost' counts only the losses that make the
-	 * migration fail.
+	 * 'n_losses' is the number of entries in 'losses'. 'n_lost' is the number of those entries
+	 * that make the migration count as failed.
 	 */
 	size_t n_losses, n_lost;
 	struct survey *survey; /* Private working state, which owns the strings in the results. */
@@ -279,9 +300,9 @@ void movement_done(struct movement *movement);
 
 struct journal_report;
 /*
- * In a local replica of a real cluster, dummy keys stand in for the users' signing keys. This
- * function sets 'signed_with_twin_keys' if a recorded command used such a key for a quorum
- * approval, a key registration, or a login.
+ * Sets 'signed_with_twin_keys' if a command in the history used a dummy signing key for a quorum
+ * approval, a key registration, or a login. A local replica of a real cluster has such dummy keys
+ * in place of the users' real signing keys.
  */
 void movement_find_twin_signatures(struct movement *movement, const struct journal_report *journal);
 

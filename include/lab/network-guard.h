@@ -21,9 +21,12 @@ enum network_policy {
 typedef void network_warn_fn(void *context, const char *text);
 
 /*
- * Moves the process into a network namespace that has only a loopback interface. The process must
- * be single-threaded. If the policy or the system prevents this, the function warns about what the
- * command can still reach. Fails with ERR_RUN if the namespace was only partly set up.
+ * Blocks network access by moving the process into a network namespace that has only a loopback
+ * interface. The process must be single-threaded.
+ *
+ * If 'policy' is NETWORK_KEPT or the system doesn't allow namespaces, the network stays available,
+ * and the function may call 'warn' to explain the risk. Fails with ERR_RUN if the namespace was
+ * only partly set up.
  */
 MUST_CHECK int network_guard(
     enum network_policy policy, network_warn_fn *warn, void *context, struct error *err);

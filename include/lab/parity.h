@@ -35,19 +35,21 @@ struct recording {
 };
 
 /*
- * Reads and validates a recording. Call recording_done() afterward, even if this function fails.
- * Fails with ERR_LAB, ERR_FILE_READ, or ERR_MEMORY.
+ * Reads and validates a file of recorded output from the test script scripts/probe. Call
+ * recording_done() afterward, even if this function fails. Fails with ERR_LAB, ERR_FILE_READ, or
+ * ERR_MEMORY.
  */
 MUST_CHECK int recording_read(const char *path, struct recording *recording, struct error *err);
 void recording_done(struct recording *recording);
 
 /*
- * Compares the probe results from a simulated cluster with those from a real cluster, and builds a
- * JSON report. The report's fields are declared in commands/localhsm/parity.c. The caller must free
- * '*report', even if this function fails.
+ * Compares the output of the test script scripts/probe on a simulated cluster ('local') with its
+ * output on a real cluster ('recorded'), and builds a JSON report. The report's fields are declared
+ * in commands/localhsm/parity.c. The caller must free '*report', even if this function fails.
  *
- * Fails with ERR_LAB if the recordings have no comparable steps. Fails with ERR_INTERNAL if the
- * command history in 'journal' doesn't match 'local'. Can also fail with ERR_MEMORY.
+ * Fails with ERR_LAB if the two runs have no test steps that can be compared. Fails with
+ * ERR_INTERNAL if the command history in 'journal' doesn't match 'local'. Can also fail with
+ * ERR_MEMORY.
  */
 MUST_CHECK int parity_compare(const struct recording *local, const struct journal_report *journal,
     const struct recording *recorded, struct json **report, struct error *err);

@@ -33,7 +33,10 @@
 /* The minimum length of the 'id' attribute of the migration script's temporary wrapping keys. */
 #define TRANSPORT_ID_BYTES 16
 
-/* Returns true if the key's label is "localhsm-migrate-" followed by the owner's name. */
+/*
+ * Returns true if the key has the label that the migration script gives to its temporary wrapping
+ * keys: "localhsm-migrate-" followed by the owner's name.
+ */
 static inline bool plan_has_transport_label(const struct key_record *key)
 {
 	static const char prefix[] = RUNBOOK_MARK "-";
@@ -138,7 +141,8 @@ struct plan_request {
 
 	bool to_kms;
 	/*
-	 * The KeyUsage to choose if KMS could import a key with more than one usage. May be NULL.
+	 * The preferred KeyUsage for keys that KMS can import in more than one way, such as for
+	 * signing or for encryption. May be NULL.
 	 */
 	const char *key_usage;
 	enum hash_function hmac_hash;
@@ -164,7 +168,11 @@ enum key_outcome {
 	OUTCOME_IMPOSSIBLE,
 	OUTCOME_EXCLUDED,
 	OUTCOME_UNDECIDED,
-	OUTCOME_UNKNOWN, /* The inventory doesn't have enough data about the key. */
+	/*
+	 * The saved listing of the cluster has too little data to tell whether the key can be
+	 * migrated.
+	 */
+	OUTCOME_UNKNOWN,
 	OUTCOMES
 };
 
@@ -210,18 +218,22 @@ struct plan_key {
 	/* The remaining fields are set only for keys that match the --filter option. */
 	size_t decision;    /* Index into the plan's 'decisions' array. */
 	unsigned approvals; /* Number of quorum approvals that are needed to export the key. */
-	/* True if the key has no label, but must be given one when it is migrated. */
+	/* True if the key has no label, so the migration must choose a label for the key's copy. */
 	bool needs_label;
 	bool has_inexact_label; /* True if the key's label might not be valid UTF-8. */
 	/*
-	 * True if another key on the destination cluster will have the same label or the same ID,
-	 * respectively.
+	 * 'shares_label' is true if another key on the destination cluster will have the same label
+	 * as this key. 'shares_id' is true if another key will have the same ID.
 	 */
 	bool shares_label, shares_id;
-	const char *kms_spec, *kms_usage; /* The KMS key spec and key usage, or NULL. */
 	/*
-	 * If this is a public key that is migrated to KMS, the field contains the reference of the
-	 * matching private key. Otherwise, it is 0.
+	 * The KeySpec and KeyUsage that the key will have in KMS, or NULL if it isn't migrated to
+	 * KMS.
+	 */
+	const char *kms_spec, *kms_usage;
+	/*
+	 * For a public key in a migration to KMS, this is the key reference of the matching private
+	 * key. For all other keys, it is 0.
 	 */
 	uint64_t private_key;
 	/*
@@ -277,14 +289,15 @@ struct plan_finding {
 	bool is_of_destination;
 	size_t count;
 	/*
-	 * Names or counts the affected users or keys. Empty if the finding is about the whole
-	 * cluster.
+	 * The names of the affected users or keys, or a count of them. Empty if the finding is
+	 * about the whole cluster.
 	 */
 	const char *subjects;
-	const char *details; /* Additional sentences, each preceded by a space. */
+	/* More information about the findings. Each sentence starts with a space. */
+	const char *details;
 	/*
-	 * The types of migration destination that would resolve the finding, as a bit mask of enum
-	 * destination_kind.
+	 * The user may be able to avoid the problem by migrating to a different type of
+	 * destination. This is a bit mask of the types that avoid it (enum destination_kind).
 	 */
 	unsigned resolved_by;
 	const char *advice; /* Explains how to avoid the problem. Can be empty. */
@@ -320,8 +333,8 @@ struct plan_endpoint {
 	bool is_twin;
 	int64_t listed_at; /* The time when the inventory was collected, or 0 if unknown. */
 	/*
-	 * A bit mask (enum shown_fact) of the settings that the plan assumes because they are
-	 * missing from the inventory.
+	 * Bit mask (enum shown_fact) of the cluster settings that are missing from the saved
+	 * listing of the real cluster. The plan assumes default values for them.
 	 */
 	unsigned presumed;
 	/* The real cluster certificate's SHA-256 hash in hex, or an empty string if unknown. */
@@ -359,7 +372,10 @@ struct plan {
 	/* Number of keys on the source cluster, including keys that don't match --filter. */
 	size_t total_keys;
 	size_t by_route[ROUTES], n_moving, n_excluded;
-	/* Unlike 'by_route', these key counts include the keys that don't match --filter. */
+	/*
+	 * The number of keys with each outcome, and the number that will exist only on the source
+	 * cluster after the migration. Both include the keys that don't match --filter.
+	 */
 	size_t by_outcome[OUTCOMES], n_source_only;
 	size_t n_labels_taken;
 	/* True if the cluster can't be migrated in place until its HSMs are consistent. */
@@ -369,7 +385,10 @@ struct plan {
 	size_t n_keys;
 	struct plan_user *users; /* The source's users, sorted by name. */
 	size_t n_users;
-	/* The keys of the source cluster that don't match --filter or have incomplete data. */
+	/*
+	 * The source cluster's remaining keys. Either they don't match --filter, or too little is
+	 * known about them to plan their migration.
+	 */
 	struct plan_keys other_keys;
 	/* The keys and users that exist only on the destination cluster. */
 	struct plan_keys destination_keys;
@@ -390,8 +409,9 @@ struct plan {
 	const char *risks;
 	const char *summary; /* The 'headline' string followed by the 'risks' string. */
 	/*
-	 * If the plan is based on an inventory, 'inventory_notes' describes the missing and assumed
-	 * data. The request's 'lists' field owns the strings in these notes.
+	 * 'is_from_lists' is true if the plan is based on a saved listing (inventory) of real
+	 * clusters. In that case, 'inventory_notes' describes the data that was missing or assumed.
+	 * The strings in the notes belong to plan_request.lists.
 	 */
 	bool is_from_lists;
 	struct lists_note *inventory_notes;
@@ -434,8 +454,8 @@ MUST_CHECK int plan_make(struct estate *estate, const struct plan_request *reque
 MUST_CHECK int plan_write_file(
     const struct plan *plan, struct file_draft *draft, struct error *err);
 /*
- * Returns true if 'script' is an unedited file that localhsm generated: migrate.sh, one of its
- * Python modules, or the collect script of an earlier release.
+ * Returns true if localhsm generated 'script' and the user hasn't edited it. The function
+ * recognizes migrate.sh, its Python modules, and earlier releases of the 'collect' script.
  */
 bool plan_is_unedited_script(const struct bytes *script);
 

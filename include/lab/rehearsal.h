@@ -32,15 +32,16 @@ struct rehearsal_options {
 };
 
 /*
- * Counts the commands that relied on one guess (an unconfirmed assumption about AWS) or on one
- * leniency (a request that localhsm accepts but AWS may reject).
+ * Counts the commands that depended on one behavior in which localhsm might differ from AWS. The
+ * behavior is either an unconfirmed assumption about AWS, or the acceptance of a request that AWS
+ * may reject.
  */
 struct guess_usage {
 	const char *text;
 	/*
-	 * If the commands relied on a request that localhsm accepts but AWS may reject, this
-	 * describes the request. It is NULL if they relied on an assumption about AWS instead, or
-	 * if this version of localhsm doesn't recognize the request.
+	 * Describes the request that localhsm accepted but AWS may reject. NULL if the entry is
+	 * about an assumption instead, or if this version of localhsm doesn't recognize the
+	 * request.
 	 */
 	const struct leniency *leniency;
 	bool is_error_message; /* True if 'text' is an error message that AWS may word differently.
@@ -49,7 +50,7 @@ struct guess_usage {
 };
 
 struct guess_usages {
-	struct guess_usage *at; /* In order of first use. */
+	struct guess_usage *at; /* The entries, in the order in which they first occurred. */
 	size_t count;
 };
 
@@ -58,13 +59,19 @@ struct rehearsal {
 	struct pool pool;
 	struct rehearsal_options options;
 	struct journal_report full_journal;
-	/* A shallow copy of 'full_journal' that omits read-only localhsm commands. */
+	/*
+	 * A shallow copy of the command history in 'full_journal', without the read-only localhsm
+	 * commands.
+	 */
 	struct journal_report journal;
 	struct movement movement;
 	struct log_gap gap;
 	struct guess_usages guesses, leniencies;
 	size_t n_failed; /* Number of failed commands, including failed library calls. */
-	/* Number of failed library calls. Successful calls are not recorded. */
+	/*
+	 * Number of failed calls to the client libraries, such as PKCS #11. Successful calls are
+	 * not recorded.
+	 */
 	size_t n_library_calls;
 	double cost; /* Estimated cost of the HSM-hours on AWS. */
 };

@@ -2,9 +2,9 @@
  * Updates a host's client configuration files when new clusters replace clusters that no longer
  * exist. Call renewal_begin() before you create the clusters, and renewal_finish() afterward.
  *
- * A configuration is called stale if none of its clusters exist anymore and localhsm generated
- * their CA files. A configuration that refers to a user-supplied CA file is never stale, and
- * neither is that file.
+ * Only stale configurations are updated. A configuration is stale if none of its clusters exist
+ * anymore, and if localhsm generated all of its CA certificate files. CA files that the user
+ * supplied are never replaced.
  */
 #ifndef LOCALHSM_LAB_RENEWAL_H
 #define LOCALHSM_LAB_RENEWAL_H
@@ -18,28 +18,31 @@ struct lab;
 
 struct renewal {
 	/*
-	 * True if the host's client configuration is used with only this simulated account. A
-	 * configured cluster that isn't in the account can then be assumed to no longer exist.
+	 * True if this host's client configuration is used only for the current simulated account.
+	 * In that case, a configured cluster that isn't in the account is assumed to have been
+	 * deleted.
 	 */
 	bool is_own_host;
 	/*
-	 * True if a snapshot of the account was just loaded. A cluster ID in the client
-	 * configuration might then refer to a different cluster than before.
+	 * True if the simulated account was just restored from a snapshot. A cluster ID in the
+	 * client configuration might then refer to a different cluster than before.
 	 */
 	bool is_loaded;
 	/*
-	 * A bit mask of the client libraries and older tools that are configured only for clusters
-	 * that no longer exist. Set by renewal_begin().
+	 * Bit mask of the client libraries and Client SDK 3 tools whose configuration files list
+	 * only clusters that no longer exist. Set by renewal_begin().
 	 */
 	unsigned stale;
 };
 
 /*
- * Prepares to replace stale client configurations, which list only clusters that no longer exist.
+ * Prepares to replace client configurations that list only clusters that no longer exist.
  *
- * If lab->config is stale, its clusters are removed in memory. If lab->config is then empty, the
- * function finds the host's other stale configurations, and renames customerCA.crt if that file is
- * stale too. lab->estate may be NULL. Fails with ERR_CONFIG_WRITE if the file can't be renamed.
+ * First, the function removes such clusters from lab->config, without saving the file. If no
+ * clusters remain, it finds the host's other outdated configurations, and records them in
+ * 'renewal'. It also renames customerCA.crt if localhsm generated that file and no cluster uses it.
+ *
+ * lab->estate may be NULL. Fails with ERR_CONFIG_WRITE if customerCA.crt can't be renamed.
  */
 MUST_CHECK int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err);
 

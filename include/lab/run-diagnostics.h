@@ -15,8 +15,8 @@ struct scratch;
  * Creates the file to which the CloudHSM libraries write their errors and warnings, and stores its
  * path in an environment variable. Fails with ERR_RUN or ERR_MEMORY.
  *
- * Call this before run_hide_user_directories(). That function saves the environment variables, so
- * that they remain available to a subprocess that clears its environment.
+ * Call this before run_hide_user_directories(), which saves a copy of the variable. The copy lets a
+ * subprocess find the file even if its environment was cleared.
  */
 MUST_CHECK int run_collect_diagnostics(
     const struct run_variables *variables, const struct scratch *scratch, struct error *err);

@@ -62,7 +62,10 @@ enum status_health {
 	HEALTH_IMPAIRED,     /* An HSM has an injected fault. */
 	HEALTH_INCONSISTENT, /* Users, keys, or policies differ between HSMs. */
 	HEALTH_ONE_HSM,      /* The client needs two HSMs to use keys, but only one responds. */
-	/* 'localhsm check' reports some other critical problem, such as a lockout. */
+	/*
+	 * 'localhsm check' reports a critical problem that isn't listed above, such as all admins
+	 * being locked out.
+	 */
 	HEALTH_LOCKED_OUT,
 };
 const char *status_health_name(enum status_health health); /* Returns a name such as "no-hsm". */
@@ -153,13 +156,14 @@ struct status_token {
 	const struct status_cluster *cluster;
 	char username[USERNAME_MAX + 1];
 	enum quorum_service service;
-	uint64_t key_reference; /* The key that the token applies to, or 0 for an admin service. */
+	/* The key that the quorum token applies to, or 0 if the token is for an admin operation. */
+	uint64_t key_reference;
 	/* The expiration time. Client SDK 3 tokens remain usable after they expire. */
 	int64_t expires;
 	bool is_sdk3;
 	/*
-	 * The number of approvals. Set only for Client SDK 3 tokens, because other tokens keep
-	 * their approvals in a file.
+	 * The number of approvals that the quorum token has. This is known only for Client SDK 3
+	 * tokens, because Client SDK 5 collects approvals in a file on the client.
 	 */
 	unsigned approvals;
 };
@@ -247,8 +251,9 @@ struct status_query {
 	const char *search;
 	struct status_range inconsistent, users, keys;
 	/*
-	 * If true, lists users by name and then keys by label. Otherwise, groups items by cluster
-	 * and sorts keys by reference.
+	 * Selects the sort order. If true, users are sorted by name, and are followed by keys
+	 * sorted by label. If false, items are grouped by cluster, and keys are sorted by
+	 * reference.
 	 */
 	bool sorts_by_label;
 	size_t events;               /* The maximum number of events to return. */
@@ -267,7 +272,7 @@ void status_done(struct status *status);
 /* The status of one Region, as shown by 'localhsm status'. */
 struct status_view {
 	const char *location, *region;
-	struct status status; /* The lists of users and keys cover only 'region'. */
+	struct status status; /* Includes only the users and keys in 'region'. */
 	struct subnet_view *subnets;
 	size_t n_subnets;
 };
@@ -280,8 +285,9 @@ struct region_summary {
 struct region_summary status_sum_up(const struct status *status, const char *region);
 
 /*
- * The schema of the JSON output. status_write_json() writes these fields into an open object. It
- * doesn't write the fields that describe how the simulated account is shared with other hosts.
+ * 'status_reply' declares the fields of the JSON output of 'localhsm status', and
+ * status_write_json() writes them into an open object. The caller must write the fields that
+ * describe a shared database.
  */
 extern const struct reply_node status_reply;
 void status_write_json(struct json_writer *out, const struct status_view *view);

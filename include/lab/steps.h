@@ -21,15 +21,15 @@ struct repair_terms {
 };
 
 /*
- * Appends a repair command to 'text' for JSON or CSV output. If the command must be entered in
- * 'cloudhsm-cli interactive', it is prefixed with "cloudhsm-cli", for compatibility with earlier
- * releases.
+ * Appends a repair command to 'text' for JSON or CSV output. 'needs_session' is true if the command
+ * must be entered in 'cloudhsm-cli interactive'. Such a command gets the prefix "cloudhsm-cli",
+ * because earlier releases printed it that way.
  */
 void steps_append_with_program(struct bytes *text, const char *line, bool needs_session);
 
 /*
- * Appends a step that consists of the given arguments. To add more arguments to the step, call
- * quoted_append_words().
+ * Appends a command with the given arguments to the shell command line in 'line'. To add more
+ * arguments to that command, call quoted_append_words().
  */
 #define steps_add(line, ...) quoted_append_words(steps_next(line), __VA_ARGS__)
 /* Starts a new, empty step, and returns 'line'. */
@@ -37,8 +37,9 @@ struct bytes *steps_next(struct bytes *line);
 /* Appends the cleanup commands in 'undo', which run whether or not the earlier steps succeed. */
 void steps_finally(struct bytes *line, const char *undo);
 /*
- * Returns the length of the step at *rest, including the operator that follows the step. Advances
- * *rest to the next step or to the end of the line.
+ * Steps through a shell command line, one command at a time. Returns the length of the command at
+ * *rest, including any operator (such as &&) that follows it. Advances *rest to the next command or
+ * to the end of the line.
  */
 size_t steps_take(const char **rest);
 

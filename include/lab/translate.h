@@ -16,7 +16,10 @@ enum old_tool { OLD_KMU = 1U << 0, OLD_CMU = 1U << 1 };
 /* A parsed key_mgmt_util or cloudhsm_mgmt_util command (Client SDK 3). */
 struct old_command {
 	const char *name;
-	/* True if this is the login command that comes first on a 'singlecmd' command line. */
+	/*
+	 * True if this command is the login part of a 'key_mgmt_util singlecmd' invocation, which
+	 * logs in and then runs one other command.
+	 */
 	bool is_login;
 	/*
 	 * One entry for each option that the command supports, in the order in which the options
@@ -36,12 +39,13 @@ struct old_command {
 	size_t n_options;
 };
 
-/* The arguments of a command in a script. Quotes have not been removed. */
+/* The arguments of a command in a script, with their shell quoting still in place. */
 struct old_words {
 	char *const *at;
 	size_t count;
-	bool is_single; /* True if the arguments follow "singlecmd". */
-	bool expands;   /* True if a shell expands variables in the arguments. */
+	/* True if the arguments come from a 'key_mgmt_util singlecmd' command line. */
+	bool is_single;
+	bool expands; /* True if a shell expands variables in the arguments. */
 };
 
 typedef int old_command_fn(void *to, const struct old_command *command, struct error *err);
@@ -65,7 +69,11 @@ struct translation {
 	bool reads_no_files;
 	struct bytes text;  /* The translated text, which may contain passwords. */
 	struct bytes notes; /* Warnings for the user, one per line. */
-	size_t line;   /* The input line number that prefixes new warnings, or 0 for no prefix. */
+	/*
+	 * The number of the input line that is being translated. Warnings start with this number,
+	 * unless it is 0.
+	 */
+	size_t line;
 	size_t n_open; /* Number of problems that the user must resolve by hand. */
 };
 

@@ -48,15 +48,17 @@ MUST_CHECK int twin_read_passwords(
     const char *path, struct twin_passwords *passwords, struct error *err);
 
 /*
- * Assigns a password to every user. The users borrow the secrets, so 'passwords' must outlive
- * twin_write(). Returns ERR_LAB if a user's password is missing or invalid.
+ * Assigns a password to every user of the clusters in 'twin'. The passwords aren't copied, so
+ * 'passwords' must remain valid until twin_write() returns. Returns ERR_LAB if a user's password is
+ * missing or invalid.
  */
 MUST_CHECK int twin_assign_passwords(
     struct lists *twin, const struct twin_passwords *passwords, struct error *err);
 
 /*
- * Assigns each key a number that selects its dummy key material in the local replica. The numbers
- * are consecutive and start at 1. twin_write() calls this function automatically.
+ * A local replica of a real cluster uses dummy key material. This function assigns each key a
+ * number that selects its dummy material. The numbers are consecutive and start at 1. twin_write()
+ * calls this function automatically.
  */
 MUST_CHECK int twin_number_materials(struct lists *lists, struct error *err);
 /*
@@ -94,8 +96,8 @@ struct twin_gaps {
 MUST_CHECK int twin_write_gaps(
     struct estate *estate, const struct listed_cluster *cluster, size_t gaps, struct error *err);
 /*
- * Reads the record that twin_write_gaps() stored. Call it inside a transaction. The caller must
- * call twin_gaps_done(), even on failure.
+ * Reads the saved differences between a local replica and its real cluster. Call this function
+ * inside a transaction. The caller must call twin_gaps_done(), even on failure.
  */
 MUST_CHECK int twin_gaps_read(
     struct store *store, const char *cluster_id, struct twin_gaps *gaps, struct error *err);
@@ -104,20 +106,20 @@ void twin_gaps_done(struct twin_gaps *gaps);
 bool twin_gaps_key_is_inconsistent(const struct twin_gaps *gaps, uint64_t reference);
 bool twin_gaps_user_is_inconsistent(const struct twin_gaps *gaps, const char *name);
 /*
- * Returns true if the user's role, lock state, or signing key registration was missing or
- * contradictory in the inventory.
+ * Returns true if the user's role, lock state, or signing key registration had to be assumed,
+ * because the saved listing of the real cluster was incomplete or contradictory.
  */
 bool twin_gaps_user_is_presumed(const struct twin_gaps *gaps, const char *name);
-/* Returns true if the inventory had no complete key list for the user. */
+/* Returns true if the saved listing of the real cluster may be missing some of the user's keys. */
 bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 
 /*
- * The following types store the values of a real cluster that has a local replica. The replica
- * itself mixes real values with defaults and dummy keys, so code that describes the real cluster
- * must use these records instead.
+ * The following types describe a real cluster from which a local replica was built. The replica
+ * mixes real values with defaults and dummy keys. Code that reports on the real cluster must
+ * therefore read these records, not the replica.
  *
- * The records never change. They are kept after DeleteCluster, because backups and other clusters
- * may still contain the replica's keys.
+ * The records never change. They are kept after the replica is deleted, because backups and other
+ * clusters may still contain the replica's keys.
  */
 
 /* Size of a SHA-256 digest in hexadecimal, including the terminating NUL. */
@@ -128,8 +130,8 @@ struct twin_record {
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	size_t gaps; /* Number of items that were missing from the saved inventory. */
 	/*
-	 * False if an older localhsm release built the replica and didn't save these values. The
-	 * remaining fields are then zero.
+	 * False if the replica was built by an older localhsm release, which didn't save the real
+	 * cluster's properties. The remaining fields are then zero.
 	 */
 	bool has_facts;
 	/* Bit mask (enum shown_fact) of the cluster properties that the inventory contained. */
@@ -168,26 +170,28 @@ struct twin_facts {
 	size_t n_fingerprints;
 };
 /*
- * Saves the values of a real cluster. Call this after creating the cluster's local replica, because
- * the fingerprints of the replica's dummy keys are saved too.
+ * Saves a real cluster's properties and key list in the database. Create the cluster's local
+ * replica first, because this function also saves the fingerprints of the replica's dummy keys.
  */
 MUST_CHECK int twin_write_facts(
     struct estate *estate, const struct listed_cluster *cluster, struct error *err);
 /*
- * Reads the saved values of all real clusters that have a local replica. Call this inside a
- * transaction. The records are allocated from 'pool'.
+ * Reads the saved properties and key lists of all real clusters that have a local replica. Call
+ * this inside a transaction. The records are allocated from 'pool'.
  */
 MUST_CHECK int twin_facts_read(
     struct store *store, struct pool *pool, struct twin_facts *facts, struct error *err);
 /* Returns the cluster's record, or NULL if the cluster is not a local replica of a real cluster. */
 const struct twin_record *twin_record_of(const struct twin_facts *facts, const char *cluster_id);
 /*
- * Returns true if the real cluster's inventory contained every property in 'shown', a mask of enum
- * shown_fact. 'record' is NULL for a purely simulated cluster. The result is then true, because all
- * of that cluster's values are known.
+ * Returns true if all the cluster properties in 'shown' (a bit mask of enum shown_fact) are known
+ * rather than assumed. Pass NULL for 'record' if the cluster isn't a replica of a real cluster. All
+ * properties of such a cluster are known.
  */
 bool twin_record_shows(const struct twin_record *record, unsigned shown);
-/* Returns the real key with the given reference, or NULL if the inventory had no such key. */
+/*
+ * Looks up one of the real cluster's keys by key reference. Returns NULL if there is no such key.
+ */
 const struct key_record *twin_record_key(const struct twin_record *record, uint64_t reference);
 /*
  * Computes the SHA-256 digest of a PEM certificate, ignoring whitespace. The result is in lowercase
@@ -197,11 +201,14 @@ MUST_CHECK int twin_certificate_sha256(
     const char *pem, char sha256[TWIN_SHA256_SIZE], struct error *err);
 
 /*
- * Determines whether a simulated key is a dummy that represents a real cluster's key, a copy of
- * such a dummy, or an ordinary key. The result is stored in key->provenance. If there is a real
- * key, key->listed is set to its record.
+ * Determines where a simulated key came from, and stores the result in key->provenance. The key is
+ * one of the following:
+ * - A dummy key that stands in for a key of a real cluster.
+ * - A copy of such a dummy key.
+ * - An ordinary key that was created in the simulator.
  *
- * The key's reference, class, and fingerprint must already be set.
+ * In the first two cases, key->listed is set to the real key's record. The key's reference, class,
+ * and fingerprint must already be set.
  */
 void twin_find_origin(
     const struct twin_facts *facts, const char *cluster_id, struct key_record *key);

@@ -32,7 +32,10 @@ struct lab {
 	const char *home;
 };
 
-/* The default number of HSMs in a cluster. Clients require a token key to exist on two HSMs. */
+/*
+ * A new cluster has two HSMs by default, because clients refuse to use a token key that exists on
+ * only one HSM.
+ */
 #define LAB_HSMS_DEFAULT 2
 
 struct lab_user {
@@ -97,8 +100,9 @@ MUST_CHECK int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint6
 MUST_CHECK int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
 
 /*
- * Finds the ID of the configured cluster at index 'cluster'. If the configuration has no ID, looks
- * up the cluster by its HSM addresses. Sets 'id' to an empty string if no cluster matches.
+ * Finds the cluster ID for entry number 'cluster' in the client configuration. If the entry has no
+ * ID, the cluster is looked up by the IP addresses of its HSMs. Sets 'id' to an empty string if no
+ * cluster matches.
  */
 MUST_CHECK int lab_identify(const struct lab *lab, const struct config *config, size_t cluster,
     char id[RESOURCE_ID_MAX + 1], struct error *err);

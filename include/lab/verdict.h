@@ -20,9 +20,9 @@ struct json_writer;
 	}
 
 /*
- * Writes the "passed" and "summary" fields. To form the summary, the periods between the sentences
- * are replaced with semicolons. The sentences must not contain user-supplied text, because that
- * text could be altered.
+ * Writes the "passed" and "summary" fields. The summary is a copy of 'sentences' in which the
+ * periods between sentences are replaced with semicolons. Don't include user-supplied text in
+ * 'sentences', because its periods could be replaced too.
  */
 void verdict_write_json(struct json_writer *out, bool has_passed, const char *sentences);
 

@@ -19,11 +19,16 @@ struct json_writer;
 struct verification;
 
 struct verify_request {
-	const char *plan;    /* Path of plan.json. */
-	const char *lists;   /* Path of the inventory directory for both clusters. */
-	const char *results; /* Path of the results CSV, or NULL to look in the plan's directory. */
-	const char *destination_id; /* If NULL, the ID is determined from the input files. */
-	bool allows_new_keys;       /* If true, ignore keys and users that are not in the plan. */
+	const char *plan;  /* Path of plan.json. */
+	const char *lists; /* Path of the inventory directory for both clusters. */
+	/*
+	 * Path of the CSV file in which the migration script recorded its results, or NULL to look
+	 * for that file next to plan.json.
+	 */
+	const char *results;
+	/* The destination cluster's ID, or NULL to determine it from the input files. */
+	const char *destination_id;
+	bool allows_new_keys; /* If true, ignore keys and users that are not in the plan. */
 	int64_t now;
 };
 
@@ -39,7 +44,10 @@ MUST_CHECK int verify_migration(
 void verify_free(struct verification *verification); /* 'verification' may be NULL. */
 
 bool verify_is_complete(const struct verification *verification);
-/* Returns the headline and the counts, which contain no user-supplied text. */
+/*
+ * Returns a summary of the verification result, including the key counts. The summary contains no
+ * user-supplied text.
+ */
 const char *verify_summary(const struct verification *verification);
 
 /* verify_reply declares the JSON fields that verify_write_json() adds to an open object. */
