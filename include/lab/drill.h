@@ -368,8 +368,9 @@ struct drill_view {
 	enum drill_verdict fail_on;
 };
 /*
- * Returns true if the command passed the fault-injection tests. It fails if a test case reached the
- * 'fail_on' threshold, or if a request that was selected for testing wasn't tested.
+ * Returns true if the command passed the fault-injection tests. To pass, every test case must stay
+ * below the 'fail_on' threshold, every selected request must have been tested, and at least one
+ * fault must have been injected. Always returns true if the threshold is turned off.
  */
 bool drill_passes(const struct drill_view *view);
 /*
