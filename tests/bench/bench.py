@@ -157,7 +157,7 @@ class Bench:
         for what, name, count, theirs, goal in (
                 ("C_GetAttributeValue, one attribute", "attribute", 20000, 2000, "10 µs"),
                 ("C_GenerateKey, a token object", "generate", 100, 20, "2 commits of SQLite"),
-                ("Initialise and log in", "start", 20, 20, "15 ms")):
+                ("Initialize and log in", "start", 20, 20, "15 ms")):
             ours = median(self.stranger(self.library, name, count, 1) for _ in range(rounds))
             softhsm = self.stranger(self.module, name, theirs, 1)
             print(f"| {what} | {shown(ours)} | - | - | {goal} | {shown(softhsm)} |", flush=True)
@@ -165,8 +165,8 @@ class Bench:
     def finding_object(self, rounds, compare):
         ours = median(self.stranger(self.library, "find", 500, 1) for _ in range(rounds))
         softhsm = shown(self.stranger(self.module, "find", 20, self.held)) if compare else "-"
-        print(f"| Find by label, {self.held:,} keys held | {shown(ours)} | - | - | the same as with 100 | {softhsm} |",
-              flush=True)
+        print(f"| Find by label, {self.held:,} keys in the HSM | {shown(ours)} | - | - | the same as with 100 |"
+              f" {softhsm} |", flush=True)
 
     def generation(self, rounds, compare):
         """The time for a key that stays, with the keys that the HSMs hold."""
@@ -176,13 +176,13 @@ class Bench:
             bare.append(self.commit(GENERATED))
         if compare:
             softhsm = [shown(self.stranger(self.module, "generate", 20, held))]
-        row(f"`key generate-symmetric aes`, {held:,} keys held", median(ours), "one SQLite commit", median(bare),
+        row(f"`key generate-symmetric aes`, {held:,} keys in the HSM", median(ours), "one SQLite commit", median(bare),
             "2 times", softhsm[0])
 
     def finding(self, rounds):
         find = median(self.each(["key list --filter attr.label=x"] * 500) for _ in range(rounds))
         theirs = self.stranger(self.module, "find", 20, self.held)
-        print(f"| `key list --filter attr.label=x`, {self.held:,} keys held | {shown(find)} | - | - | - |"
+        print(f"| `key list --filter attr.label=x`, {self.held:,} keys in the HSM | {shown(find)} | - | - | - |"
               f" {shown(theirs)} |", flush=True)
 
     def listing_again(self):

@@ -88,7 +88,7 @@ def beside_slow_requests(port, encrypt):
         for maker in makers:
             maker.result()
     for what, before, after in zip(("without pauses", "with pauses"), idle, busy):
-        print(f"Encrypt {what}: {before:.0f} µs, and {after:.0f} µs while two RSA-4096 keys are made")
+        print(f"Encrypt {what}: {before:.0f} µs, and {after:.0f} µs while two RSA-4096 keys are generated")
 
 
 def both_logs(estate, server, encrypt):

@@ -17,7 +17,7 @@ import sys
 ROUNDS, HANDSHAKES = 15, 40
 # There is no RSA case for TLS 1.3, because nginx then prefers its EC key.
 CASES = {
-    "TLS 1.2, RSA with 2048 bits": (ssl.TLSVersion.TLSv1_2, "ECDHE-RSA-AES128-GCM-SHA256"),
+    "TLS 1.2, RSA-2048": (ssl.TLSVersion.TLSv1_2, "ECDHE-RSA-AES128-GCM-SHA256"),
     "TLS 1.2, P-256": (ssl.TLSVersion.TLSv1_2, "ECDHE-ECDSA-AES128-GCM-SHA256"),
     "TLS 1.3, P-256": (ssl.TLSVersion.TLSv1_3, "DEFAULT"),
 }

@@ -9,7 +9,7 @@ from lab import PASSWORD, Lab
 JDK, CLASSES, BESIDE, PKCS11 = (os.environ["LOCALHSM_TEST_" + name] for name in ("JDK", "CLASSES", "BESIDE", "PKCS11"))
 # Each entry is an operation's name, its repeat count, and its title. The counts make a PKCS #11 run take about as long
 # as one round of Timing.java.
-OPERATIONS = (("ecdsa", 1000, "Sign, P-256"), ("rsa", 60, "Sign, RSA with 2048 bits"),
+OPERATIONS = (("ecdsa", 1000, "Sign, P-256"), ("rsa", 60, "Sign, RSA-2048"),
               ("gcm", 3000, "Encrypt 1 KiB, AES-GCM"))
 USER = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORD, "BESIDE_PIN": f"alice:{PASSWORD}"}
 ROUNDS = 3

@@ -193,7 +193,7 @@ def print_times(world):
             ("A single `key list`, fast passwords", command("cloudhsm-cli key list"), 2.5),
             ("A single `key generate-symmetric`, fast passwords", command(f"cloudhsm-cli {GENERATE} new"), 2.5),
             ("`C_Sign` with an open key, P-256", SIGNING, 2),
-            ("`C_Sign` with an open key, RSA with 2048 bits", library("rsa", 100), 2),
+            ("`C_Sign` with an open key, RSA-2048", library("rsa", 100), 2),
             ("`C_GenerateKey`, an AES token key", MAKING, "-"),
             ("KMS `Encrypt`, 1 KiB", encrypt, "-")):
         sqlite, near, far = medians(measure, sides)
@@ -207,9 +207,10 @@ def print_round_trips(world):
         title("Work", "Round trips", "Target")
         row("A single `crypto sign`, after connecting", len(counter.command(pg_trace.SIGN)), 25)
         row("`C_Sign` with an open key", len(counter.signing()), 1)
-        row("The same after another host logs in", len(counter.signing(counter.log_in_elsewhere)), 1)
+        row("The same call, after another host logs in", len(counter.signing(counter.log_in_elsewhere)), 1)
         row("KMS `Encrypt`", len(counter.encrypting()), 3)
-        row("Making a key, under the writers' lock, after another host makes one", len(counter.making_key()), 6)
+        row("Creating a key after another host has created one (only the round trips under the write lock)",
+            len(counter.making_key()), 6)
 
 
 def print_targets(world):
