@@ -44,8 +44,8 @@ static int check_name_is_free(const struct up_users *users, size_t index, struct
 	for (size_t i = 0; i < index; i++) {
 		if (strcmp(users->at[i].name, name) == 0)
 			return error_raisef(err, ERR_LAB,
-			    "Crypto user number %zu on the command line already has this username. "
-			    "Choose another name",
+			    "This username is the same as the one in --crypto-user option number "
+			    "%zu. Give each user a different name",
 			    i + 1);
 	}
 	return 0;

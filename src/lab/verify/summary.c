@@ -70,7 +70,7 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 	    [TOPIC_QUORUM] = "A quorum value on the destination is either lower than on the source "
 			     "or higher than the number of approvers.",
 	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",
-	    [TOPIC_PLAN] = "The plan doesn't specify how to migrate some keys.",
+	    [TOPIC_PLAN] = "Some keys are missing from the plan or have no migration method.",
 	    [TOPIC_RESULTS] = "The key material of some migrated keys hasn't been compared with "
 			      "that of the source keys.",
 	};

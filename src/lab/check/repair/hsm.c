@@ -81,7 +81,8 @@ static const char *find_blocker(const struct inventory *cluster)
 	if (needs_backup && backups->deleted.created > backups->own.created)
 		return "A new HSM gets its keys from a backup. The newest backup can't be used, "
 		       "because it is scheduled for deletion. First cancel the deletion by calling "
-		       "restore-backup. " NEXT_CHECK;
+		       "restore-backup. Otherwise, the new HSM won't receive the keys in that "
+		       "backup. " NEXT_CHECK;
 	if (needs_backup && backups->own.backup_id[0] == '\0' &&
 	    backups->source.backup_id[0] == '\0')
 		return "You can't add an HSM now, because the cluster has no backup to load onto "

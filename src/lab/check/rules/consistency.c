@@ -127,7 +127,8 @@ void rule_inconsistent_key(struct checker *checker)
 		if (check_has_ambiguous_label(cluster, &cluster->keys[i]) && n_ambiguous++ == 0)
 			checker_note_limit(checker,
 			    "A key in the inventory has the label 'inconsistent'. That "
-			    "might be the key's real label, but cloudhsm-cli also prints "
+			    "might be the key's real label, but localhsm assumes that cloudhsm-cli "
+			    "also prints "
 			    "'inconsistent' when a label differs between HSMs.");
 		if (!cluster->keys[i].is_inconsistent)
 			continue;

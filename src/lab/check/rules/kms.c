@@ -101,7 +101,8 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 		    "First fix the reported problems with the kmsuser account. " NEXT_CHECK);
 		return;
 	}
-	advise(checker, "If you didn't disconnect the key store on purpose, reconnect it.");
+	advise(checker, "Reconnect the key store, unless someone disconnected it on purpose, for "
+			"example to log in as kmsuser.");
 	/*
 	 * For a real cluster, we can't tell whether KMS has the current password for kmsuser, so
 	 * always reset that password.

@@ -102,8 +102,9 @@ void rule_admin_password(struct checker *checker)
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "Every admin who can still log in has a new password on some HSMs and an old "
-		     "password on others. To manage users on the whole cluster, you need an admin "
+	say(checker, "Every admin who can still log in had a password change that didn't reach all "
+		     "HSMs, so the passwords might differ between HSMs. To manage users on the "
+		     "whole cluster, you need an admin "
 		     "whose password is the same on all HSMs.");
 	repair_user(checker, admin);
 }

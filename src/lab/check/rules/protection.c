@@ -448,8 +448,11 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 	if (!can_export && is_trusted_unwrapping_key(checker, key) &&
 	    !key_flag(key, ATTR_UNWRAP_TEMPLATE)) {
 		(void)advise_change(checker, key,
-		    "If the key has no unwrap template, first set its 'unwrap' attribute to false. "
-		    "Then set the key's 'modifiable' attribute to false. No repair command is "
+		    "If the key has no unwrap template, and you will never need it to unwrap keys, "
+		    "first set its 'unwrap' attribute to false. If you do need to unwrap keys, "
+		    "create a replacement key that has a template. "
+		    "When the key has a template or can't unwrap, set its 'modifiable' attribute "
+		    "to false. No repair command is "
 		    "shown, because you can't change the 'unwrap' attribute after you make the key "
 		    "unmodifiable.");
 	} else if (!can_export) {

@@ -125,7 +125,8 @@ static void downgrade_if_uncertain(struct checker *checker, enum quorum_service 
 	say(checker, " Some HSMs are missing an approver's account or signing key. An HSM can't "
 		     "accept an approval unless it has the approver's account and signing key. "
 		     "However, each HSM has its own quorum setting, so those HSMs might not "
-		     "require approvals at all. If they don't, you can still meet the quorum.");
+		     "require approvals at all. If those HSMs do require approvals, they will "
+		     "reject every operation that needs this quorum.");
 	checker_note_limit(checker, "The inventory doesn't show each HSM's own quorum value.");
 }
 

@@ -312,7 +312,7 @@ static void note_quotas(struct planner *planner)
 		    "per cluster. %s",
 		    most,
 		    has_extra_hsm ? "migrate.sh temporarily adds one HSM to the source cluster to "
-				    "trigger a backup. To use an existing backup instead, pass its "
+				    "trigger a backup. To use a recent backup instead, pass its "
 				    "ID to migrate.sh with --backup-id."
 				  : "Raise the quota with 'localhsm set quota-hsms-per-cluster'.");
 }
