@@ -31,7 +31,7 @@ run localhsm set lag realistic >/dev/null
 step 'Add a third HSM, and create users while it starts'
 run api create-hsm --cluster-id "$cluster" --availability-zone us-east-1c --query Hsm.State
 create_users "$cluster" soon
-note 'AWS takes the snapshot for the new HSM during the next 50 seconds.'
+note 'In this simulation, the snapshot for the new HSM is taken during the next 50 seconds.'
 advance_clock 50s
 create_users "$cluster" late
 create_aes_key "$cluster" before key-of-before

@@ -113,7 +113,7 @@ as crypto-user crypto_user cloudhsm-cli key set-attribute --cluster-id "$blue" \
 expect_equal 'The clusters have the same users and keys' true "$(localhsm compare --source-cluster-id "$blue" \
 	--destination-cluster-id "$green" | jq .data.equal)"
 
-step 'Finish the migration by deleting the blue cluster. AWS keeps its backups'
+step 'Finish the migration by deleting the blue cluster. AWS keeps its last backup'
 for hsm in $(api describe-clusters --filters "clusterIds=$blue" --query 'Clusters[0].Hsms[].HsmId'); do
 	run api delete-hsm --cluster-id "$blue" --hsm-id "$hsm" >/dev/null
 done

@@ -102,7 +102,7 @@ run_with_approvals create-auditor admin admin officer2 \
 	user create --username auditor --role crypto-user --password 'Passw0rd!'
 hsm_run logout
 
-step 'Generate a root key that cannot be exported. Two custodians must approve each operation on the key'
+step 'Generate a root key that cannot be exported. Two custodians must approve each use or change of the key'
 hsm_run login --username custodian1 --role crypto-user --password 'Passw0rd!'
 hsm_run key generate-asymmetric-pair rsa --public-label root-public --private-label root \
 	--modulus-size-bits 3072 --public-exponent 65537 --public-attributes verify=true \

@@ -161,8 +161,7 @@ def choose_first_password(source: Cluster, cluster: Cluster, users: Users, repor
     admin = source.find_admin()
     if (FIRST_ADMIN, ADMIN) not in cluster.passwords and admin:
         cluster.passwords[FIRST_ADMIN, ADMIN] = cluster.passwords[admin.name, ADMIN]
-        report.note(f"The user {FIRST_ADMIN} on the new cluster has the same password as the source cluster's admin "
-                    f"user {admin.name}.")
+        report.note(f"The user {FIRST_ADMIN} on the new cluster has the same password as the admin user {admin.name}.")
     try:
         users.check_new_password(FIRST_ADMIN, ADMIN)
     except Failure as failure:

@@ -323,8 +323,8 @@ class Route(BaseRoute):
                 self.source.describe()
             self._notice_start()
         if self._is_request_unconfirmed:
-            self.report.note(f"If the migration has started, you have {ROLLBACK_HOURS} hours to request a rollback. To "
-                             "roll back, run:\n"
+            self.report.note(f"If the migration has started, you can request a rollback within {ROLLBACK_HOURS} hours "
+                             "of its start. To roll back, run:\n"
                              f"    {self._rollback_command()}")
         elif self._can_roll_back():
             self.report.note(self._describe_rollback())

@@ -45,7 +45,7 @@ The following options override the safety checks of an in-place migration. The s
   --allow-connected-key-store     Continue even if a connected KMS custom key store prevents logging in as kmsuser.
                                   For keys in that key store, the script then checks only the key reference and label.
   --allow-missing-passwords       Continue even if the script can't log in as an admin, or can't log in as every
-                                  crypto user.
+                                  crypto user. This option doesn't apply to kmsuser.
   --allow-rolled-back             Migrate again even if an earlier migration of this cluster was rolled back.
   --allow-warnings                Continue despite warnings, such as a key that changed after the plan was created.
 

@@ -122,7 +122,7 @@ class Report:
     def disagreement(self, side: str, subject: str) -> None:
         self.finding(Level.STOP, f"The following items differ between the HSMs of the {side} cluster. For a new key, "
                      "wait a few minutes for AWS to synchronize it. For a user, a setting, or an older key, repeat "
-                     "your most recent change so that every HSM receives that change.", subject)
+                     "the change that an HSM missed.", subject)
 
     def pending_findings(self) -> list[tuple[Level, str]]:
         """Returns the findings that haven't been printed yet, worst first."""

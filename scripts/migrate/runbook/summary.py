@@ -71,7 +71,7 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
 def describe_dry_run(results: Results) -> str:
     failing = len(results.having(FAILED) + results.having(UNVERIFIED))
     return (f"Nothing was changed. The migration would fail for {plural(failing, 'key')}. The migration would skip "
-            f"{plural(len(results.having(LEFT)), 'key')}, as planned.")
+            f"{plural(len(results.having(LEFT)), 'key')}.")
 
 
 def describe_counts(counts: KeyCounts) -> str:

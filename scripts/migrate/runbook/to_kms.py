@@ -187,8 +187,8 @@ class Route(CopyingRoute):
         if key.key_class != "secret-key":
             if not self.options.dry_run and self._read_public_key(kms_key) != public_key_der(key):
                 raise Failure(f"The public key of KMS key {kms_key.arn} doesn't match the source key. Find out whether "
-                              "any application uses that KMS key. If the KMS key is unused, schedule it for deletion. "
-                              "The next run will then create a new KMS key.")
+                              "any application or encrypted data depends on that KMS key. If nothing does, schedule "
+                              "the KMS key for deletion. The next run will then create a new KMS key.")
             return PUBLIC_KEY
         if (kms_key.state == "Enabled" and key.needs_approval
                 and self._kms_keys.saved.was_verified(key.reference, kms_key.arn)):
@@ -232,7 +232,7 @@ class Route(CopyingRoute):
         for row in self.results.having(MIGRATED):
             state = states.get(row.new_reference)
             if state is None:
-                self.results.fail(row, "The key was imported, but AWS KMS no longer lists the KMS key "
+                self.results.fail(row, "The key was imported, but the final inventory is missing the KMS key "
                                   f"{row.new_reference}.")
             elif state != "Enabled":
                 self.results.fail(row, f"The key was imported, but the resulting KMS key {row.new_reference} is now in "

@@ -110,8 +110,8 @@ class Transfer:
             user = self.destination.user(name)
             if user.role != CRYPTO_USER or not user.is_on_every_hsm:
                 raise Failure(f"The key is shared with user {name}, who is missing from one or more HSMs of the "
-                              "destination. The script needs that user's password to create the user. Add the password "
-                              "to the credentials file, and run the same command again.")
+                              "destination. The script needs that user's password to create the user. Add a working "
+                              "password to the credentials file, and run the same command again.")
 
     # Copying
 
@@ -220,7 +220,8 @@ class Transfer:
         except Failure as failure:
             for row in unfinished:
                 self.results.give_up(row, f"The migrated key {row.new_reference} was verified, but the script couldn't "
-                                     f"set the attribute {setting} on every HSM. {failure} Run the same command again.")
+                                     f"confirm the attribute {setting} on every HSM. {failure} Run the same command "
+                                     "again.")
 
     def _lacking(self, rows: Sequence[Row], flag: str, value: bool) -> list[Row]:
         """Returns the pending keys whose copies still need to have 'flag' set to 'value'."""

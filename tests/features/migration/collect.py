@@ -316,7 +316,7 @@ class CollectTest(Case):
         self.assertIn("lock out user alice", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
         self.assertGap(self.collect(f"--cluster-id {self.cluster} new"),
-                       "alice: the 'key list' command failed for this user on another cluster", "new")
+                       "alice: the login was skipped to avoid a lockout", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
 
     def test_a_nightly_job_does_not_repeat_a_rejected_login(self):
