@@ -146,8 +146,9 @@ const struct command command_report = {
 	"appear in the 'commands' array, with the 'program' field set to 'library'. If no keys "
 	"were migrated, the report begins with the number of failed commands and library calls. An "
 	"attempt to read a missing or sensitive key attribute is not counted as a failure.\n\n"
-	"When AWS creates a backup, adds an HSM, or migrates a cluster in place, it copies the "
-	"data from only one of the cluster's HSMs. If that HSM is out of sync, users, keys, or "
+	"When AWS adds an HSM, it copies the data from only one of the cluster's HSMs. AWS might "
+	"do the same for a backup or an in-place migration. If that HSM is out of sync, users, "
+	"keys, or "
 	"settings can be lost. To simulate such losses and list them in the report, run 'localhsm "
 	"set strict on' before the rehearsal.\n\n"
 	"The 'localhsm twin' command creates local replicas with dummy keys. As a result, the "
@@ -158,8 +159,9 @@ const struct command command_report = {
 	"signing keys were used in the rehearsal, because the real migration requires users to "
 	"sign with their own private keys.\n\n"
 	"The report estimates how long the migration would take on AWS. The estimate assumes that "
-	"AWS API operations run one after another. Slow operations, such as creating an HSM, are "
-	"assumed to take their typical time on AWS. To simulate the same delays, run 'localhsm set "
+	"AWS API operations run one after another. For slow operations, such as creating an HSM, "
+	"localhsm uses its own estimates of the duration. To simulate the same delays, run "
+	"'localhsm set "
 	"lag realistic'. All other requests are assumed to take one second each, unless you "
 	"specify --calls-per-second. The estimate doesn't include manual steps.",
     .options = options,

@@ -80,8 +80,8 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 		refuse_copy(original->reference, refusal);
 	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
-		    "Deleting this key would destroy the last copy of its key material, because "
-		    "the key exists only on the destination");
+		    "Deleting this key would destroy the last copy of its key material, which "
+		    "exists only on the destination");
 	}
 	return rc;
 }

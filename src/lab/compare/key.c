@@ -140,7 +140,7 @@ static const char *explain_moved(const struct object_pair *pair, enum key_attrib
 		    "destination key";
 	if ((attribute == ATTR_DESTROYABLE || attribute == ATTR_MODIFIABLE) && !pair->is_dry &&
 	    pair->must_go && !key_view_flag(source, attribute))
-		return "Setting this attribute to false prevents further changes to the key. First fix the other differences that are listed for this key";
+		return "Setting this attribute to false would prevent you from fixing the key's other differences. Fix those differences first";
 	return NULL;
 }
 

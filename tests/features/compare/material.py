@@ -130,7 +130,7 @@ class UnrelatedTest(MovingTest):
         self.assertEqual((wrong["member"], wrong["source"], wrong["destination"]),
                          ("key-type", "generic-secret", "aes"))
         self.assertIn("--key-type-class", wrong["reason"])
-        self.assertIn("prevents further changes", held["reason"])
+        self.assertIn("Fix those differences first", held["reason"])
 
     def test_the_best_match_pairs_and_other_copies_stay(self):
         old = self.make(f"{AES} data")

@@ -58,7 +58,7 @@ static const char *const fault_meanings[TRIAL_FAULTS] = {
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
     [TRIAL_THROTTLED] =
-	"The request fails with a throttling error, and the client doesn't retry it.",
+	"The request fails with a throttling error, as if the client had run out of retries.",
     [TRIAL_KILLED] = "The command is killed right after the change takes effect.",
 };
 

@@ -65,8 +65,9 @@ void rehearsal_put_losses(struct page *page, const struct movement *movement)
 		return;
 	page_put(page, PAGE_HEADING, "Data lost because the HSMs were out of sync");
 	page_put(page, PAGE_PARAGRAPH,
-	    "When AWS creates a backup or adds an HSM, it copies the data from only one HSM in the "
-	    "cluster. This cluster's HSMs contained different data. To simulate the worst case, "
+	    "When AWS adds an HSM, it copies the data from only one HSM in the cluster. AWS might "
+	    "do the same for a backup or an in-place migration. This cluster's HSMs contained "
+	    "different data. To simulate the worst case, "
 	    "localhsm copied the data from an HSM that was missing the following items. Before you "
 	    "back up a cluster or add an HSM, run 'localhsm check' to see how to synchronize the "
 	    "HSMs.");
