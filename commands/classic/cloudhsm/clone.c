@@ -294,7 +294,7 @@ const struct command tool_clone_hsm = {
     .description =
 	"Copies all partitions and their keys to another HSM, which must already be initialized. "
 	"The new partitions join the same HA partition groups as the originals. Clients that were "
-	"created with create-client get access to the new partitions.\n\n"
+	"created with create-client get access to the copies of their assigned partitions.\n\n"
 	"The command prompts for each partition's password and cloning domain. If a partition "
 	"exists on both HSMs, its objects are copied in both directions. For --so-password, "
 	"specify the security officer's password on the destination HSM.",

@@ -119,7 +119,7 @@ const struct command tool_create_hsm = {
 	" -n subnet-0000001a --ssh-public-key-file ssh.pub --iam-role-arn "
 	"arn:aws:iam::111122223333:role/cloudhsm"),
     .description =
-	"Creates an uninitialized HSM. As with the real tool, you must type 5000 to confirm the "
+	"Creates an uninitialized HSM. You must type 5000 to confirm the "
 	"fee, but localhsm charges nothing. When the HSM's status is RUNNING, run initialize-hsm.",
     OPTIONS(NETWORK_OPTIONS(OPTION_REQUIRED),
 	REQUIRED_OPTION(0, "ssh-public-key-file", OPTION_PATH,

@@ -62,8 +62,8 @@ const struct command command_user_change_password = {
     .summary = "Change a user's password",
     .description =
 	"Sets a new password for a user on every HSM in the cluster. Crypto users can change only "
-	"their own password. Admins can change any user's password, unless that user is logged in "
-	"elsewhere. The command doesn't ask for the old password. Changing the password also "
+	"their own password. Admins can also change the password of any user who isn't logged "
+	"in. The command doesn't ask for the old password. Changing the password also "
 	"unlocks a user who was locked after too many failed logins.\n\n"
 	"The password must have " PASSWORD_TEXT ", and can't contain a colon. If you omit "
 	"--password, the command prompts for the password twice, or fails if there is no "
