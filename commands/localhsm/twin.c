@@ -300,7 +300,7 @@ const struct command command_twin = {
 	"output of the Client SDK 3 commands listUsers, findAllKeys, findKey, getKeyInfo, "
 	"getAttribute, and getMValue. The output of getKeyInfo and getAttribute doesn't identify "
 	"the key. Therefore, include the command line in the saved file, or put the key handle in "
-	"the file name.\n\n"
+	"the file name. That name must contain no other number.\n\n"
 	"If the inventory is missing data, the command still creates the replicas, but prints a "
 	"warning. In the JSON output, the 'complete' field is false if any data is missing. Data "
 	"is usually missing because a key list is truncated, a crypto user's keys weren't listed, "
