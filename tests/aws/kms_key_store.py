@@ -176,6 +176,14 @@ class KeyStoreTest(KeyStoreCase):
         self.addCleanup(self.estate.sql, "UPDATE hsm SET ip = substr(ip, 1, length(ip) - 1)")
         self.refused("KMSInternalException", "altered from outside", self.kms.decrypt, CiphertextBlob=sealed)
 
+    def test_an_edited_row_number_is_reported_as_damage(self):
+        key = self.kms.create_key()["KeyMetadata"]["KeyId"]
+        (number,), = self.estate.sql(f"SELECT number FROM kms WHERE name = '{key}'")
+        self.estate.sql(f"UPDATE kms SET number = 0 WHERE number = {number}")
+        self.addCleanup(self.estate.sql, f"UPDATE kms SET number = {number} WHERE number = 0")
+        self.refused("KMSInternalException", "altered from outside", self.call, operation="RotateKeyOnDemand",
+                     KeyId=key)
+
     def test_several_requests_wait_for_slow_hsms(self):
         """Runs concurrent requests against slow HSMs, so that ThreadSanitizer can detect races in the server."""
         def work(_):

@@ -68,6 +68,11 @@ static int read_row(struct store *store, struct db_rows *s, const void *context 
 
 	row->number = db_int64(s, 0);
 	row->kind = (enum kms_kind)kind;
+	/* The MAC doesn't cover the row number, and callers use 0 for a row that isn't stored yet.
+	 */
+	if (!rc && row->number <= 0)
+		rc = error_raise(
+		    err, ERR_ESTATE_ALTERED, "a row in the 'kms' table has an invalid number");
 	if (!rc)
 		rc = sql_text(s, 2, row->region, sizeof(row->region), err);
 	if (!rc)
