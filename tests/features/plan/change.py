@@ -233,7 +233,7 @@ class Situations(ChangeCase):
         self.assertEqual((result.status, result.data["all-keys-move"]), (1, False))
         self.assertIn("repair the source first", result.stderr)
         self.assertIn("HSMs of the source cluster: 1 user (bob) and 1 key.", said(result.data, "first"))
-        self.assertIn("data of a single HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
+        self.assertIn("data of only one HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
 
     def test_a_client_that_knows_one_hsm_by_its_address_uses_no_key(self):
         estate = self.lab.estate("single")

@@ -121,13 +121,14 @@ static void note_inconsistency(struct planner *planner, const struct plan_side *
 	if (parts.count == 0)
 		return;
 	if (plan->kind == DESTINATION_IN_PLACE) {
-		why = "AWS creates the new HSMs from a backup that contains the data of a single "
-		      "HSM. Data that exists only on the other HSMs can be lost. migrate.sh won't "
+		why = "AWS creates the new HSMs from a backup, which might contain the data of "
+		      "only one HSM. Data that exists only on the other HSMs can then be lost. "
+		      "migrate.sh won't "
 		      "start until the HSMs are consistent.";
 		plan->needs_repair = true;
 	} else if (plan->kind == DESTINATION_NEW_CLONE) {
-		why = "A backup contains the data of a single HSM. Data that exists only on the "
-		      "other HSMs won't be copied to the clone.";
+		why = "A backup might contain the data of only one HSM. Data that exists only on "
+		      "the other HSMs would then be missing from the clone.";
 	}
 	plan_note(planner, NOTE_PREREQUISITE,
 	    "The following items differ between the HSMs of the %s cluster: %s. Run 'localhsm "
