@@ -197,13 +197,11 @@ void drill_append_repeat(
 const char *drill_protection(const struct drill *drill)
 {
 	if (drill->has_mounts)
-		return "The drill used a mount namespace to keep the command from changing your "
-		       "original files.";
+		return "The drill used a mount namespace to protect your original files.";
 	return drill->has_landlock
-		   ? "The drill used Landlock, a Linux security feature, to write-protect your "
-		     "original files."
-		   : "The drill couldn't write-protect your original files. Instead, it checked "
-		     "them after each run, and found no changes.";
+		   ? "The drill used the Linux Landlock feature to protect your original files."
+		   : "The drill could not protect your original files, but found no changes to "
+		     "them.";
 }
 
 static bool skipped_creation_delay(const struct drill *drill)
