@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import dataclasses
 from typing import Callable, Collection, Sequence
 
 from .accounts import Account
 from .errors import Failure
-from .keys import Key, differences, differences_from_plan, stricter_settings
+from .keys import INCONSISTENT, Key, differences, differences_from_plan, stricter_settings
 from .results import EARLIER_RUN, Results, Row
 from .source_checks import SourceCheck
 from .state import SavedKeys
@@ -15,6 +16,14 @@ from .transport import Transport
 
 # A wrong value for these attributes can't be corrected, so they are set after verification, in this order.
 FINAL_ATTRIBUTES = {"trusted": True, "destroyable": False, "modifiable": False}
+
+
+def with_final_attributes(original: Key, copy: Key) -> Key:
+    """Returns the copy as it will be after the script has set the original's FINAL_ATTRIBUTES on every HSM."""
+    final = {flag: value for flag, value in FINAL_ATTRIBUTES.items() if original.settings[flag] is value}
+    repairs_conflict = any(copy.settings[flag] == INCONSISTENT for flag in final)
+    return dataclasses.replace(copy, settings={**copy.settings, **final},
+                               has_conflicts=copy.has_conflicts and not repairs_conflict)
 
 
 def keep_copy_of_deleted_key(row: Row, copy: Key | None, source_check: SourceCheck, results: Results) -> None:
@@ -100,7 +109,9 @@ class Recognizer:
     def _adopt(self, row: Row, tolerated: Collection[str], accepts_stricter: bool = False) -> None:
         original = self._expected(row)
         for candidate in self._candidates(row):
-            accepted = [*tolerated, *(stricter_settings(original, candidate) if accepts_stricter else [])]
+            # The operations that a copy may lose depend on its final attributes.
+            stricter = stricter_settings(original, with_final_attributes(original, candidate))
+            accepted = [*tolerated, *(stricter if accepts_stricter else [])]
             if (all(name in accepted for name in differences(original.settings, candidate.settings))
                     and self._is_same_key(original, candidate)):
                 self._claim(row, candidate)

@@ -10,7 +10,7 @@ from .cluster import Cluster
 from .connection import CRYPTO_USER
 from .errors import Failure, Throttled
 from .keys import FLAGS, INCONSISTENT, Key, setting_differences
-from .recognition import FINAL_ATTRIBUTES, Recognizer, keep_copy_of_deleted_key, list_identifies
+from .recognition import FINAL_ATTRIBUTES, Recognizer, keep_copy_of_deleted_key, list_identifies, with_final_attributes
 from .replicas import await_synchronization, key_on_every_hsm, refresh_from_every_hsm
 from .results import CHECK_VALUE, EARLIER_WITNESS, PENDING, PUBLIC_KEY, SIGNATURE, WITNESS, Results, Row
 from .signatures import SignatureTest
@@ -85,6 +85,7 @@ class Transfer:
         if not self.dry_run:
             self._await_synchronization()
             self.results.each(self.rows, self._verify, percent=30)
+            self.results.each(self.rows, self._check_before_locking)
         for flag, value in FINAL_ATTRIBUTES.items():
             self._set_final_attribute(flag, value)
         if not self.dry_run:
@@ -196,6 +197,11 @@ class Transfer:
 
     # The final attributes
 
+    def _check_before_locking(self, row: Row) -> None:
+        """Fails a copy that has the wrong attributes while its owner can still correct or delete it."""
+        copy = key_on_every_hsm(self._account, row.new_reference)
+        self._require_same_settings(row, with_final_attributes(self._original(row), copy))
+
     def _set_final_attribute(self, flag: str, value: bool) -> None:
         """Repeats the change until every HSM shows it, because nothing can be changed after modifiable=false."""
         setting = f"{flag}={str(value).lower()}"
@@ -243,9 +249,12 @@ class Transfer:
             self._errors[row.reference] = failure
 
     def _compare_settings(self, row: Row) -> None:
-        different = setting_differences(self._original(row), key_on_every_hsm(self._account, row.new_reference))
+        self._require_same_settings(row, key_on_every_hsm(self._account, row.new_reference))
+        self.results.succeed(row)
+
+    def _require_same_settings(self, row: Row, copy: Key) -> None:
+        different = setting_differences(self._original(row), copy)
         if different:
             raise Failure(f"The migrated key {row.new_reference} has different attributes than the original "
                           f"({listing(different)}). Correct or delete the migrated key, and run the same command "
                           "again.")
-        self.results.succeed(row)

@@ -210,6 +210,24 @@ class ResumeTest(SmallEstate):
         self.assertEqual({hsm["HsmId"] for hsm in hsms}, {own, lists.hsm(0)["HsmId"], lists.hsm(1)["HsmId"]})
 
 
+class LockingTest(RunbookTest):
+    def test_a_copy_that_would_be_wrong_once_it_is_locked_is_not_locked(self):
+        """An untrusted wrapping key may lose 'decrypt' only while it is modifiable."""
+        inventory = Inventory(random.Random(3), users=1)
+        inventory.add("root", wrap=True, decrypt=True, destroyable=False, modifiable=False)
+        self.make_estate(inventory)
+        other = self.add_cluster()
+        self.make_plan("--destination-cluster-id", other)
+        self.migrate(status=137, env={"KILL_PATTERN": "--name destroyable", "KILL_BEFORE": "1"})
+        self.estate.ask("key", "set-attribute", "--filter", "attr.label=root", "--name", "decrypt", "--value", "false",
+                        "--cluster-id", other, as_user=login("user0"))
+        for message in "has different attributes than the original (decrypt)", "already has a copy of this key":
+            self.assertIn(message, self.migrate(status=1).stderr)
+            copy, = (key["attributes"] for key in self.keys(other).values())
+            self.assertEqual((copy["destroyable"], copy["modifiable"]), (True, True))
+            self.forget_progress()  # The next run has to recognize the copy.
+
+
 class ApprovalTest(SmallEstate):
     def test_it_waits_for_approvers_and_keeps_other_runs_out(self):
         self.plan_to_other("guarded")
