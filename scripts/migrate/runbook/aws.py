@@ -24,6 +24,10 @@ API_MODEL_ADDITIONS = {"version": 1.0, "merge": {"shapes": {
     "CreateClusterRequest": NEW_CLUSTER_FIELDS,
     "ModifyClusterRequest": {"required": ["ClusterId"], "members": {"HsmType": {"shape": "HsmType"}}}}}}
 
+# The prefixes of the error codes with which any AWS service rejects a request without acting on it.
+COMMON_REJECTIONS = ("AccessDenied", "ExpiredToken", "InvalidSignature", "Throttling", "UnrecognizedClient",
+                     "Validation")
+
 
 class AwsError(Failure):
     """aws exited with an error."""
@@ -136,8 +140,9 @@ class Aws:
 
     def change(self, region: str, *words: str) -> Json | None:
         """Runs a command through the gate. Returns None in a dry run."""
-        # If a response is lost, an automatic retry by aws would create a second resource.
-        variables = {"AWS_MAX_ATTEMPTS": "1"} if words[1].startswith(("create-", "copy-")) else {}
+        # If a response is lost, an automatic retry by aws would create a second resource. A retry of
+        # modify-cluster would be rejected, which would hide that the first request took effect.
+        variables = {"AWS_MAX_ATTEMPTS": "1"} if words[1].startswith(("create-", "copy-", "modify-")) else {}
         return self._gate.change(["aws", *words, "--region", region, *self.endpoint_options], "",
                                  lambda: self._run_for_json(region, words, variables))
 

@@ -11,23 +11,23 @@ import re
 from dataclasses import dataclass
 from typing import Callable
 
-from .aws import Aws, AwsError, read_tags
+from .aws import COMMON_REJECTIONS, Aws, AwsError, read_tags
 from .cluster import Cluster
 from .errors import Failure, Fatal
 from .keys import TAG
 from .options import Options
 from .plan import REPLAN, Plan
 from .report import Level, Report
-from .state import Progress
+from .state import Progress, digest
 from .values import Json
 from .waiting import Waiter
 
 AWS_COMMANDS = ["cloudhsmv2 delete-hsm --cluster-id ID --hsm-id ID",
                 "cloudhsmv2 copy-backup-to-region --backup-id ID --destination-region REGION "
                 "--tag-list Key=KEY,Value=VALUE"]
-EXTRA_HSM, OLD_BACKUPS = "extra-hsm", "old-backups"
+EXTRA_HSM, OLD_BACKUPS, BACKUP_PLAN = "extra-hsm", "old-backups", "backup-plan"
 # The prefixes of the error codes with which AWS rejects a request.
-REJECTIONS = ("CloudHsm", "AccessDenied", "Throttling", "ExpiredToken")
+REJECTIONS = ("CloudHsm", *COMMON_REJECTIONS)
 
 
 @dataclass(frozen=True)
@@ -52,6 +52,7 @@ class Backups:
         self._source = source
         self._region = plan.destination.region
         self._zone = plan.extra_hsm_zone
+        self._plan_digest = digest(suffix=plan.path.read_bytes())
         self._options = options
         self._progress = progress
         self._aws = aws
@@ -153,17 +154,26 @@ class Backups:
     def _list_source(self) -> list[Backup]:
         return self._list(self._source.region, "--filters", f"clusterIds={self._source.id}")
 
+    def _read_old_backups(self) -> str | None:
+        """Returns the record of the backups that existed before the temporary HSM was added, or None.
+
+        A record from another plan is ignored, because that plan's backup may contain users and keys that have been
+        deleted since.
+        """
+        return self._progress.read(OLD_BACKUPS) if self._progress.read(BACKUP_PLAN) == self._plan_digest else None
+
     @property
     def has_started(self) -> bool:
-        return self._progress.read(OLD_BACKUPS) is not None
+        return self._read_old_backups() is not None
 
     def _find_new_backup(self) -> Backup | None:
         """Returns the source's newest backup if it didn't exist before the temporary HSM was added."""
-        old, backups = self._progress.read(OLD_BACKUPS), self._list_source()
+        old, backups = self._read_old_backups(), self._list_source()
         return backups[0] if backups and old is not None and f"{backups[0].id}," not in old else None
 
     def _record_old_backups(self) -> None:
         self._progress.save(OLD_BACKUPS, " ".join(f"{backup.id},{backup.state}" for backup in self._list_source()))
+        self._progress.save(BACKUP_PLAN, self._plan_digest)  # Saved last, so that a crash can't validate an old list.
 
     def _create_backup(self) -> str:
         hsm_id = self.find_extra_hsm()
@@ -171,7 +181,7 @@ class Backups:
             self._report.say("To trigger a backup, the script will add an HSM to the source and then delete it.")
             self._record_old_backups()
             hsm_id = self._add_extra_hsm()
-        elif not self.has_started:  # A crash damaged the record.
+        elif not self.has_started:  # A crash damaged the record, or the plan has changed.
             self._record_old_backups()
         self._delete_extra_hsm(hsm_id)
         return self._await_backup("Waiting for the backup to become ready", 60, "NEW-BACKUP", self._find_new_backup)
@@ -198,7 +208,7 @@ class Backups:
         The tag alone isn't enough. The copy for an earlier clone has the same tag, and would restore the users and keys
         that have been deleted since.
         """
-        old = self._progress.read(OLD_BACKUPS)
+        old = self._read_old_backups()
         if old is None:
             return ""
         new = {backup.id for backup in self._list_source() if f"{backup.id}," not in old}
@@ -234,3 +244,4 @@ class Backups:
     def finish(self) -> None:
         """Forgets the backup after the cluster is created, so that re-creating the cluster triggers a new backup."""
         self._progress.forget(OLD_BACKUPS)
+        self._progress.forget(BACKUP_PLAN)

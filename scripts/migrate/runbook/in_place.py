@@ -23,7 +23,7 @@ import time
 from typing import Collection, Sequence
 
 from .accounts import Account
-from .aws import AwsError, read_description
+from .aws import COMMON_REJECTIONS, AwsError, read_description
 from .cluster_checks import check_is_ready
 from .connection import KMS_USER
 from .errors import Failure, Fatal
@@ -48,8 +48,7 @@ HSMS_RECORD = "hsms-before-change"
 
 # The prefixes of the error codes with which AWS rejects a request. After any other error, such as a gateway's bare
 # HTTP status 504, the request may have taken effect.
-REJECTIONS = ("CloudHsmAccessDenied", "CloudHsmInvalidRequest", "CloudHsmResource", "AccessDenied", "ExpiredToken",
-              "InvalidSignature", "Throttling", "UnrecognizedClient", "Validation")
+REJECTIONS = ("CloudHsmAccessDenied", "CloudHsmInvalidRequest", "CloudHsmResource", *COMMON_REJECTIONS)
 
 
 def utc_time(seconds: float) -> str:
@@ -226,7 +225,8 @@ class Route(BaseRoute):
                         "migration.")
         self._is_request_unconfirmed = False
         self.progress.forget(CHANGE_RECORD)
-        raise Fatal(f"AWS rejected the request to change the HSM type. {failure} {state}")
+        advice = " Wait a minute, and run the same command again." if failure.code.startswith("Throttling") else ""
+        raise Fatal(f"AWS rejected the request to change the HSM type. {failure} {state}{advice}")
 
     def _notice_start(self) -> None:
         if self.source_check.is_changing_type or self.source_check.is_migrated:

@@ -191,6 +191,11 @@ class InPlaceTest(RunbookTest):
         self.assertRegex(result.stderr, f"AWS rejected.*AccessDeniedException.*{SOURCE} is ACTIVE, with hsm1.medium")
         self.assertNotIn("rolled", self.migrate("--preflight").stdout)
 
+    def test_a_throttled_request_is_repeated_by_the_user_and_not_by_the_aws_cli(self):
+        result = self.migrate_with(1, MODIFY='echo "An error occurred (ThrottlingException): $AWS_MAX_ATTEMPTS attempt"'
+                                             " >&2; exit 254")
+        self.assertRegex(result.stderr, "AWS rejected.*: 1 attempt.*run the same command again")
+
     def test_a_migration_that_aws_reverts_shows_the_reason(self):
         self.estate.lab_command("set", "lag", "realistic")
         fault = f"localhsm fault set --hsm-id {lists.hsm(1)['HsmId']} --kind unreachable >/dev/null"

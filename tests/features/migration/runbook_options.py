@@ -83,6 +83,19 @@ class NewClusterTest(SmallEstate):
         self.migrate()
         self.assertEqual(self.keys((self.book / "destination-rehearsal.txt").read_text().strip()), self.before)
 
+    def test_a_new_plan_does_not_reuse_the_backup_of_an_earlier_plan(self):
+        target = "--to", "cluster", "--region", "us-west-2"
+        denied = {"FAIL_CALL": "create-cluster", "FAIL_WITH": "AccessDeniedException", "FAIL_TIMES": "1"}
+        os.chmod(self.estate.write("shims/aws", FAILING_AWS), 0o700)
+        self.make_plan(*target)
+        for new_backups in 1, 0:  # The second run has the same plan, so it reuses the backup.
+            self.assertIn("Can't create the cluster", self.migrate(status=1, env=denied).stderr)
+            self.assertEqual(self.count_calls("delete-hsm"), new_backups)
+        self.estate.ask("key", "delete", "--filter", "attr.label=data", "--cluster-id", SOURCE, as_user=login("user0"))
+        self.make_plan(*target)
+        self.migrate()
+        self.assertMigrated()
+
     def test_the_users_ca_is_checked_first_and_then_used(self):
         self.estate.shell("for name in ca other; do openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$name "
                           "-keyout $name.key -out $name.crt 2>&1; done")
@@ -145,7 +158,7 @@ class RecoveryTest(SmallEstate):
         self.make_plan("--to", "cluster", "--region", "us-west-2", *ONE_KEY)
         self.estate.lab_command("set", "quota-hsms", "--number", "9")
         os.chmod(self.estate.write("shims/aws", FAILING_AWS), 0o700)
-        for code in "AccessDeniedException", "ThrottlingException":
+        for code in "AccessDeniedException", "ThrottlingException", "InvalidSignatureException":
             result = self.migrate(status=1, env={"FAIL_CALL": "create-hsm", "FAIL_WITH": code, "FAIL_TIMES": "1"})
             self.assertIn("Can't add a temporary HSM", result.stderr)
             self.assertEqual(list(self.book.glob("state/*/extra-hsm")), [])
