@@ -230,6 +230,7 @@ class Namer:
     VALUES = [
         ("pem", transcript.KINDS["pem"]),
         ("protection", transcript.KINDS["protection"]),
+        ("isolation", transcript.KINDS["isolation"]),
         ("serial", r'(?<="serial-number": ")[^"]+'),
         ("serial", r"(?<=Serial Number        :).+"),
         ("hash", r"^[0-9a-f]{64}$"),

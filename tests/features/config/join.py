@@ -61,7 +61,7 @@ class JoinTest(LabTest):
         other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
         bare = self.estate.lab_command("cloudhsmv2", "create-cluster", "--hsm-type", "hsm2m.medium", "--mode", "FIPS",
                                        "--subnet-ids", "subnet-12345678").answer["Cluster"]["ClusterId"]
-        self.assertKept(f"cannot use {bare} yet", "--cluster-id", bare)
+        self.assertKept(f"cannot use these clusters yet: {bare}", "--cluster-id", bare)
         self.assertEqual(len(self.join("--cluster-id", other).data["clusters"]), 1)
         self.use()
         self.assertRegex(self.join().stderr, f"Skipped.*{bare}")
@@ -86,7 +86,7 @@ class JoinTest(LabTest):
 
     def test_foreign_configurations(self):
         self.there("configure-cli", "-a", "172.16.0.9")
-        self.assertKept("refers to a cluster (172.16.0.9) that is not in this simulated account")
+        self.assertKept(r"refers to a cluster \(172.16.0.9\) that is not in this simulated account")
         self.edit(lambda cluster: cluster.update(servers=[]))
         self.assertKept("refers to a cluster (no ID or address)")
         self.edit(lambda cluster: cluster.update(cluster_id="cluster-aaaaaaaaaaa"))

@@ -88,7 +88,7 @@ class Statements(LabTest):
         refused = sum(each["status"] != 0 for each in report["commands"][:len(counted)])
         self.assertEqual(report["refused"], refused)
         page = " ".join(self.estate.lab_command("report", "--output", "text", "--all").stdout.split())
-        self.assertIn(f"{len(counted)} commands, {refused} failed", page)
+        self.assertIn(f"{len(counted)} commands, of which {refused} failed", page)
         self.assertNotIn("fault list", page)
 
     def test_hsm_hours(self):

@@ -23,8 +23,7 @@ START_TEST(closed_to_another_user)
 	ck_assert_int_eq(seteuid(OTHER_USER), 0);
 	ck_assert_int_eq(directory_make("closed/new/deep", NULL, &err), ERR_HOME_UNUSABLE);
 	ck_assert_str_eq(err.text, "Cannot use the directory closed/new/deep: Permission denied: "
-				   "closed belongs to user 0, and this "
-				   "is user 12345");
+				   "closed belongs to user 0, but you are running as user 12345");
 	ck_assert_int_eq(directory_make("closed/private/new", NULL, &err), ERR_HOME_UNUSABLE);
 	ck_assert_str_eq(err.text, "Cannot use the directory closed/private/new: Permission "
 				   "denied: closed/private belongs to user "

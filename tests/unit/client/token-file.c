@@ -96,9 +96,9 @@ static const struct {
     {"no JSON", "{", "", ""},
     {"a signature that is no object", "[{", "[7, {", "an entry in 'signatures' is not a JSON object"},
     {"nobody's signature", "\"username\"", "\"other\"",
-	"missing its 'username' or 'signature' field"},
-    {"a name that is no text", "\"Alice\"", "7", "missing its 'username' or 'signature' field"},
-    {"no signature", "\"signature\":", "\"other\":", "missing its 'username' or 'signature' field"},
+	"an entry in 'signatures' is missing its 'username' or 'signature' field"},
+    {"a name that is no text", "\"Alice\"", "7", "an entry in 'signatures' is missing its 'username' or 'signature' field"},
+    {"no signature", "\"signature\":", "\"other\":", "an entry in 'signatures' is missing its 'username' or 'signature' field"},
 };
 
 START_TEST(an_edited_service_token_is_refused_with_the_reason)

@@ -232,10 +232,10 @@ START_TEST(a_finding_is_cut_and_a_single_trial_is_whole)
 
 	trial->differences.count = ARRAY_LENGTH(differences);
 	trial->runs[1].output = "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n";
-	find(page(PAGE_TEXT), "To see 3 more differences");
+	find(page(PAGE_TEXT), "remaining differences (3)");
 	find(page(PAGE_TEXT), "second run ended with these lines:\n\n  | 3\n");
 	view.shows_output = true;
-	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "3 more"));
+	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "remaining differences"));
 	find(page(PAGE_TEXT),
 	    "The first run printed:\n\n  | first\n\n  The second run printed:\n\n  | 1\n");
 }
