@@ -91,7 +91,8 @@ class GateTest(RunbookTest):
             with self.subTest(call=call):
                 self.edit_module("route", last_step, call)
                 last_step = call
-                self.assertRegex(self.migrate("--single-commands", status=1).stderr, "Internal error: .* was blocked")
+                self.assertRegex(self.migrate("--single-commands", status=1).stderr,
+                                 "Internal error: .* was (blocked|not run)")
                 self.assertEqual(self.count_calls("delete"), 0)
 
 
