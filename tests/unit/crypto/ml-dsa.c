@@ -89,7 +89,7 @@ START_TEST(pairs)
 	ck_assert_int_eq(crypto_public_to_pem(spki.data, spki.len, &pem, &err), 0);
 	ck_assert_int_eq(
 	    crypto_public_from_pem("k", pem.data, pem.len, &derived, &err), ERR_PEM_INVALID);
-	ck_assert_ptr_nonnull(strstr(err.text, "ML-DSA key, which cannot be imported"));
+	ck_assert_ptr_nonnull(strstr(err.text, "ML-DSA key, which can't be imported"));
 	bytes_clear(&pem);
 	ck_assert_int_eq(
 	    crypto_reference_pem(spki.data, spki.len, 7, &pem, &err), ERR_KEY_TYPE_MISMATCH);

@@ -52,8 +52,8 @@ static const struct mark {
 };
 
 static const char *const fault_meanings[TRIAL_FAULTS] = {
-    [TRIAL_UNREACHABLE] = "This fault makes one HSM unreachable during a change, or all HSMs "
-			  "unreachable during a read-only request.",
+    [TRIAL_UNREACHABLE] = ("This fault makes one HSM unreachable during a change, or all HSMs "
+			   "unreachable during a read-only request."),
     [TRIAL_REFUSES] = "One HSM rejects the change.",
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
