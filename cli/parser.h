@@ -23,7 +23,11 @@ struct parser {
 	struct error *err;
 	size_t i;            /* The index of the next argument to parse. */
 	size_t n_positional; /* The number of positional arguments parsed so far. */
-	bool only_words;     /* True after "--", when no argument is treated as an option. */
+	/*
+	 * True if the parser has seen "--". All later arguments are positional, even if they start
+	 * with a hyphen.
+	 */
+	bool only_words;
 	/*
 	 * The first argument that is neither an option nor an option's value. Used only by commands
 	 * that imitate the AWS CLI.

@@ -75,7 +75,10 @@ const char *sentence_add_template(struct sentence *sentence, const char *templat
  */
 void sentence_add_format(struct sentence *sentence, const char *format, va_list args)
     PRINTF_LIKE(2, 0);
-/* Adds a previously built message. 'places' has the positions of its values and placeholders. */
+/*
+ * Appends 'text', a message that sentence_end() produced earlier, to 'sentence'. 'places' must
+ * contain the byte ranges that sentence_end() recorded for that message.
+ */
 void sentence_add_message(struct sentence *sentence, const char *text, const struct places *places);
 /* Substitutes 'text' for every placeholder of the given kind. */
 void sentence_fill(struct sentence *sentence, enum placeholder kind, const char *text);

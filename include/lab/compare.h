@@ -22,12 +22,14 @@ struct estate;
 struct json_writer;
 
 /*
- * The types of difference between two clusters. Differences are reported in the order in which they
- * can be fixed:
- * 1. Quorum values that must be lowered.
- * 2. Users that exist on the source cluster.
- * 3. Keys.
- * 4. Users that exist only on the destination cluster.
+ * The ways in which a source cluster and a destination cluster can differ.
+ *
+ * A comparison reports differences in the following order, so that the user can fix them from first
+ * to last:
+ * 1. Quorum values (numbers of required approvals) that must be lowered.
+ * 2. Differences in the source cluster's users.
+ * 3. Differences in keys.
+ * 4. Extra users on the destination cluster.
  * 5. Quorum values that must be raised.
  */
 enum difference_kind {

@@ -127,8 +127,8 @@ struct drill_run {
 	int status;     /* The exit status, as a shell would report it. */
 	bool timed_out; /* True if the run exceeded the time limit or the output size limit. */
 	/*
-	 * The last part of the command's combined standard output and standard error. A larger part
-	 * is kept if the user runs specific test cases with --only.
+	 * The end of the tested command's output (stdout and stderr combined). The limit is 2,000
+	 * bytes, or 1 MB if the user selected test cases with --only.
 	 */
 	const char *output;
 	/*

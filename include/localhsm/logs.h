@@ -1,6 +1,7 @@
 /*
- * Reports periods in which the logs are incomplete. Users can reduce logging by running 'localhsm
- * set logs changes'. localhsm then stops logging session keys and read-only API calls.
+ * This header declares functions that report gaps in the logs. A gap occurs while logging is
+ * reduced with the command 'localhsm set logs changes'. In that mode, operations on session keys
+ * and read-only API calls aren't logged.
  */
 #ifndef LOCALHSM_LOGS_H
 #define LOCALHSM_LOGS_H

@@ -48,8 +48,9 @@ static const char *const identifiers[] = {
 };
 
 /*
- * Classifies an error by what it reveals about a name that the user typed, such as a username. A
- * name that doesn't exist might be a password that was typed in the wrong place.
+ * Indicates whether an error shows that a name on the command line, such as a username, exists. An
+ * unknown name is treated as a possible secret, because the user may have typed a password there by
+ * mistake.
  */
 enum verdict {
 	NO_VERDICT,

@@ -325,8 +325,8 @@ struct fan_out {
 MUST_CHECK int connection_fan_out(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
 /*
- * Sends a request to each HSM like connection_fan_out(), but doesn't let the test command 'localhsm
- * drill' inject a failure.
+ * Sends a request to each HSM. Unlike connection_fan_out(), this function bypasses the failure
+ * injection that 'localhsm drill' uses to test scripts.
  */
 MUST_CHECK int connection_send(
     struct connection *connection, struct fan_out *fan_out, struct error *err);

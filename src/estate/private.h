@@ -55,7 +55,10 @@ enum backup_scope {
  */
 struct frozen {
 	int64_t partition, copy;
-	/* The partition that was copied. If several HSMs were merged, this is the first one. */
+	/*
+	 * The ID of the partition (one HSM's users and keys) that the backup was copied from. If
+	 * the backup combines data from several HSMs, this is the ID of the first HSM's partition.
+	 */
 	int64_t source;
 	enum backup_scope scope;
 };

@@ -199,8 +199,8 @@ static int set_servers(struct command_context *context, const char *address, boo
 	struct peers peers = {.address = address};
 	struct error unknown = ERROR_INIT;
 	/*
-	 * If no HSM has this address, 'configure -a' prints a hint instead of failing. AWS's tool
-	 * accepts any address, because it doesn't contact the HSM.
+	 * AWS's 'configure -a' command accepts any IP address, because it never contacts the HSM.
+	 * To match that behavior, an unknown address isn't an error for -a. We only print a hint.
 	 */
 	int rc = find_peers(context->app, &peers, only_cmu ? err : &unknown);
 

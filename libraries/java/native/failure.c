@@ -67,8 +67,9 @@ void failure_advise(struct error *err)
 			error_add_hint_of(err, &original);
 	}
 	/*
-	 * Adapt the error's hint to the JCE provider. For an error without a hint, hint_fit() adds
-	 * a default hint that applies only to cloudhsm-cli, so remove that hint afterward.
+	 * Reword the error's hint (its suggested fix) for Java users. If the error has no hint,
+	 * hint_fit() adds one that is meant for cloudhsm-cli users. That hint would mislead Java
+	 * users, so clear it.
 	 */
 	has_hint = err->hint[0] != '\0';
 	hint_fit(err, &(struct hint_reader){.component = CONFIG_JCE});

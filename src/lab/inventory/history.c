@@ -97,12 +97,14 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
 }
 
 /*
- * Finds the HSMs that have the latest version of a user or key. 'rows' contains the audit events
- * for that user or key, newest first. Events with the same timestamp belong to one change.
+ * Determines which HSMs have an up-to-date copy of a user or key, and stores the result in
+ * 'spread'. 'rows' contains the audit log events for that user or key, newest first.
  *
- * All changes are examined, because an HSM that received the latest change may have missed an
- * earlier one. An HSM that was created after a change is assumed to have inherited it. However,
- * HSMs that logged the change themselves are preferred.
+ * Events that share a timestamp are treated as one change. The loop checks older changes too,
+ * because an HSM can miss one change and still receive the next.
+ *
+ * An HSM that was created after a change has no log event for it, but is assumed to have the
+ * change. Such an HSM is chosen only if no up-to-date HSM logged the change.
  */
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)

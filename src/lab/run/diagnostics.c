@@ -25,8 +25,8 @@
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
 /*
- * The number of places in the printed list of errors that are reserved for secondary errors. A
- * secondary error is one that usually results from an earlier failure.
+ * The summary prints at most ERRORS_SHOWN errors. Up to this many of those entries are reserved for
+ * secondary errors, which are errors that an earlier failure probably caused.
  */
 #define SECONDARY_ERRORS_RESERVED 3
 /* If several messages differ only in a number or a label, at most this many are printed. */

@@ -12,8 +12,9 @@
 #include <inttypes.h>
 
 /*
- * A login reserves capacity for session keys in blocks, and can keep at most one block unused. The
- * block size is 1/16 of the HSM's free capacity, up to 64 keys.
+ * Each logged-in client reserves slots for session keys on the HSM in batches, called blocks. A
+ * block is 1/16 of the HSM's free key slots, but no more than 64 slots. A client can keep at most
+ * one block of unused slots.
  */
 #define BLOCK_MAX 64
 #define BLOCKS_IN_FREE_CAPACITY 16

@@ -22,8 +22,8 @@
 
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /*
- * Returns the number of requests that were never tested with an injected fault. Read requests of
- * the same type count as one request.
+ * Returns how many of the tested command's requests never had a failure injected into them.
+ * Repeated read-only requests of the same type are counted only once.
  */
 size_t drill_count_untested(const struct drill *drill);
 /* Appends a one-line summary of the overall result. */
