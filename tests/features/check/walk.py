@@ -23,6 +23,7 @@ USERS = ("alice", "bob", "carol")
 # An inventory can't always reveal these problems, so the report must say that they weren't fully checked.
 UNLISTED = {"hsm-fault", "inconsistent-password", "inconsistent-policy", "backup-copy", "key-availability",
             "admin-password", "key-unusable", "quorum-unmet"}
+ABOUT_APPROVERS = {"quorum-no-spare", "key-quorum-no-spare", "locked-approver"}    # All three are warnings.
 ABOUT_KEYS = {"key-quorum-unmet", "key-quorum-no-spare", "inconsistent-key", "key-owner", "extractable-key",
               "wrap-and-decrypt", "trusted-key", "duplicate-label", "duplicate-id", "locked-approver"}
 FLAGS = ("extractable", "wrap", "decrypt", "wrap-with-trusted", "modifiable")
@@ -136,12 +137,18 @@ class Walk(lab.LabTest):
         for each in listed["not-checked"] + listed["limits"]:
             reasons[each.get("rule")] += each["reason"]
         doubts = {fact for fact in facts(listed) if fact[:2] == ("quorum-unmet", "warning") and reasons[fact[0]]}
-        self.assertEqual(facts(listed) - facts(own), doubts, "only the lists have these")
+        # An inventory doesn't show which HSMs have a user, a lock, or a key. If the HSMs differ, check assumes the
+        # worst case, so it can warn about approvers who are in fact available where they are needed.
+        hsms_differ = any(fact[0] in ("inconsistent-user", "inconsistent-key") for fact in facts(listed))
+        cautious = {fact for fact in facts(listed) if hsms_differ and fact[0] in ABOUT_APPROVERS}
+        self.assertEqual(facts(listed) - facts(own) - cautious, doubts, "only the lists have these")
         whole = facts(own) & facts(listed)
         seen = self.whole_keys(estate)
         for finding in own["findings"]:
             rule = finding["rule"]
             if (rule, finding["severity"], finding["subject"]) in whole:
+                continue
+            if rule in ABOUT_APPROVERS and any(finding["subject"] == subject for _, _, subject in cautious):
                 continue
             # A duplicate can go undetected if any key is missing from the inventory, not just the finding's key.
             if rule in ABOUT_KEYS and "key-reference" in finding and (
