@@ -182,7 +182,7 @@ class TableTest(Case):
 class LackTest(Case):
     def test_no_password_goes_to_a_history(self):
         self.become(Host("history"))
-        self.assertRegex(self.collect(status=1), r"user1: MFA requires an interactive session.*\.cloudhsm_history")
+        self.assertRegex(self.collect(status=1), r"user1: the MFA login was skipped.*\.cloudhsm_history")
         self.assertRegex(self.run_runbook("--preflight", status=1), r"including passwords, .*\.cloudhsm_history")
         self.assertNotIn(b"login", self.estate.read(".cloudhsm_history"))
 

@@ -47,7 +47,7 @@ class TwinTest(RunbookTest):
         self.assertTrue(self.plan["complete"])
         rehearsed = self.before
         self.migrate_and_judge()
-        self.assertIn(", 0 failed.", self.estate.lab_command("report", "--output", "text").stdout)
+        self.assertIn("of which 0 failed.", self.estate.lab_command("report", "--output", "text").stdout)
         self.estate = original
         self.before = self.keys(SOURCE)
         self.assertEqual(set(self.before), set(rehearsed))

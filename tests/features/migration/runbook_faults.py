@@ -195,7 +195,7 @@ class SessionTest(Estate):
         self.assertNotIn("w0rd", result.stdout + result.stderr)
 
     def test_the_option_keeps_passwords_off_the_pipe(self):
-        self.assertIn("in a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
+        self.assertIn("on a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
         self.estate.make_users("user0", cluster=self.other)
         self.migrate("--single-commands")
         self.assertMigrated()
