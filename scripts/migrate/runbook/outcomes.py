@@ -17,8 +17,8 @@ from .results import (EARLIER_RUN, EQUAL_LISTS, FAILED, LABEL_ONLY, LEFT, MATERI
 class Outcome(enum.Enum):
     """Each value is a pair of sentences that report a count: first for one key, and then for several."""
 
-    VERIFIED = "%d migrated key is verified.", "%d migrated keys are verified."
-    NOT_VERIFIED = "%d migrated key is not verified.", "%d migrated keys are not verified."
+    VERIFIED = "%d migrated key passed verification.", "%d migrated keys passed verification."
+    NOT_VERIFIED = "%d migrated key couldn't be verified.", "%d migrated keys couldn't be verified."
     EXCLUDED = "%d key was excluded.", "%d keys were excluded."
     UNMOVABLE = "%d key can't be migrated.", "%d keys can't be migrated."
     FAILED = "%d key failed.", "%d keys failed."
