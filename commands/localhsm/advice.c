@@ -110,12 +110,12 @@ void advise_beginning(struct command_context *context, const struct config *conf
 	bool is_only = advice_count_clusters(config) < 2;
 	struct bytes text = BYTES_INIT;
 
-	bytes_append_format(&text,
-	    has_new_admin ? "To begin, run 'cloudhsm-cli interactive%s%s', and then enter 'login "
-			    "--username admin --role admin'"
-			  : "To begin, run 'cloudhsm-cli interactive%s%s', and then log in as one "
-			    "of the users from the backup",
-	    is_only ? "" : " --cluster-id ", is_only ? "" : cluster->cluster_id);
+	bytes_append_text(&text, "To begin, run 'cloudhsm-cli interactive");
+	if (!is_only)
+		bytes_append_format(&text, " --cluster-id %s", cluster->cluster_id);
+	bytes_append_text(&text, has_new_admin
+				     ? "', and then enter 'login --username admin --role admin'"
+				     : "', and then log in as one of the users from the backup");
 	context_hint_after(context, bytes_text(&text));
 	bytes_done(&text);
 	if (cluster->n_hsms == 1)

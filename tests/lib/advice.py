@@ -75,6 +75,7 @@ def tips(file):
     """Returns (mistyped command, suggestion) for each entry of the 'mistakes' table in a C file."""
     source = (ROOT / file).read_text()
     source = re.sub(r'"\s*\n\s*"', "", source)
+    source = re.sub(rf"EXPLAINED\(\s*{STRING},\s*{STRING}\)", r'"\1; \2"', source)
     named = dict(re.findall(rf"char (\w+)\[\] =\s*{STRING}", source))
     table = source[source.index("struct mistake mistakes["):].split("};")[0]
     return [(words, named[name] if name else text)

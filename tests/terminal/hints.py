@@ -231,7 +231,8 @@ class HintTest(LabTest):
         reader, standing = advice.hints().get(key, (None, hint))
         if key in advice.hints():
             self.assertIn(standing, re.sub(r" --cluster-id [\w-]+", "", hint).replace("'cloudhsm-cli ", "'"))
-        commands = list(advice.commands_in(standing, reader))
+        # The description of a leniency can quote the name of a service, which isn't a command.
+        commands = list(advice.commands_in(standing.replace("'user' or 'cluster' service", "service"), reader))
         self.assertEqual(bool(commands), script.quotes, hint)
         for _, words in [] if script.follows else commands:
             typed = re.sub(r"<[^>]*>|\bcluster-\w{11}\b", "", words).split()

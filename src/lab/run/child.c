@@ -106,8 +106,8 @@ static int check_execution(struct child *child, const char *name, int report, st
 	child->status = failure == ENOENT ? STATUS_NOT_FOUND : STATUS_NOT_EXECUTABLE;
 	error_raisef(err, ERR_RUN, "Cannot run '%s': %s", name, strerror(failure));
 	if (failure == ENOENT && strpbrk(name, " ="))
-		error_advise(err, "'localhsm run' doesn't interpret shell syntax. To use shell "
-				  "syntax, run: localhsm run -- sh -c '...'");
+		error_advise(err, "The command is not run in a shell. To use shell syntax, run: "
+				  "localhsm run -- sh -c '...'");
 	return ERR_RUN;
 }
 

@@ -67,7 +67,7 @@ static bool replace(
 
 	if (rc == 0 && !step->has_command)
 		rc = error_raise(&err, ERR_USAGE,
-		    "This 'key_mgmt_util singlecmd' call was not translated because no command "
+		    "This 'singlecmd' call to key_mgmt_util was not translated because no command "
 		    "follows loginHSM");
 	if (rc == 0 && bytes_failed(&step->text))
 		rc = error_raise(&err, ERR_MEMORY);

@@ -361,7 +361,7 @@ class CleanUp(Case):
         self.begin(LEAVE_KEY)
         self.wrap("""[ "$1 $2" != 'key delete' ] || { echo '{"error_code": 0, "data": {}}'; exit; }
                      [ "$1 $2" != 'user delete' ] || : >"$NOTES/deleted" """)
-        self.assertIn("with --clean", self.probe(*self.level_2, "--clean", status=1).stderr)
+        self.assertRegex(self.probe(*self.level_2, "--clean", status=1).stderr, r"\n  bash .*probe .*--clean")
         self.assertRegex(",".join(self.records[-1]["left"]), r"^user lhprobe_old,key 0x\w+$")
         self.assertFalse(os.path.exists(self.estate.path("deleted")))
 

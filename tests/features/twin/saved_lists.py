@@ -266,7 +266,7 @@ class Lists(LabTest):
                                f"{id_of('b')}.log": self.text.replace('"2 [FIPS', '"0 [non-FIPS')})
         self.assertEqual([each["mode"] for each in result.data["clusters"]], ["NON_FIPS", "FIPS"])
         self.assertEqual(gaps_of(result.data, "b"), "")
-        self.assertIn("localhsm assumes FIPS", gaps_of(result.data, "c"))
+        self.assertIn("it assumes FIPS", gaps_of(result.data, "c"))
         self.assertIn("clusters: the saved output is paginated", result.stderr)
         self.assertIn("stray/keys: localhsm can't tell which cluster", result.stderr)
 

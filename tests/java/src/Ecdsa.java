@@ -61,7 +61,7 @@ class Ecdsa extends Program {
         signBothWays(bc(), "SHA256withECDSA", theirs, new KeyPair(
                 factory.generatePublic(map("EC_PARAMS", curve, "EC_POINT", point)),
                 factory.generatePrivate(map("EC_PARAMS", EcParams.EC_CURVE_PRIME256, "VALUE", withZeros))));
-        refused(InvalidKeySpecException.class, "Invalid numbers",
+        refused(InvalidKeySpecException.class, "Invalid key components",
                 () -> factory.generatePublic(new ECPublicKeySpec(new ECPoint(secret, secret), curve)));
         refused(InvalidKeySpecException.class, "a different key type", () -> imported("EC", software("RSA")));
     }
