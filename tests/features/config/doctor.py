@@ -84,7 +84,7 @@ BROKEN = {
     "swapped": ("hsm2m", f"export CLOUDHSM_ROLE='{PASSWORD}' CLOUDHSM_PIN='admin:{PASSWORD}'", "credentials",
                 "must be set to admin or", LIST),
     "other_role": ("hsm2m", f"export CLOUDHSM_ROLE=admin CLOUDHSM_PIN='Alice:{PASSWORD}'", "credentials",
-                   "the crypto-user alice. A login would fail", "cloudhsm-cli key list"),
+                   "alice (role: crypto-user). A login would fail", "cloudhsm-cli key list"),
     "password_first": ("hsm2m", f"export CLOUDHSM_ROLE=admin CLOUDHSM_PIN='{PASSWORD}:admin'", "credentials",
                        "doesn't exist in any", LIST),
     "openssl_syntax": ("hsm2m", "echo '[open' >a.cnf; export OPENSSL_CONF=a.cnf", "openssl-config", "line 1",
@@ -161,7 +161,7 @@ class DoctorTest(LabTest):
                 ({"HSM_USER": "admin", "HSM_PASSWORD": PASSWORD}, "the required role"),
                 ({"n3fips_password": PASSWORD}, "doesn't exist in any"),
                 ({"DESTINATION_CLOUDHSM_ROLE": "crypto-user", "DESTINATION_CLOUDHSM_PIN": f"bob:{PASSWORD}"},
-                 "bob. This user is locked")):
+                 "bob (role: crypto-user). This user is locked")):
             with self.subTest(variables):
                 self.env = {**usual, **variables}
                 if cause:

@@ -83,8 +83,8 @@ class Description(ChangeCase):
         for form in "text", "markdown", "html":
             page = self.run_plan(self.estate, "--to", "cluster", "--region", "eu-west-1", "--output", form).stdout
             page = " ".join((" ".join(Texts(page).texts) if form == "html" else page).split())
-            for words in ("3 HSMs", "retained for 365 days", "pay ments", zone, "cloudhsm:CopyBackupToRegion",
-                          "Cutover", "Client SDK 5.9", plan["date"][:4]):
+            for words in ("HSMs as the source (3)", "retained for 365 days", "pay ments", zone,
+                          "cloudhsm:CopyBackupToRegion", "Cutover", "Client SDK 5.9", plan["date"][:4]):
                 self.assertIn(words, page, form)
         self.assertNotIn("extra-hsm", self.to("cluster", "--mode", "NON_FIPS"))
 

@@ -155,14 +155,14 @@ class Routes(PlanCase):
         for words, gained in ((["--mode", "FIPS"], "2 more keys"), (["--mode", "NON_FIPS"], "1 more key")):
             plan = self.plan(estate, "--to", "cluster", *words)
             self.assertEqual(plan["destination"]["kind"], "new-cluster")
-            self.assertIn(f"migrate {gained} by splitting", said(plan, "split"))
+            self.assertIn(f"migrate {gained} if you run two", said(plan, "split"))
             self.assertIn("reject 3DES keys", said(plan, "guesses"))
             self.assertEqual("from FIPS to NON_FIPS" in said(plan, "lost"), words[1] == "NON_FIPS")
 
     def test_better_plans_reckon_with_keys_outside_the_filter(self):
         words = "--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.key-type=aes"
         estate = self.twin(keys_of({label: TABLE[label] for label in ("sealed", "des3")}))
-        self.assertIn("migrate 1 more key by splitting", said(self.plan(estate, *words), "split"))
+        self.assertIn("migrate 1 more key if you run two", said(self.plan(estate, *words), "split"))
         forever = secret("des3", 24, destroyable=False, modifiable=False)
         # A split would require deleting a key that can't be deleted, or the only copy of a key.
         for des3 in (forever,), TABLE["sealed-des3"]:
@@ -234,7 +234,7 @@ class Routes(PlanCase):
         estate.make_users("carol", cluster=CLUSTER)
         estate.ask("key", "generate-symmetric", "aes", "--label", "late", "--key-length-bytes", "16", "--attributes",
                    "extractable=false", *where, as_user=ALICE)
-        estate.ask("key", "set-attribute", "--filter", "attr.label=aes", "--name", "wrap", "--value", "true", *where,
+        estate.ask("key", "set-attribute", "--filter", "attr.label=aes", "--name", "derive", "--value", "true", *where,
                    as_user=ALICE)
         plan = self.plan(estate, "--destination-cluster-id", clone["cluster-id"])
         self.assertEqual(routes(plan), {"aes": "undecided", "sealed": "restore", "late": "replicate"})

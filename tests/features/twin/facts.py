@@ -113,7 +113,7 @@ class Compare(TwinTest):
             # This key might have been unwrapped as a generic secret, because the destination has one of equal length.
             ("swapped", "unknown", "key", ""), ("swapped", "unknown", "key", ""),
             ("twice", "key", None, ""), ("imported", "unknown", "key", ""), ("short", "key", None, "key delete")])
-        for words in ("24 bits", "generic secret", "same key material as key 0x0000000000000004"):
+        for words in ("24-bit", "generic secret", "same key material as key 0x0000000000000004"):
             self.assertIn(words, self.reasons())
 
     def test_unlisted_mutual_tls_settings_are_unknown(self):

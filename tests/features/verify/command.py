@@ -309,7 +309,7 @@ class VerifyTest(LabTest):
             self.assertEqual(self.data["counts"]["keys"], {
                 "proved-by-lists": 9, "proved-by-run": by_run, "not-proved": 0, "waived": 1, "failed": 0,
                 "gaps": 2 - by_run})
-            self.assertIn(f"11 of 12 keys were migrated, and 1 exists only on the source. {9 + by_run} migrated keys "
+            self.assertIn(f"11 of 12 keys were migrated, and 1 exists only on the source; {9 + by_run} migrated keys "
                           "passed verification", self.data["summary"])
         self.migrate("new-clone")
         self.assertEqual(self.verify(0)["counts"]["keys"]["not-proved"], 2)
@@ -565,7 +565,8 @@ class VerifyTest(LabTest):
             self.destination.data = {"quorum-values": {"user": 2, "quorum": 2}}
             self.copy_of("same")["attributes"].update(
                 {"extractable": False, "wrap-with-trusted": True, "destroyable": False, "modifiable": False})
-            self.assertEqual({each["topic"] for each in self.verify(0)["findings"] if "stricter" in each["text"]},
+            self.assertEqual({each["topic"] for each in self.verify(0)["findings"]
+                              if "stricter" in each["text"] or "more restrictive" in each["text"]},
                              {"users", "quorum", "cluster"})
 
     def test_only_a_wrapping_key_may_lose_an_operation(self):
@@ -812,7 +813,7 @@ class VerifyTest(LabTest):
     def test_the_page_names_the_keys_that_exist_only_on_the_source(self):
         self.migrate("waived")
         self.assertIn("7 of 12 keys were migrated, and 5 exist only on the source", self.verify(0)["summary"])
-        self.assertIn("4 keys were excluded. 1 key can't be migrated", self.data["summary"])
+        self.assertIn("4 keys were excluded; 1 key can't be migrated", self.data["summary"])
         first_page = self.run_verify("--output", "html").stdout.split("</style>")[1].split("<details>")[0]
         self.assertIn("<code>root</code>", first_page)
         self.assertNotIn("good", first_page)
