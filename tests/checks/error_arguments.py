@@ -29,7 +29,8 @@ def arguments(text, start):
 
 
 def faults_of(path, text, counts):
-    for call in re.finditer(r"\berror_raise(f?)\(", text):
+    # Comments refer to the function as "error_raise()", without arguments.
+    for call in re.finditer(r"\berror_raise(f?)\((?!\))", text):
         _, code, *given = arguments(text, call.end())
         where = f"{path}:{text.count(chr(10), 0, call.start()) + 1}"
         # In error_raisef(), the format string and its values together fill one placeholder.
