@@ -111,6 +111,7 @@ class World:
         self.options, self.allows_new, self.users_there, self.brings_all_users = (), False, set(), False
         # self.late has the keys and users created after the plan. self.excuses has reasons why verification may fail.
         self.late, self.excuses = set(), set()
+        self.undecided = set()    # The labels of the keys for which the plan found no migration method.
         self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
         self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
 
@@ -182,6 +183,9 @@ class World:
                         f"--private-label {label} --private-attributes sign=true")
 
     def on_key(self, side, label, command):
+        # After you repair a key that the plan couldn't decide on, both the run and verify ask for a new plan.
+        if label in self.undecided:
+            self.excuses.add(STALE)
         only = "" if KEYS[label][1] else " attr.class=private-key"
         return self.cli(side, KEYS[label][0], f"key {command} --filter attr.label={label}{only}")
 
@@ -414,6 +418,8 @@ class World:
                                  "book", *(["--lists", self.plans_lists] if self.plans_lists else []))
         if result.status == 0:
             self.options = options
+            self.undecided = {key["label"] for key in json.loads(self.estate.read("book/plan.json"))["keys"]
+                              if key["route"] == "undecided"}
         else:
             self.excuses.add(STALE)
 
