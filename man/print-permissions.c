@@ -49,8 +49,8 @@ static const char *const limits[] = {
     [READS] = "",
     [WRITES] =
 	" This operation is blocked while the cluster is being migrated to another HSM type.",
-    [WRITES_TOKEN_KEYS] = " For token keys, this operation is blocked while the cluster is being "
-			  "migrated to another HSM type.",
+    [WRITES_TOKEN_KEYS] = (" For token keys, this operation is blocked while the cluster is being "
+			  "migrated to another HSM type."),
 };
 
 static bool includes(unsigned callers, enum caller caller)
