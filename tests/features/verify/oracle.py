@@ -151,10 +151,15 @@ class Oracle:
             keys[name] = self.keys_of(name, passwords[name])
             logs_in[name] = keys[name] is not None
             if not logs_in[name] and unlock:
-                self.copy.ask("user", "change-password", "--username", name, "--role", "crypto-user", "--password",
-                              lab.PASSWORD, as_user=lab.ADMIN)
+                self.reset_password(cluster, name)
                 keys[name] = self.keys_of(name, lab.PASSWORD)
         return View(roles, logs_in, keys)
+
+    def reset_password(self, cluster, name):
+        """Unlocks a crypto user, with the admins' approvals if the cluster requires a quorum."""
+        line = f"user change-password --username {name} --role crypto-user --password {lab.PASSWORD}"
+        with people.Session(self.copy, cluster) as session:
+            assert session.login("admin", "admin") and session.as_admin(line, "user"), line
 
     def logs_in(self, cluster, admin, password, with_mfa):
         with people.Session(self.copy, cluster) as session:
