@@ -111,7 +111,7 @@ class SurroundingsTest(SharedTest):
                 self.assertEqual(joined.status, 0, str(joined))
                 self.assertEqual("comes from PGPASSWORD" in self.findings(host, env), "PGPASSWORD" in env)
                 worker = subprocess.run([sys.executable, "-c", WORKER, os.environ["LOCALHSM_TEST_PKCS11"]],
-                                        env=host.environment(env, sanitizers.for_python()), check=True,
+                                        env=host.environment(env, sanitizers.for_host(detect_leaks=0)), check=True,
                                         capture_output=True, text=True)
                 self.assertEqual(worker.stdout, "0 0 1\n", worker.stderr)
 
