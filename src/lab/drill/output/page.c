@@ -154,9 +154,9 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 		put_banner(&page, view);
 	if (view->drill->n_trials > 0)
 		page_put(&page, PAGE_PARAGRAPH,
-		    "Each trial is a test case that injects one fault. If the command fails, the "
-		    "drill reruns it. The drill then compares the users, keys, and clusters with "
-		    "those from a run without faults.");
+		    "Each trial injects one fault and reruns the command if it fails. The drill "
+		    "then compares the users, keys, and clusters with those from a run without "
+		    "faults.");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);

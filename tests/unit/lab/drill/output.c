@@ -135,8 +135,8 @@ START_TEST(findings_come_worst_first_and_once_for_each_cause)
 
 	add_each_verdict();
 	text = find(page(PAGE_TEXT), "Drill failed: the command produced a wrong result in 3 of 7");
-	text = find(find(text, "a test case that injects one fault"),
-	    "  2 silent      The command reported");
+	text = find(
+	    find(text, "Each trial injects one fault"), "  2 silent      The command reported");
 	text = find(find(text, "Problem 1 of 3: "), "CreateHsm:1:lost-answer (lost)\n");
 	text = find(text,
 	    "Problem 2 of 3: The command's change isn't applied to every HSM (2 trials)\n\n"
