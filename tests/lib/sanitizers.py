@@ -3,6 +3,8 @@
 tests/runner/supervise.py sets the sanitizer options and reads the reports.
 """
 
+import atexit
+import ctypes
 import os
 import sys
 
@@ -47,3 +49,7 @@ def load_runtime():
     """Restarts this script with the sanitizer preloaded. Child processes don't inherit the preload."""
     if RUNTIME and os.environ.pop("LD_PRELOAD", None) != RUNTIME:
         os.execve(sys.executable, sys.orig_argv, {**os.environ, **for_python()})
+    if RUNTIME and not IS_TSAN:
+        # Check for leaks before the interpreter shuts down. The cryptography package never unloads its OpenSSL
+        # providers, so they would be reported as leaks as soon as Python discards the package's pointers to them.
+        atexit.register(ctypes.CDLL(RUNTIME)["__lsan_do_leak_check"])
