@@ -93,8 +93,8 @@ struct estate {
 	 */
 	bool logs_only_changes;
 	/*
-	 * The monotonic time at which the scheduler last started running tasks. It runs all tasks
-	 * that are due by this time.
+	 * The monotonic time at which the current round of scheduled tasks started. The round runs
+	 * all tasks that are due by this time.
 	 */
 	int64_t settles_by;
 	struct frozen frozen;
@@ -105,8 +105,8 @@ struct estate {
 /* estate.c */
 
 /*
- * Commits the transaction if 'rc' is 0, and otherwise rolls it back. Returns 'rc' or the error from
- * the commit.
+ * Commits the transaction if 'rc' is 0, and otherwise rolls it back. Also clears the backup cache.
+ * Returns 'rc' or the error from the commit.
  */
 MUST_CHECK int estate_finish(struct estate *estate, int rc, struct error *err);
 
@@ -197,7 +197,7 @@ enum lag {
 	LAG_CLASSIC_SETUP,
 	LAG_KMS_TRANSITION,
 };
-/* Returns how long an operation takes on AWS, in microseconds. */
+/* Returns the estimated time that an operation takes on AWS, in microseconds. */
 int64_t estate_lag_realistic(enum lag lag);
 /*
  * Sets *lasts to the simulated duration of an operation, in microseconds. The duration is 0 unless
@@ -461,7 +461,10 @@ MUST_CHECK int estate_synchronise(struct estate *estate, const char *cluster_id,
  */
 MUST_CHECK int estate_watch_health(
     struct estate *estate, struct cluster_row *cluster, struct error *err);
-/* Records that a client has just connected, which is a prerequisite for an in-place migration. */
+/*
+ * Records that a client has just connected, which is a prerequisite for an in-place migration. Does
+ * nothing unless the cluster's HSM type is hsm1.medium.
+ */
 MUST_CHECK int estate_record_client(
     struct estate *estate, const struct cluster_row *cluster, struct error *err);
 /*
@@ -559,11 +562,18 @@ MUST_CHECK int estate_take_backup(struct estate *estate, const struct cluster_ro
 MUST_CHECK int estate_restore_hsm(struct estate *estate, const struct cluster_row *cluster,
     const struct backup_row *backup, enum hsm_type type, const char *hsm_id, int64_t *partition,
     struct error *err);
-/* Finds the newest backup from which a new HSM of the cluster can be restored. */
+/*
+ * Finds the newest backup from which a new HSM of the cluster can be restored. Falls back to the
+ * backup that the cluster was created from. Returns ERR_API_INVALID_REQUEST if there is no such
+ * backup.
+ */
 MUST_CHECK int estate_latest_backup(struct estate *estate, const struct cluster_row *cluster,
     struct backup_row *backup, struct error *err);
 
-/* Creates a backup of the cluster. Does nothing if the cluster has no active HSM. */
+/*
+ * Creates a backup of the cluster. Does nothing if the cluster isn't activated or has no active
+ * HSM.
+ */
 MUST_CHECK int estate_back_up(struct estate *estate, const char *cluster_id, struct error *err);
 /* Marks a backup as DELETED, removes its contents, and saves the row. */
 MUST_CHECK int estate_purge_backup(

@@ -19,7 +19,7 @@
 #include <string.h>
 
 #define NO_REGION ""
-/* Offset of the grant's JSON in its database record. An 8-byte creation time comes first. */
+/* Offset of the grant's JSON in its database record. The JSON follows an 8-byte creation time. */
 #define TERMS_AT 8
 
 /*

@@ -166,16 +166,16 @@ void kms_items_free(const struct kms_reader *reader, void *items, size_t count);
  */
 MUST_CHECK int kms_key_put(struct store *store, struct kms_key *key, struct error *err);
 /*
- * These two functions load a key by its ID or its row number. If the key is found, the caller must
- * call kms_key_done().
+ * These two functions load a key by its key ID or its database row ID. If the key is found, the
+ * caller must call kms_key_done().
  */
 MUST_CHECK int kms_key_get(struct store *store, const char *region, const char *id,
     struct kms_key *key, bool *found, struct error *err);
 MUST_CHECK int kms_key_at(
     struct store *store, int64_t number, struct kms_key *key, bool *found, struct error *err);
 /*
- * Lists keys in creation order, starting after row number 'after'. Returns at most 'limit' keys, or
- * all keys if 'limit' is 0. Free the array with kms_keys_free().
+ * Lists a Region's keys in creation order, starting after the database row ID 'after'. Returns at
+ * most 'limit' keys, or all keys if 'limit' is 0. Free the array with kms_keys_free().
  */
 MUST_CHECK int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t limit,
     struct kms_key **keys, size_t *count, struct error *err);
@@ -209,8 +209,9 @@ bool kms_is_primary(const struct kms_key *key);
 const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME_SIZE]);
 /*
  * For some multi-Region key errors, AWS doesn't document the exception type. Call this function
- * after raising such an error. It changes the error to a ValidationException if the user has chosen
- * to simulate that possibility (GUESS_KMS_MULTI_REGION_REFUSALS). Returns the final error code.
+ * after raising such an error. If the user has chosen the alternative behavior for
+ * GUESS_KMS_MULTI_REGION_REFUSALS, the error becomes a ValidationException. Returns the final error
+ * code.
  */
 int kms_apply_exception_guess(struct error *err);
 /* Raises UnsupportedOperationException unless the key is a multi-Region primary key. */
@@ -347,11 +348,12 @@ MUST_CHECK int kms_check_origin(
 MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
     const struct secret *plain, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err);
 /*
- * Adds key material to a stored key. The new material becomes the current material, unless
- * template->is_pending is set. The caller must then call kms_key_put().
+ * Adds key material to a stored key. The caller must then call kms_key_put(). The new material
+ * becomes the current material, unless template->is_pending is set.
  *
  * 'template' supplies the material's metadata, such as its expiration time, and can be NULL. To
  * reimport material that was deleted, pass the material's existing metadata as 'template'.
+ * Reimporting doesn't change which material is current.
  */
 MUST_CHECK int kms_material_add(struct store *store, struct kms_key *key,
     const struct secret *plain, const struct kms_material *template, struct error *err);

@@ -144,8 +144,8 @@ MUST_CHECK int luna_partition_erase(struct appliance_txn *txn, struct error *err
 MUST_CHECK int luna_clients_revoke(
     const struct appliance_txn *txn, uint64_t partition, struct error *err);
 /*
- * Adds a line to the appliance's syslog. If the appliance is restarting, the line's timestamp is
- * the time at which the restart will finish.
+ * Adds a line to the appliance's syslog. If the appliance is still starting up, the line's
+ * timestamp is the time at which the appliance will become reachable.
  */
 MUST_CHECK int luna_syslog_add(
     const struct appliance_txn *txn, const char *text, struct error *err);

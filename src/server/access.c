@@ -110,7 +110,8 @@ static bool check_signature(const struct host *host, const struct secret *secret
 		return true;
 	/*
 	 * Send the error in the format that the service uses: XML, JSON, or CBOR. A request that
-	 * isn't an AWS API call gets a JSON error, but with the HTTP status from 'xml_status'.
+	 * isn't an AWS API call, such as GET /metrics, gets a JSON error with the HTTP status that
+	 * the XML services use.
 	 */
 	if (!other_service_refuse(
 		request, refusal->xml_status, refusal->xml_code, check.reason, answer))

@@ -74,7 +74,9 @@ struct server {
 	pid_t leader;
 	uint64_t jobs_begun;
 	unsigned threads;
-	/* The thread that exited most recently. The next thread to exit joins it. */
+	/*
+	 * The thread that exited most recently. The next thread to exit calls pthread_join() on it.
+	 */
 	pthread_t last_ended;
 	bool has_ended, has_standby, is_standby_asleep, is_stopping;
 };

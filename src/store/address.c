@@ -4,7 +4,7 @@
  *
  * 1. A line with the format version.
  * 2. A line with the name of the simulated AWS account.
- * 3. A line with a number that identifies the tables left by an interrupted upload, or 0.
+ * 3. A line with the ID of the tables that an unfinished upload created on the server, or 0.
  * 4. The connection string.
  * 5. The saved libpq environment variables. Each one starts with a NUL byte, so earlier releases of
  *    localhsm stop reading before them.

@@ -22,8 +22,8 @@
 /* Limit on the total amount by which the clock can be set back. */
 #define SETBACK_MAX (100 * OFFSET_MAX)
 /*
- * We detect that the system clock was set back by comparing it with the uptime. Differences up to
- * this size are ignored, because the uptime is rounded to seconds.
+ * We detect that the system clock was set back by comparing it with the uptime. Differences of up
+ * to SLACK are ignored, because the uptime is rounded to seconds.
  */
 #define SLACK (2 * USEC_PER_SEC)
 /*

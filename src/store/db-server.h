@@ -41,8 +41,8 @@ MUST_CHECK int db_server_inspect(
     struct db *handle, bool *lacks_identity, bool *has_other_owner, struct error *err);
 
 /*
- * After any of the next three functions, other processes that have the database open get
- * ERR_ESTATE_REPLACED.
+ * The next three functions replace or remove all data. Afterward, other processes that have the
+ * database open get ERR_ESTATE_REPLACED.
  */
 /* Deletes all rows, without blocking readers. */
 MUST_CHECK int db_server_empty(struct db *handle, const struct bytes *envelope, struct error *err);

@@ -166,6 +166,8 @@ MUST_CHECK int db_query(struct db *db, struct error *err, struct db_rows **rows,
  * Like db_query(), but caches short results. A cached result is reused if the SQL, the bound
  * values, and 'version' are all the same. The caller must change 'version' whenever the rows might
  * have changed. Pass 0 to bypass the cache.
+ *
+ * The PostgreSQL driver ignores 'version', because it tracks changes to each table itself.
  */
 MUST_CHECK int db_query_cached(struct db *db, struct error *err, struct db_rows **rows,
     int64_t version, const char *text, const char *format, ...);
@@ -217,8 +219,9 @@ MUST_CHECK int db_blob(
  * crashes. Slot numbers are positive.
  */
 /*
- * Acquires a lock, called a slot, that this process holds until it exits. Other processes test the
- * lock to find out whether this process is still running. Does nothing if the lock is already held.
+ * Acquires a lock, called a slot, that is held until this database connection is closed. Other
+ * processes test the lock to find out whether this process is still running. Call this only if
+ * db_slot() returns 0.
  */
 MUST_CHECK int db_slot_take(struct db *db, struct error *err);
 /*

@@ -122,7 +122,10 @@ struct store {
 	int64_t clock_skew;     /* How far the monotonic clock is ahead of the wall clock */
 	int64_t entry;          /* ID of the current command in the command history */
 	bool is_journaled;      /* True if commands are being recorded in the journal */
-	/* Number of rows that this process has changed, for each category of change */
+	/*
+	 * Number of rows that this connection has changed, for each category that was reported with
+	 * mark_skip()
+	 */
 	int64_t own_changes[MARK_SCOPES];
 	int64_t undos; /* Number of rollbacks, including rollbacks to a savepoint */
 	/*
@@ -271,8 +274,8 @@ MUST_CHECK int estate_key_use(struct store *store, const struct secret *key, str
 MUST_CHECK int estate_key_envelope(const struct secret *host_key, const struct secret *key,
     struct bytes *envelope, struct error *err);
 /*
- * Fails if the key file was removed or replaced. Data that is written without the key file could
- * never be read again.
+ * Fails if the key file of a local database was removed or replaced. Without that key file, any
+ * data that we write could never be read again.
  */
 MUST_CHECK int estate_key_in_place(struct store *store, struct error *err);
 /* Returns ERR_ESTATE_REPLACED if 'key' is not the key that the store was opened with. */

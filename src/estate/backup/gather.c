@@ -14,9 +14,9 @@
 #include <string.h>
 
 /*
- * Opens the HSM partitions to back up, and stores them in 'members'. These are normally the
- * partitions of all active HSMs, starting with the HSM that estate_find_active_hsm() chooses. If
- * the 'partition' argument doesn't belong to an active HSM, only that partition is opened.
+ * Opens the HSMs whose data goes into a backup, and stores their partitions in 'members'. Normally,
+ * all active HSMs are opened, starting with the one that estate_find_active_hsm() chooses. If the
+ * 'partition' argument doesn't belong to an active HSM, only that partition is opened.
  */
 static int open_members(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
     struct partition *members, size_t *count, struct error *err)
@@ -162,7 +162,10 @@ int estate_freeze(struct estate *estate, const struct cluster_row *cluster, int6
 	size_t count = 1;
 	int rc;
 
-	/* Reuse the previous copy if the partition hasn't changed since it was made. */
+	/*
+	 * Reuse the cached copy from the previous backup of this HSM. The cache is cleared whenever
+	 * the HSM's data might have changed.
+	 */
 	if (estate->whole->frozen.partition == partition && estate->whole->frozen.scope == scope) {
 		*copy = estate->whole->frozen.copy;
 		return 0;

@@ -160,7 +160,7 @@ int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen, e
 	return rc != 0 ? rc : record_copy(estate, kind, cluster_id, origin, err);
 }
 
-/* Restores */
+/* Reporting HSMs that were restored from a backup of inconsistent HSMs */
 
 static enum copy_kind kind_of(const struct cluster_row *cluster, const struct backup_row *backup)
 {

@@ -98,7 +98,7 @@ const char *declared_last_vpc(const struct declared_subnets *list, const char *r
 	return NULL;
 }
 
-/* Declaring */
+/* Adding user-defined subnets and security groups */
 
 bool network_region_of_zone(const char *zone, char region[REGION_MAX + 1])
 {
@@ -192,7 +192,7 @@ int network_declare_group(struct estate *estate, const char *vpc_id, const char 
 	return estate_finish(estate, rc, err);
 }
 
-/* New clusters */
+/* Choosing the subnets, VPC, and security group of a new cluster */
 
 static bool is_first_in_zone(
     const struct declared_subnets *list, const struct declared_subnet *subnet)

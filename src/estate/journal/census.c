@@ -80,7 +80,7 @@ static void join(struct census *census)
 	census->count = n;
 }
 
-/* Counting */
+/* Counting the keys, users, HSMs, and backups */
 
 static void name_kind(const struct key_view *key, char kind[64])
 {
@@ -269,7 +269,7 @@ int census_parse(const char *text, struct census *census, struct error *err)
 	return 0;
 }
 
-/* Comparing */
+/* Comparing two sets of resource counts */
 
 static int add_difference(const struct census_item *item, uint64_t before,
     struct journal_report *report, struct error *err)

@@ -72,9 +72,9 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		const struct journal_event *event = &events[i];
 
 		/*
-		 * Take the current number of HSMs from the event's running total. Adding up each
-		 * command's changes would miss HSMs from commands that were killed before they
-		 * could be recorded.
+		 * Get the current number of HSMs from the event's running total. We can't add up
+		 * the HSMs that each command created, because a killed command can create an HSM
+		 * without being recorded.
 		 */
 		if (event->group == JOURNAL_GROUP_NOTE && event->order >= meter->order) {
 			meter->order = event->order;

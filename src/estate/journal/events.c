@@ -44,7 +44,7 @@ static struct journal_event *add(struct journal_events *events)
 	return &grown[events->count++];
 }
 
-/* Audit logs */
+/* Reading changes from the HSMs' audit logs */
 
 /*
  * Maps an audit opcode to a type of change, so that events from different HSMs can be matched. All

@@ -13,7 +13,7 @@
 
 #define NO_LAG (-1)
 
-/* Describes each type of change. The names are those of the AWS API operations. */
+/* Describes each type of recorded change. Most of the names are AWS API operations. */
 static const struct {
 	const char *name;
 	int lag;  /* The operation's simulated delay, as an 'enum lag' value or NO_LAG. */

@@ -59,8 +59,8 @@ struct journal_event {
 	int64_t entry; /* ID of the command that caused the event, or 0. */
 	size_t order;  /* Position in the order in which the events were read. */
 	/*
-	 * The type of change. Matching events from several HSMs are combined only if their type is
-	 * the same.
+	 * The type of change, which is an audit opcode or JOURNAL_GROUP_NOTE. Events from different
+	 * HSMs are combined only if they have the same type.
 	 */
 	int group;
 	int64_t partition; /* The partition of the HSM that logged the event. */

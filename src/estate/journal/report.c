@@ -95,8 +95,8 @@ static bool are_all_standing(const char *lines)
 }
 
 /*
- * Removes the history rows that don't represent a command. Libraries write such rows only to record
- * which assumptions about AWS they relied on.
+ * Removes the rows of the command history that don't represent a command. Libraries write such rows
+ * only to record which assumptions about AWS they relied on.
  *
  * The assumptions are saved in report->other_guesses. The removed rows are moved to the end of the
  * array, and *count is set to the number of remaining rows.

@@ -38,7 +38,7 @@ struct sharing {
 	char *snapshot; /* Path of the snapshot, or NULL until it is written. */
 };
 
-/* Database address */
+/* Determining the address of the PostgreSQL database */
 
 static int check_same_address(
     const struct sharing *sharing, const struct share_view *view, struct error *err)
@@ -83,7 +83,7 @@ static int find_address(struct sharing *sharing, struct share_view *view, struct
 	return rc == 0 && sharing->was_shared ? check_same_address(sharing, view, err) : rc;
 }
 
-/* Local estate */
+/* Opening the local database, and moving it to the server */
 
 /*
  * Returns true if the newly created local database is still empty. The first call only records the
@@ -197,7 +197,7 @@ static void undo_sharing(struct sharing *sharing)
 	(void)!estate_destroy(request->home, request->owner, request->ports, &ignored);
 }
 
-/* Invitation file */
+/* Writing the invitation (connection file) for other machines */
 
 static int draft_invitation(struct sharing *sharing, struct error *err)
 {

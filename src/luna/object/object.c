@@ -31,8 +31,8 @@ static bool is_token(const struct luna_object *object)
 }
 
 /*
- * Returns the index of a session object, or session->n_objects if no session object has this
- * number.
+ * Returns the index in session->objects of the object with this number, or session->n_objects if
+ * there is none.
  */
 static size_t index_of(const struct luna_session *session, uint64_t number)
 {

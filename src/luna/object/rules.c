@@ -35,12 +35,13 @@ enum change {
 	COMPUTED, /* Only the HSM sets the attribute. */
 	/*
 	 * The attribute is part of the object's value. It can be set when the object is imported,
-	 * but not when the HSM generates the object.
+	 * but not when the HSM generates the object. Only data objects allow it to be changed
+	 * later.
 	 */
 	MATERIAL,
 	/* The attribute can be set only on a new object, and is read-only afterward. */
 	AT_CREATION,
-	AT_COPY,  /* The attribute can be set when the object is created or copied. */
+	AT_COPY,  /* The attribute can be set only when the object is created or copied. */
 	SET_ONCE, /* The attribute is absent until it is set, and can't be changed afterward. */
 	ONLY_TO_TRUE,
 	ONLY_TO_FALSE,

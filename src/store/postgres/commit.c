@@ -14,8 +14,9 @@
 #define RECONNECT_PAUSE_MS 200
 /*
  * Each durable commit adds a row to the 'receipt' table, so that we can check the outcome after a
- * lost connection. We trust that check only for RECEIPT_AGE after the commit, because rows expire
- * after twice that time. Expired rows are deleted about once every PURGE_PERIOD commits.
+ * lost connection. Rows expire after twice RECEIPT_AGE, so a missing row proves that the commit
+ * failed only if the commit is more recent than RECEIPT_AGE. Expired rows are deleted about once
+ * every PURGE_PERIOD commits.
  */
 #define RECEIPT_AGE (1800 * USEC_PER_SEC)
 #define PURGE_PERIOD 256

@@ -199,8 +199,8 @@ static const char *apply_service(struct completion *c)
 
 /*
  * Returns true if we must pass 'service' to libpq to override the PGSERVICE environment variable.
- * Without the override, libpq would look up the service in PGSERVICE, and would fail if it is
- * undefined.
+ * Otherwise, libpq would look up the service that PGSERVICE names, and would fail if that service
+ * is undefined.
  */
 static bool must_override_pgservice(struct completion *c, const char *service)
 {

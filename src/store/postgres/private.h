@@ -270,7 +270,7 @@ int pg_ask_integer(struct pg_db *db, const struct db_query *query, int64_t *valu
 /* The pg_fail*() functions record an error in db->failure. */
 void pg_fail(struct pg_db *db, const PGresult *result);
 void pg_fail_lost(struct pg_db *db); /* Records that the connection was lost, and disconnects. */
-/* These two functions record an error and also disconnect. */
+/* pg_fail_read_only() and pg_fail_no_session() record an error and also disconnect. */
 void pg_fail_read_only(struct pg_db *db, const char *reason);
 void pg_fail_no_session(struct pg_db *db, const char *message);
 void pg_fail_memory(struct pg_db *db);

@@ -211,7 +211,7 @@ enum task_kind {
 	TASK_HSM_REPLACED,
 	TASK_BACKUP_READY,
 	TASK_BACKUP_PURGED,
-	TASK_KMS_KEY, /* Deletes or rotates a KMS key, or expires its key material. */
+	TASK_KMS_KEY, /* Runs a KMS key's timed events, such as deletion and rotation. */
 	TASK_KINDS
 };
 struct task_row {
@@ -231,7 +231,7 @@ MUST_CHECK int store_task_next(
 MUST_CHECK int store_task_get(struct store *store, enum task_kind kind, const char *resource_id,
     struct task_row *task, bool *found, struct error *err);
 MUST_CHECK int store_task_remove(struct store *store, int64_t id, struct error *err);
-/* Removes all scheduled tasks for a deleted resource. */
+/* Removes all scheduled tasks for a resource. */
 MUST_CHECK int store_task_drop(struct store *store, const char *resource_id, struct error *err);
 
 /*

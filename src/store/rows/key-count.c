@@ -18,8 +18,8 @@ struct key_tally {
 	bool is_counted;
 	struct key_counts counts;
 	/*
-	 * Key handles that are known to be unused. There are two, so that a key pair fits. An empty
-	 * entry is 0.
+	 * Key handles that are known to be unused. The array has two entries, so that it can hold
+	 * both handles of a new key pair. An empty entry is 0.
 	 */
 	uint64_t free_handles[2];
 };

@@ -61,8 +61,8 @@ static struct needle needle_of(const char *name)
 
 /*
  * Runs the SQL query for a key search. The caller provides 'needles' as storage for the username
- * search patterns, and must keep it valid while reading the results. The conditional expression
- * below binds only as many parameters as the SQL has.
+ * search patterns, and must keep it valid while reading the results. The format string is chosen so
+ * that it binds only as many parameters as the SQL has.
  */
 static int find_open(struct store *store, int64_t partition, const struct key_query *query,
     int64_t version, struct needle needles[2], struct db_rows **statement, struct error *err)

@@ -68,7 +68,9 @@ static int read_row(struct store *store, struct db_rows *s, const void *context 
 
 	row->number = db_int64(s, 0);
 	row->kind = (enum kms_kind)kind;
-	/* The MAC doesn't cover the row number, and callers use 0 for a row that isn't stored yet.
+	/*
+	 * Validate the row ID separately, because the MAC doesn't cover it. Callers would treat a
+	 * row with an ID of 0 as not yet stored.
 	 */
 	if (!rc && row->number <= 0)
 		rc = error_raise(

@@ -42,8 +42,9 @@ MUST_CHECK int store_kms_at(
 struct kms_query {
 	enum kms_kind kind;
 	/*
-	 * The Region to search. If 'name' is set, this may be NULL to search all Regions. It is
-	 * ignored if 'owner' is set and 'name' is not.
+	 * The Region to search. It is ignored if 'owner' is set and 'name' is not. If 'name' is
+	 * set, the Region may be NULL to search all Regions. Such a search ignores 'owner',
+	 * 'after', and 'limit'.
 	 */
 	const char *region;
 	const char *name; /* NULL matches any name. */

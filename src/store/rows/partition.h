@@ -64,8 +64,8 @@ struct password_verifier {
 };
 
 /*
- * Maximum size of a user's DER-encoded RSA-2048 public key. Such a key needs about 292 bytes, and a
- * few more if its exponent is long.
+ * Maximum size of a user's DER-encoded RSA-2048 public key. Such a key needs 294 bytes if its
+ * exponent is 65537, and a few more if its exponent is longer.
  */
 #define USER_PUBLIC_KEY_MAX 320
 

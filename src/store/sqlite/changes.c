@@ -66,8 +66,8 @@ static uint64_t epoch_of(struct sqlite_db *db, const struct wal_header *header)
 {
 	/*
 	 * If the application closes our file descriptors, it is logged out of all HSMs. In that
-	 * case, don't read the saved cache version from the lock file. Returning a different
-	 * version invalidates the caches, which makes the caller detect the logout.
+	 * case, don't read the saved cache version (the epoch) from the lock file. Returning a
+	 * different version invalidates the caches, which makes the caller detect the logout.
 	 */
 	bool is_open = db->is_locked || (descriptor_verify(db->lock) && vfs_verify(&db->vfs));
 	struct note note;

@@ -2,9 +2,9 @@
  * Runs checkpoints, which copy committed changes from the write-ahead log (WAL) into the main
  * database file.
  *
- * A checkpoint also truncates the WAL if there are no readers. Otherwise, a series of short-lived
- * commands would make the WAL grow without limit. Each new process would append to the WAL, because
- * it can't tell which part was already checkpointed.
+ * A checkpoint also truncates the WAL if there are no readers. Without truncation, a series of
+ * short-lived commands would make the WAL grow without limit. Each new process would append to the
+ * WAL, because it can't tell which part was already checkpointed.
  */
 #include "store/sqlite/private.h"
 

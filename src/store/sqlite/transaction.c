@@ -120,7 +120,10 @@ static int commit(struct sqlite_db *db, struct error *err)
 		error_after_change(&doubt);
 		rc = error_raise(err, ERR_ESTATE_DOUBT, doubt.text);
 	}
-	/* overwrite_failed_commit() changed PRAGMA synchronous, so set it back to NORMAL. */
+	/*
+	 * overwrite_failed_commit() might have changed PRAGMA synchronous, so set it back to
+	 * NORMAL.
+	 */
 	db->flushes = false;
 	sqlite3_exec(db->sqlite, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
 	return rc;

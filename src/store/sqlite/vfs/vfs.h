@@ -81,7 +81,7 @@ int64_t wal_page_size(const uint32_t *header);
 
 /*
  * These functions return true if the path of the WAL or WAL index still refers to the file that we
- * have open. They are thread-safe.
+ * have open. They also return true if we haven't opened the file. They are thread-safe.
  */
 bool vfs_log_is_in_place(const struct vfs *vfs);
 bool vfs_index_is_in_place(const struct vfs *vfs);
