@@ -178,22 +178,23 @@ static int remove_keys_synced_from(const struct partition *from, const struct pa
     struct lacks *lacks, struct error *err)
 {
 	struct lacks kept = {NULL, 0};
-	struct key_ref *coming = NULL;
+	struct key_ref *synced_keys = NULL;
 	size_t count = 0;
-	int rc =
-	    lacks->count > 0 ? partition_keys_to_synchronise(from, to, &coming, &count, err) : 0;
+	int rc = lacks->count > 0
+		     ? partition_keys_to_synchronise(from, to, &synced_keys, &count, err)
+		     : 0;
 
 	for (size_t i = 0; rc == 0 && i < lacks->count; i++) {
 		const struct lack *lack = &lacks->items[i];
-		const bool comes =
-		    lack->kind == LACK_KEY && array_find(&lack->reference, coming, count,
-						  sizeof(*coming), compare_references);
+		const bool will_be_synced =
+		    lack->kind == LACK_KEY && array_find(&lack->reference, synced_keys, count,
+						  sizeof(*synced_keys), compare_references);
 
-		if (!comes &&
+		if (!will_be_synced &&
 		    !lacks_add(&kept, lack->kind, lack->reference, lack->name, strlen(lack->name)))
 			rc = error_raise(err, ERR_MEMORY);
 	}
-	free(coming);
+	free(synced_keys);
 	lacks_done(lacks);
 	*lacks = kept;
 	return rc;

@@ -56,8 +56,8 @@ static int measure(struct store *store, struct hsm_metrics *row, struct error *e
 	struct key_counts token = {0}, session = {0};
 	int64_t partition = row->hsm->partition;
 	size_t users = 0, sessions = 0;
-	bool is_away = false;
-	int rc = store_fault_exists(store, row->hsm->hsm_id, "unreachable", &is_away, err);
+	bool is_unreachable = false;
+	int rc = store_fault_exists(store, row->hsm->hsm_id, "unreachable", &is_unreachable, err);
 
 	if (rc == 0 && partition != 0)
 		rc = store_key_count(store, partition, &token, err);
@@ -67,7 +67,7 @@ static int measure(struct store *store, struct hsm_metrics *row, struct error *e
 		rc = store_user_count(store, partition, &users, err);
 	if (rc == 0 && partition != 0)
 		rc = store_login_count(store, partition, &sessions, err);
-	row->values[METRIC_UNHEALTHY] = is_away || row->hsm->state == HSM_DEGRADED;
+	row->values[METRIC_UNHEALTHY] = is_unreachable || row->hsm->state == HSM_DEGRADED;
 	row->values[METRIC_TOKEN_KEYS] = token.total;
 	row->values[METRIC_SESSION_KEYS] = session.total;
 	row->values[METRIC_TLS] = row->values[METRIC_SESSIONS] = sessions;
@@ -76,12 +76,13 @@ static int measure(struct store *store, struct hsm_metrics *row, struct error *e
 	return rc;
 }
 
-static void print(const struct hsm_metrics *rows, size_t count, bool reserves, struct bytes *text)
+static void print(
+    const struct hsm_metrics *rows, size_t count, bool includes_reserved, struct bytes *text)
 {
 	for (size_t i = 0; i < METRICS; i++) {
 		bytes_append_format(text, "# TYPE %s gauge\n# HELP %s %s%s.\n", metrics[i].name,
 		    metrics[i].name, metrics[i].help,
-		    reserves && i == METRIC_SESSION_KEYS
+		    includes_reserved && i == METRIC_SESSION_KEYS
 			? ", including capacity that sessions have reserved because 'logs' is set "
 			  "to 'changes'"
 			: "");

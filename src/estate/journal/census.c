@@ -20,7 +20,7 @@
  * The splitmix64 constant. Multiplying by it mixes the bits of an ID, so that different sets of IDs
  * are unlikely to have the same sum.
  */
-#define SPREAD UINT64_C(0x9e3779b97f4a7c15)
+#define MIX_MULTIPLIER UINT64_C(0x9e3779b97f4a7c15)
 
 void census_done(struct census *census)
 {
@@ -41,8 +41,8 @@ static int add(struct census *census, const char *cluster_id, const char *userna
 	if (!grown)
 		return error_raise(err, ERR_MEMORY);
 	census->items = grown;
-	grown[census->count] = (struct census_item){
-	    .tally = {.after = 1}, .sum = (number + 1) * SPREAD ^ ((number + 1) * SPREAD) >> 29};
+	grown[census->count] = (struct census_item){.tally = {.after = 1},
+	    .sum = (number + 1) * MIX_MULTIPLIER ^ ((number + 1) * MIX_MULTIPLIER) >> 29};
 	tally = &grown[census->count++].tally;
 	(void)snprintf(tally->cluster_id, sizeof(tally->cluster_id), "%s", cluster_id);
 	(void)snprintf(tally->username, sizeof(tally->username), "%s", username);

@@ -15,7 +15,7 @@
  */
 static const struct {
 	const char *program, *prefix;
-} callers[] = {
+} remote_commands[] = {
     {"cloudhsm-cli", ""},
     {"key_mgmt_util", ""},
     {"cloudhsm_mgmt_util", ""},
@@ -30,7 +30,7 @@ static const struct {
 };
 
 /* Commands that the tools handle locally, without sending a request. */
-static const char *const local_lines[] = {"exit", "quit", "help", "version"};
+static const char *const local_commands[] = {"exit", "quit", "help", "version"};
 
 /* Returns false if the command failed with a usage or startup error, and so sent no request. */
 static bool has_started(const struct journal_command *command)
@@ -43,14 +43,14 @@ static bool has_started(const struct journal_command *command)
 	return class != CLASS_USAGE && class != CLASS_START;
 }
 
-static bool is_call(const struct journal_command *command)
+static bool sends_request(const struct journal_command *command)
 {
 	if (!has_started(command) || strstr(command->line, " --generate-cli-skeleton") ||
-	    text_is_among(command->line, local_lines, ARRAY_LENGTH(local_lines)))
+	    text_is_among(command->line, local_commands, ARRAY_LENGTH(local_commands)))
 		return false;
-	for (size_t i = 0; i < ARRAY_LENGTH(callers); i++) {
-		if (strcmp(command->program, callers[i].program) == 0 &&
-		    starts_with(command->line, callers[i].prefix))
+	for (size_t i = 0; i < ARRAY_LENGTH(remote_commands); i++) {
+		if (strcmp(command->program, remote_commands[i].program) == 0 &&
+		    starts_with(command->line, remote_commands[i].prefix))
 			return true;
 	}
 	return false;
@@ -89,6 +89,6 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 	 * If the command has no slow operation such as CreateHsm, estimate its duration as the time
 	 * for one request.
 	 */
-	if (command->duration == 0 && is_call(command))
+	if (command->duration == 0 && sends_request(command))
 		add_time(report, command, meter->call_duration, meter->hsms);
 }

@@ -45,12 +45,13 @@ void journal_report_done(struct journal_report *report)
  * recording commands.
  */
 
-struct beginning {
+struct initial_state {
 	int64_t at, audit;
 	struct census census;
 };
 
-static int read_beginning(struct estate *estate, struct beginning *beginning, struct error *err)
+static int read_initial_state(
+    struct estate *estate, struct initial_state *initial_state, struct error *err)
 {
 	char *text = NULL, *rest;
 	int rc = store_setting_get(estate->store, journal_before_setting, &text, err);
@@ -61,9 +62,9 @@ static int read_beginning(struct estate *estate, struct beginning *beginning, st
 		return error_raisef(err, ERR_LAB,
 		    "There is no journal of commands to report on. Run 'localhsm set journal on' "
 		    "before the commands that you want to record");
-	beginning->at = strtoll(text, &rest, 10);
-	beginning->audit = strtoll(rest, &rest, 10);
-	rc = census_parse(rest + (*rest == '\n'), &beginning->census, err);
+	initial_state->at = strtoll(text, &rest, 10);
+	initial_state->audit = strtoll(rest, &rest, 10);
+	rc = census_parse(rest + (*rest == '\n'), &initial_state->census, err);
 	free(text);
 	return rc;
 }
@@ -81,7 +82,7 @@ static int add_lines(char **lines, const char *more, struct error *err)
 	return 0;
 }
 
-static bool are_all_standing(const char *lines)
+static bool has_only_standing_guesses(const char *lines)
 {
 	for (size_t len; *lines != '\0'; lines += len + (lines[len] == '\n')) {
 		int id;
@@ -101,7 +102,7 @@ static bool are_all_standing(const char *lines)
  * The assumptions are saved in report->other_guesses. The removed rows are moved to the end of the
  * array, and *count is set to the number of remaining rows.
  */
-static int set_aside_standing(
+static int remove_guess_only_rows(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)
 {
 	struct bytes lines = BYTES_INIT;
@@ -112,7 +113,7 @@ static int set_aside_standing(
 		const struct journal_row row = rows[i];
 
 		if (strcmp(row.program, JOURNAL_LIBRARY) == 0 && row.status == 0 &&
-		    are_all_standing(row.guesses)) {
+		    has_only_standing_guesses(row.guesses)) {
 			bytes_append_format(&lines, "%s%s", lines.len > 0 ? "\n" : "", row.guesses);
 		} else {
 			rows[i] = rows[kept];
@@ -247,14 +248,15 @@ static int add_merges(struct estate *estate, const struct journal_row *rows,
 	return rc;
 }
 
-static int fill(struct estate *estate, const struct beginning *beginning, int64_t call_duration,
-    const struct journal_row *rows, struct journal_report *report, struct error *err)
+static int fill(struct estate *estate, const struct initial_state *initial_state,
+    int64_t call_duration, const struct journal_row *rows, struct journal_report *report,
+    struct error *err)
 {
-	const int64_t hsms = (int64_t)census_count_hsms(&beginning->census);
+	const int64_t hsms = (int64_t)census_count_hsms(&initial_state->census);
 	struct journal_meter meter = {
 	    .call_duration = call_duration, .initial_hsms = hsms, .hsms = hsms};
 	struct journal_events events = {NULL, 0};
-	int rc = journal_events_read(estate, beginning->audit, &events, err);
+	int rc = journal_events_read(estate, initial_state->audit, &events, err);
 
 	if (rc == 0)
 		rc = assign_changes(report, rows, &events, &meter, err);
@@ -262,32 +264,32 @@ static int fill(struct estate *estate, const struct beginning *beginning, int64_
 	return rc;
 }
 
-static int read_all(struct estate *estate, struct beginning *beginning, int64_t call_duration,
-    struct journal_report *report, struct error *err)
+static int read_all(struct estate *estate, struct initial_state *initial_state,
+    int64_t call_duration, struct journal_report *report, struct error *err)
 {
 	struct census after = {NULL, 0};
 	struct journal_row *rows = NULL;
 	size_t count = 0, n_commands;
-	int rc = read_beginning(estate, beginning, err);
+	int rc = read_initial_state(estate, initial_state, err);
 
-	report->began = beginning->at;
+	report->began = initial_state->at;
 	if (rc == 0)
 		rc = estate_setting_flag(estate, journal_setting, false, &report->is_on, err);
 	if (rc == 0)
 		rc = store_journal_list(estate->store, &rows, &count, err);
 	n_commands = count;
 	if (rc == 0)
-		rc = set_aside_standing(report, rows, &n_commands, err);
+		rc = remove_guess_only_rows(report, rows, &n_commands, err);
 	if (rc == 0)
 		rc = move_commands(report, rows, n_commands, err);
 	if (rc == 0)
-		rc = fill(estate, beginning, call_duration, rows, report, err);
+		rc = fill(estate, initial_state, call_duration, rows, report, err);
 	if (rc == 0)
 		rc = add_merges(estate, rows, report, err);
 	if (rc == 0)
 		rc = census_take(estate, &after, err);
 	if (rc == 0)
-		rc = census_compare(&beginning->census, &after, report, err);
+		rc = census_compare(&initial_state->census, &after, report, err);
 	census_done(&after);
 	journal_rows_free(rows, count);
 	return rc;
@@ -296,15 +298,15 @@ static int read_all(struct estate *estate, struct beginning *beginning, int64_t 
 int estate_journal_read(
     struct estate *estate, int64_t call_duration, struct journal_report *report, struct error *err)
 {
-	struct beginning beginning = {.at = 0};
+	struct initial_state initial_state = {.at = 0};
 	int rc = store_begin_read(estate->store, err);
 
 	*report = (struct journal_report)JOURNAL_REPORT_INIT;
 	if (rc != 0)
 		return rc;
-	rc = read_all(estate, &beginning, call_duration, report, err);
+	rc = read_all(estate, &initial_state, call_duration, report, err);
 	store_end_read(estate->store);
-	census_done(&beginning.census);
+	census_done(&initial_state.census);
 	if (rc != 0)
 		journal_report_done(report);
 	return rc;

@@ -58,10 +58,10 @@ static PGconn *dial(const struct pg_db *db)
 	    pq.connectionUsedPassword(connection) &&
 	    secret_append(&options, no_password, strlen(no_password)) == 0) {
 		PGconn *second = dial_options(&options);
-		const bool is_better = pq.status(second) == CONNECTION_OK;
+		const bool retry_succeeded = pq.status(second) == CONNECTION_OK;
 
-		pq.finish(is_better ? connection : second);
-		connection = is_better ? second : connection;
+		pq.finish(retry_succeeded ? connection : second);
+		connection = retry_succeeded ? second : connection;
 	}
 	secret_done(&options);
 	descriptor_free_standard(&fillers);

@@ -35,7 +35,7 @@ int64_t pg_uptime(void)
 	return real_time(CLOCK_BOOTTIME);
 }
 
-static bool is_younger(int64_t time, int64_t age)
+static bool is_within_age(int64_t time, int64_t age)
 {
 	const int64_t now = pg_uptime();
 
@@ -128,7 +128,7 @@ static struct pg_result *queue_settings(struct pg_db *db)
 	    " FROM pg_settings WHERE name = 'default_transaction_read_only')";
 	const bool is_new = db->settings_time == 0;
 
-	if (is_younger(db->settings_time, SETTINGS_AGE))
+	if (is_within_age(db->settings_time, SETTINGS_AGE))
 		return NULL;
 	db->settings_time = pg_uptime();
 	return is_new ? NULL : pg_queue_result(db, PLAIN(sql));
@@ -199,7 +199,7 @@ void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_hea
  */
 static bool refresh_head(struct pg_db *db, int64_t age)
 {
-	if (db->state != PG_IDLE || is_younger(db->head_time, age))
+	if (db->state != PG_IDLE || is_within_age(db->head_time, age))
 		return true;
 	if (pg_start(db, pg_head_check) == 0)
 		return true;
@@ -227,7 +227,7 @@ void postgres_revision(struct db *handle, bool resumes, struct revision *revisio
 {
 	struct pg_db *db = pg_of(handle);
 
-	revision->is_known = db->connection && (is_younger(db->asked_at, LEASE) ||
+	revision->is_known = db->connection && (is_within_age(db->asked_at, LEASE) ||
 						   refresh_head(db, resumes ? RESUME_AGE : 0));
 	revision->number = db->revision;
 }

@@ -102,7 +102,7 @@ struct completion {
 	char path[PATH_MAX];
 };
 
-static void note(char names[STORE_SERVER_SIZE], const char *name)
+static void append_name(char names[STORE_SERVER_SIZE], const char *name)
 {
 	const size_t len = strlen(names);
 
@@ -123,11 +123,11 @@ static const char *variable(const struct completion *c, const char *name)
 		return value;
 	if (c->uses_environment &&
 	    text_is_among(name, server_variables, ARRAY_LENGTH(server_variables))) {
-		note(c->server->followed, name);
+		append_name(c->server->followed, name);
 		return value;
 	}
 	if (!kept || strcmp(kept, value) != 0)
-		note(c->server->ignored, name);
+		append_name(c->server->ignored, name);
 	return kept;
 }
 
@@ -146,10 +146,10 @@ static const char *file_in(struct completion *c, const char *directory, const ch
 static bool read_service(struct completion *c, const char *path, const char *service)
 {
 	FILE *file = path ? fopen(path, "re") : NULL;
-	bool is_found = false, is_plain = true;
+	bool is_found = false, is_parsed = true;
 	char buffer[1024];
 
-	while (file && is_plain && fgets(buffer, sizeof(buffer), file)) {
+	while (file && is_parsed && fgets(buffer, sizeof(buffer), file)) {
 		char *line = buffer + strspn(buffer, " \t"), *value = strchr(line, '=');
 		PQconninfoOption *option;
 
@@ -167,12 +167,12 @@ static bool read_service(struct completion *c, const char *path, const char *ser
 		option = value ? pg_option(c->options, line) : NULL;
 		if (option && !option->val)
 			option->val = strdup(value);
-		is_plain = option && option->val;
+		is_parsed = option && option->val;
 	}
 	if (file)
 		(void)fclose(file);
 	secret_wipe(buffer, sizeof(buffer));
-	return is_found && is_plain;
+	return is_found && is_parsed;
 }
 
 /*

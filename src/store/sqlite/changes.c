@@ -19,7 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct note {
+struct saved_epoch {
 	uint64_t epoch;
 	/*
 	 * A checksum of 'epoch' and the WAL index header. It doesn't match if this struct was only
@@ -70,11 +70,11 @@ static uint64_t epoch_of(struct sqlite_db *db, const struct wal_header *header)
 	 * different version invalidates the caches, which makes the caller detect the logout.
 	 */
 	bool is_open = db->is_locked || (descriptor_verify(db->lock) && vfs_verify(&db->vfs));
-	struct note note;
+	struct saved_epoch saved;
 
-	if (is_open && pread(descriptor_fd(db->lock), &note, sizeof(note), 0) == sizeof(note) &&
-	    note.check == hash(header, ~note.epoch))
-		return note.epoch;
+	if (is_open && pread(descriptor_fd(db->lock), &saved, sizeof(saved), 0) == sizeof(saved) &&
+	    saved.check == hash(header, ~saved.epoch))
+		return saved.epoch;
 	return hash(header, 0);
 }
 
@@ -109,7 +109,7 @@ void changes_observe(struct sqlite_db *db, const struct wal_header *before)
 static void adopt_header(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 {
 	struct wal_header now;
-	struct note note;
+	struct saved_epoch saved;
 
 	wal_header_read(db, &now);
 	if (!now.is_known || !db->header.is_known || is_same(&now, &db->header) ||
@@ -119,9 +119,9 @@ static void adopt_header(struct sqlite_db *db, uint32_t commits, bool continues_
 	db->epoch = hash(&now, 0);
 	if (!continues_epoch || !db->is_locked)
 		return;
-	note = (struct note){db->shared_epoch, hash(&now, ~db->shared_epoch)};
-	if (pwrite(descriptor_fd(db->lock), &note, sizeof(note), 0) == sizeof(note))
-		db->epoch = note.epoch;
+	saved = (struct saved_epoch){db->start_epoch, hash(&now, ~db->start_epoch)};
+	if (pwrite(descriptor_fd(db->lock), &saved, sizeof(saved), 0) == sizeof(saved))
+		db->epoch = saved.epoch;
 }
 
 void changes_begin_write(struct sqlite_db *db)
@@ -132,7 +132,7 @@ void changes_begin_write(struct sqlite_db *db)
 	 * Those contents might have changed, or the file might not have been open when we last
 	 * computed the version.
 	 */
-	db->shared_epoch = db->epoch = epoch_of(db, &db->header);
+	db->start_epoch = db->epoch = epoch_of(db, &db->header);
 }
 
 void changes_committed(struct sqlite_db *db)
@@ -143,7 +143,7 @@ void changes_committed(struct sqlite_db *db)
 
 void changes_checkpointed(struct sqlite_db *db)
 {
-	adopt_header(db, 0, db->shared_epoch != hash(&db->header, 0));
+	adopt_header(db, 0, db->start_epoch != hash(&db->header, 0));
 }
 
 /*

@@ -39,7 +39,7 @@ static void checkpoint_locked(struct sqlite_db *db, int mode)
 	sqlite3_busy_handler(db->sqlite, lock_wait_for_sqlite, db);
 	changes_checkpointed(db);
 	db->frames = 0;
-	db->has_long_log = mode != SQLITE_CHECKPOINT_TRUNCATE;
+	db->has_untruncated_wal = mode != SQLITE_CHECKPOINT_TRUNCATE;
 }
 
 /*
@@ -61,7 +61,7 @@ void checkpoint_run(struct sqlite_db *db)
 	}
 }
 
-static bool is_long(const struct sqlite_db *db, int frames)
+static bool needs_checkpoint(const struct sqlite_db *db, int frames)
 {
 	if (db->commits < COMMITS_FEW || !db->header.is_known)
 		return frames >= FRAMES_MAX;
@@ -75,7 +75,7 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 	changes_committed(db);
 	db->frames = frames;
 	db->commits += db->commits < COMMITS_FEW;
-	if (!is_long(db, frames))
+	if (!needs_checkpoint(db, frames))
 		return SQLITE_OK;
 	/*
 	 * Restart the WAL instead of truncating it, because overwriting a file is faster than
@@ -102,7 +102,7 @@ static bool may_have_blocked_checkpoint(struct sqlite_db *db)
 
 void checkpoint_before_close(struct sqlite_db *db)
 {
-	if (db->has_flushed || db->has_long_log || db->frames >= FRAMES_MAX ||
+	if (db->has_flushed || db->has_untruncated_wal || db->frames >= FRAMES_MAX ||
 	    may_have_blocked_checkpoint(db))
 		checkpoint_run(db);
 }

@@ -11,13 +11,13 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum soundness { SOUND, DAMAGED, UNKNOWN };
+enum integrity { INTACT, DAMAGED, UNKNOWN };
 
-static enum soundness examine(sqlite3 *sqlite)
+static enum integrity check_integrity(sqlite3 *sqlite)
 {
 	sqlite3_stmt *check = NULL;
 	int result = sqlite3_prepare_v2(sqlite, "PRAGMA integrity_check(1)", -1, &check, NULL);
-	enum soundness found = UNKNOWN;
+	enum integrity found = UNKNOWN;
 
 	if (result == SQLITE_OK)
 		result = sqlite3_step(check);
@@ -25,7 +25,7 @@ static enum soundness examine(sqlite3 *sqlite)
 		const char *first_fault = (const char *)sqlite3_column_text(check, 0);
 
 		if (first_fault)
-			found = strcmp(first_fault, "ok") == 0 ? SOUND : DAMAGED;
+			found = strcmp(first_fault, "ok") == 0 ? INTACT : DAMAGED;
 	} else if ((result & 0xff) == SQLITE_CORRUPT) {
 		found = DAMAGED;
 	}
@@ -45,16 +45,16 @@ static bool stat_log(const struct sqlite_db *db, struct stat *log)
 bool wal_causes_corruption(const struct sqlite_db *db)
 {
 	const struct db_location place = {db->home, NULL, db->ports};
-	struct sqlite_db *alone = NULL;
+	struct sqlite_db *without_wal = NULL;
 	struct stat log;
-	bool is_sound;
+	bool is_intact;
 
-	if (db->is_in_memory || !stat_log(db, &log) || sqlite_new(&place, &alone, NULL) != 0)
+	if (db->is_in_memory || !stat_log(db, &log) || sqlite_new(&place, &without_wal, NULL) != 0)
 		return false;
-	is_sound =
-	    medium_open(alone, MEDIUM_WITHOUT_LOG) == SQLITE_OK && examine(alone->sqlite) == SOUND;
-	db_free(&alone->base);
-	return is_sound;
+	is_intact = medium_open(without_wal, MEDIUM_WITHOUT_LOG) == SQLITE_OK &&
+		    check_integrity(without_wal->sqlite) == INTACT;
+	db_free(&without_wal->base);
+	return is_intact;
 }
 
 /*
@@ -87,7 +87,8 @@ int wal_check_matches_database(struct sqlite_db *db, struct error *err)
 	if (!stat_log(db, &log) || stat(db->path, &database) != 0 ||
 	    file_time_is_later(&log.st_mtim, &database.st_ctim))
 		return 0;
-	if ((sizes_differ(db) || examine(db->sqlite) == DAMAGED) && wal_causes_corruption(db))
+	if ((sizes_differ(db) || check_integrity(db->sqlite) == DAMAGED) &&
+	    wal_causes_corruption(db))
 		return error_raise(err, ERR_ESTATE_LOG, db->home);
 	return 0;
 }

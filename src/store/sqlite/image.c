@@ -39,7 +39,7 @@ static int read_copy(void *context, uint64_t at, void *data, size_t len, struct 
  * Returns true if the WAL is empty. In that case, the main file contains exactly what this
  * transaction sees, and no checkpoint can modify it until the transaction ends.
  */
-static bool is_in_file(struct sqlite_db *db)
+static bool is_wal_empty(struct sqlite_db *db)
 {
 	sqlite3_file *log = NULL;
 	sqlite3_int64 len = 0;
@@ -88,7 +88,7 @@ int db_image_open(struct db *handle, struct source *image, struct error *err)
 	if (!rc)
 		rc = sqlite_number(db, "PRAGMA page_size", &size, err);
 	*image = (struct source){(uint64_t)(pages * size), read_file, db};
-	if (!rc && !is_in_file(db))
+	if (!rc && !is_wal_empty(db))
 		rc = copy_pages(db, image, err);
 	if (rc)
 		db_image_close(&db->base);

@@ -73,11 +73,11 @@ struct sqlite_db {
 	struct deadline after_timeout;
 	bool is_in_memory;
 	bool is_writing;
-	bool flushes;      /* True if PRAGMA synchronous is FULL */
-	bool has_flushed;  /* True if this connection has committed a durable transaction */
-	int commits;       /* Number of commits by this connection, capped at COMMITS_FEW */
-	bool has_long_log; /* True if the last checkpoint didn't truncate the WAL file */
-	int frames;        /* Number of WAL frames after our last commit */
+	bool flushes;             /* True if PRAGMA synchronous is FULL */
+	bool has_flushed;         /* True if this connection has committed a durable transaction */
+	int commits;              /* Number of commits by this connection, capped at COMMITS_FEW */
+	bool has_untruncated_wal; /* True if the last checkpoint didn't truncate the WAL file */
+	int frames;               /* Number of WAL frames after our last commit */
 	/* The database image for db_image_open(). Free it with sqlite3_free(). */
 	unsigned char *copy;
 	struct sqlite_rows cache[STATEMENT_CACHE];
@@ -91,7 +91,7 @@ struct sqlite_db {
 	/* A number derived from 'header'. Cached rows are valid while it is unchanged. */
 	uint64_t epoch;
 	/* The cache version ('epoch') at the start of the current write or checkpoint */
-	uint64_t shared_epoch;
+	uint64_t start_epoch;
 	/* True once we have seen another connection change data other than logins and logs */
 	bool has_seen_change;
 	bool commits_logs; /* True while db_commit_logs() is running */

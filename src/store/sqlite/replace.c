@@ -25,7 +25,7 @@ char *home_path(const struct sqlite_db *db, const char *dir, const char *name)
 	return path;
 }
 
-static bool is_there(const struct sqlite_db *db, const char *name)
+static bool exists_in_home(const struct sqlite_db *db, const char *name)
 {
 	char *path = home_path(db, "", name);
 	/*
@@ -123,7 +123,7 @@ static int move_all_in(const struct sqlite_db *db, struct error *err)
 	 * Remove the old database's WAL and WAL index. Skip this if the new database is already in
 	 * place, because those files would then belong to the new database.
 	 */
-	if (is_there(db, PENDING_NAME "/estate.db")) {
+	if (exists_in_home(db, PENDING_NAME "/estate.db")) {
 		rc = home_remove_file(db, "", "estate.db-wal", err);
 		if (!rc)
 			rc = home_remove_file(db, "", "estate.db-shm", err);
@@ -145,14 +145,14 @@ static int move_all_in(const struct sqlite_db *db, struct error *err)
 
 bool replacement_is_pending(const struct sqlite_db *db)
 {
-	return is_there(db, PENDING_NAME);
+	return exists_in_home(db, PENDING_NAME);
 }
 
 int replacement_finish(struct sqlite_db *db, struct error *err)
 {
 	int rc = replacement_is_pending(db) ? move_all_in(db, err) : 0;
 
-	if (!rc && is_there(db, LOADING_NAME))
+	if (!rc && exists_in_home(db, LOADING_NAME))
 		rc = home_remove_directory(db, LOADING_NAME, err);
 	return rc;
 }
@@ -173,7 +173,7 @@ int replacement_recover(struct sqlite_db *db, struct error *err)
 	 * Clean up after an interrupted snapshot load. If the write lock is busy, leave the staged
 	 * files alone, because another process might still be loading them.
 	 */
-	if (is_there(db, LOADING_NAME) && lock_try(db, 0)) {
+	if (exists_in_home(db, LOADING_NAME) && lock_try(db, 0)) {
 		if (replacement_finish(db, &ignored) != 0)
 			error_clear(&ignored);
 		db_unlock(&db->base);
@@ -183,7 +183,7 @@ int replacement_recover(struct sqlite_db *db, struct error *err)
 
 bool home_has_estate(const struct sqlite_db *db)
 {
-	return is_there(db, "estate.db") || is_there(db, "estate.key");
+	return exists_in_home(db, "estate.db") || exists_in_home(db, "estate.key");
 }
 
 /*

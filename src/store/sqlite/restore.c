@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #define WAIT_MS 5000
-#define PIECE 4096
+#define CHUNK_SIZE 4096
 
 bool file_time_is_later(const struct timespec *a, const struct timespec *b)
 {
@@ -19,14 +19,14 @@ static int copy(int fd, const char *path, const struct stat *database, struct er
 {
 	const struct file_owner owner = {.user = database->st_uid, .group = database->st_gid};
 	struct file_draft *draft = NULL;
-	char piece[PIECE];
+	char chunk[CHUNK_SIZE];
 	ssize_t len = 1;
 	int rc = file_draft_begin(
 	    path, database->st_mode & ACCESSPERMS, geteuid() == 0 ? &owner : NULL, &draft, err);
 
 	for (off_t at = 0; rc == 0 && len > 0; at += len) {
-		len = pread(fd, piece, sizeof(piece), at);
-		rc = len < 0 ? ERR_ESTATE_READ : file_draft_append(draft, piece, (size_t)len, err);
+		len = pread(fd, chunk, sizeof(chunk), at);
+		rc = len < 0 ? ERR_ESTATE_READ : file_draft_append(draft, chunk, (size_t)len, err);
 	}
 	if (rc == 0)
 		return file_draft_end(draft, true, err);

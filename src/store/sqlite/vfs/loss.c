@@ -128,7 +128,7 @@ bool vfs_is_guarded_by_other(const struct vfs *vfs)
  * Returns a lock byte that is derived from the WAL's inode number. Locking it tells other
  * connections which WAL file we are using.
  */
-static off_t byte_of_log(const struct vfs *vfs)
+static off_t wal_claim_byte(const struct vfs *vfs)
 {
 	struct file_id log = {.inode = 0};
 
@@ -142,7 +142,7 @@ void vfs_claim(struct vfs *vfs, bool is_on)
 
 	if (!vfs->wal || vfs->has_claim == is_on)
 		return;
-	(void)vfs_lock_range(vfs, vfs->database, type, byte_of_log(vfs), 1);
+	(void)vfs_lock_range(vfs, vfs->database, type, wal_claim_byte(vfs), 1);
 	(void)vfs_lock_range(vfs, vfs->database, type, CLAIM_BYTE, 1);
 	vfs->has_claim = is_on;
 }
@@ -150,7 +150,7 @@ void vfs_claim(struct vfs *vfs, bool is_on)
 bool vfs_find_claim(struct vfs *vfs)
 {
 	vfs->is_log_missing = is_held_by_other(vfs, CLAIM_BYTE) &&
-			      !(vfs->wal && is_held_by_other(vfs, byte_of_log(vfs)));
+			      !(vfs->wal && is_held_by_other(vfs, wal_claim_byte(vfs)));
 	vfs->busy_fd = descriptor_fd(vfs->database);
 	vfs->busy_byte = CLAIM_BYTE;
 	return vfs->is_log_missing;
