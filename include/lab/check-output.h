@@ -21,8 +21,8 @@ struct check_ignore {
 	enum severity max_severity;
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the entry applies to all clusters. */
 	/*
-	 * The user can identify a key by a number in 'subject'. This is that number in the standard
-	 * format of a key reference. It is empty if 'subject' isn't a number.
+	 * If the ignore file entry names its resource with a number, this is that number formatted
+	 * as a key reference. Otherwise, it is empty.
 	 */
 	char reference[KEY_REFERENCE_SIZE];
 	const char *subject, *reason;

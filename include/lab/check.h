@@ -64,8 +64,8 @@ struct check_finding {
 struct check_omission {
 	enum rule_id rule; /* The skipped rule, or RULE_COUNT for all rules. */
 	/*
-	 * The cluster for which the rule was skipped, or empty if this isn't about one specific
-	 * cluster.
+	 * The cluster for which the rule was skipped. The string is empty if the reason for
+	 * skipping the rule isn't specific to one cluster.
 	 */
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	const char *reason; /* Why the rule was skipped, in complete sentences. */

@@ -34,8 +34,11 @@ struct child {
 	sigset_t early_signals; /* The signals that arrived before the child was started. */
 	int status; /* The exit status as a shell reports it, which is 128 + N after signal N. */
 	int signal; /* The signal that killed the child, or 0. */
-	int exit_request; /* The last SIGINT, SIGTERM, or SIGHUP that child_wait() received, or 0.
-			   */
+	/*
+	 * The last SIGINT, SIGTERM, or SIGHUP that child_wait() received. It is 0 if none of these
+	 * signals has arrived.
+	 */
+	int exit_request;
 };
 
 void inheritance_read(struct inheritance *inheritance);

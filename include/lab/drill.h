@@ -183,11 +183,15 @@ struct drill_trial {
 	enum drill_verdict verdict;
 	/*
 	 * False if the fault wasn't injected, because the command never sent the targeted request.
+	 * Always true for a test case that doesn't target a request.
 	 */
 	bool was_injected;
 	/* True if the command went on to send another write request after the injected fault. */
 	bool continued_after_fault;
-	/* True if the command tried to delete a key at any point in this test case. */
+	/*
+	 * True if the tested command tried to delete a key in this test case. This field is set
+	 * only in the worker process that runs the test case.
+	 */
 	bool deleted_key;
 	/*
 	 * True if an asynchronous AWS operation, such as creating an HSM, changed a resource after
@@ -195,8 +199,9 @@ struct drill_trial {
 	 */
 	bool had_pending_work;
 	/*
-	 * The command line that was running when the fault was injected, or NULL if no fault was
-	 * injected.
+	 * The command line that was running when the fault was injected. If that is unknown, this
+	 * is the command line that sent the targeted request in the fault-free run. It is NULL if
+	 * the test case doesn't target a request.
 	 */
 	const char *command;
 	struct drill_run runs[DRILL_RUNS_MAX];
@@ -204,11 +209,14 @@ struct drill_trial {
 	size_t n_runs;
 	struct drill_differences differences;
 	/*
-	 * Number of requests to wrap a key that the tested command sent. A request isn't counted if
-	 * the fault was injected into it.
+	 * Number of key wrap requests that the tested command sent, excluding the request that
+	 * received the fault. This field is set only in the worker process that runs the test case.
 	 */
 	size_t n_wraps;
-	/* The unconfirmed assumptions about AWS that this test case relied on. */
+	/*
+	 * The unconfirmed assumptions about AWS that this test case relied on. They are recorded
+	 * only for test cases that target a request with a fault.
+	 */
 	struct guess_set guesses;
 };
 /*

@@ -45,7 +45,8 @@ void recording_done(struct recording *recording);
 /*
  * Compares the output of the test script scripts/probe on a simulated cluster ('local') with its
  * output on a real cluster ('recorded'), and builds a JSON report. The report's fields are declared
- * in commands/localhsm/parity.c. The caller must free '*report', even if this function fails.
+ * in commands/localhsm/parity.c. Initialize '*report' to NULL, and free it afterward, even if this
+ * function fails.
  *
  * Fails with ERR_LAB if the two runs have no test steps that can be compared. Fails with
  * ERR_INTERNAL if the command history in 'journal' doesn't match 'local'. Can also fail with

@@ -1,6 +1,6 @@
 /*
- * Manages the temporary directory that the 'run', 'drill', 'parity', and 'plan --lists' commands
- * use.
+ * Manages the temporary directory that the 'run', 'drill', 'parity', and 'plan --inventory'
+ * commands use.
  */
 #ifndef LOCALHSM_LAB_WORKSPACE_H
 #define LOCALHSM_LAB_WORKSPACE_H

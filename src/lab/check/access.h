@@ -28,15 +28,15 @@ bool check_hsms_disagree(const struct inventory *cluster);
 bool access_is_unlocked_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 /*
  * Returns true if the user can log in with 'role' on every HSM in 'hsms'. The account must be
- * unlocked, and must be known to have the same password and MFA key on all of those HSMs. 'user'
- * may be NULL.
+ * unlocked, and must have the same password and MFA key on all of those HSMs. A real cluster
+ * doesn't reveal passwords, so its HSMs are assumed to agree. 'user' may be NULL.
  */
 bool access_can_log_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 
 /*
  * Returns a user who is locked on an HSM in 'hsms', but not on any HSM that is reachable now. That
  * user would be locked out as soon as the HSMs in 'hsms' became reachable. Returns NULL if there is
- * no such user.
+ * no such user, and for a real cluster, whose locks aren't known for each HSM.
  */
 const struct inventory_user *access_find_hidden_lock(
     const struct inventory *cluster, uint64_t hsms);

@@ -69,7 +69,11 @@ struct checker {
 	struct pool *pool;
 	struct pool scratch;
 	struct repair_context repairs;
-	bool *has_finding; /* For each key, true if a finding about it has already been reported. */
+	/*
+	 * For each key, true if a problem with the key has been reported. A rule that suggests an
+	 * irreversible change sets this flag only if it also adds a repair command.
+	 */
+	bool *has_finding;
 	/* The RSA keys sorted by modulus. Valid only if 'has_rsa_index' is set. */
 	struct rsa_key *rsa_keys;
 	size_t n_rsa_keys;
@@ -79,7 +83,10 @@ struct checker {
 	 * keys, which all users can use.
 	 */
 	struct wrapping_keys *wrapping_keys;
-	/* If the cluster was deleted, this is the ID of a KMS key store that still refers to it. */
+	/*
+	 * When a KMS key store refers to a deleted cluster, this is the key store's ID. Otherwise,
+	 * it is NULL.
+	 */
 	const char *orphaned_store;
 	struct missing_data *missing;
 	size_t n_missing;

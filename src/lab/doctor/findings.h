@@ -25,7 +25,8 @@ struct user_view;
  */
 struct known_cluster {
 	bool needs_two_hsms, is_reported;
-	const char *certificate; /* The path of the client's mutual TLS certificate, or "". */
+	/* The path of the client's mutual TLS certificate, or "" if the client has none. */
+	const char *certificate;
 	struct check_report report;
 	/*
 	 * The cluster's users, or NULL if they weren't read because the cluster is slow or

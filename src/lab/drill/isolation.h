@@ -30,7 +30,11 @@
  */
 struct private_directory {
 	const char *path; /* The absolute path, with symbolic links resolved. */
-	/* If true, the directory is skipped, rather than copied, when an overlay mount fails. */
+	/*
+	 * If true, the directory is left unprotected when it can't have an overlay mount. On a
+	 * system without mount namespaces, it is left unprotected only if it is world-writable,
+	 * like /tmp.
+	 */
 	bool is_optional;
 	/*
 	 * True if the directory is isolated with an overlay mount. Otherwise, it is replaced by a
@@ -77,7 +81,9 @@ struct isolation {
 	struct covers covers;
 	bool has_mounts;
 	/*
-	 * The path of the temporary directory if it was placed inside a mount, or NULL otherwise.
+	 * The path of the tested command's temporary directory if it is inside one of the user's
+	 * isolated directories. NULL if it is in the default location, the test case's own
+	 * directory.
 	 */
 	const char *temporary;
 	/* The index of the next location that isolation_move_temporary() will try. */

@@ -62,8 +62,8 @@ struct setup {
 	 */
 	bool only_exports;
 	/*
-	 * A pipe that tells a worker process to stop. The parent closes the write end to signal
-	 * this.
+	 * The read end of a pipe. The parent process closes the write end to tell all worker
+	 * processes to stop.
 	 */
 	int stop;
 };
@@ -192,7 +192,10 @@ MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char 
  * its temporary files.
  */
 bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
-/* Returns true if the password appears in the command's environment, arguments, or output. */
+/*
+ * Returns true if the password appears in the tested command's environment, arguments, or output.
+ * Only the end of each run's output is saved, so earlier output isn't searched.
+ */
 bool trace_is_in_command(
     const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note);
 /* Returns true if the password appeared in the user's files before any run. */

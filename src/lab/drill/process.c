@@ -111,7 +111,7 @@ static off_t size_of(const struct setup *setup, size_t number, const char *name)
 
 /*
  * Returns the duration of the tested command's longest sleep so far. That sleep doesn't count
- * toward the time limit, because a command that waits before it retries isn't hanging.
+ * toward the default time limit, because a command that waits before it retries isn't hanging.
  */
 static int64_t longest_pause(struct pauses *pauses, pid_t child, int64_t now)
 {

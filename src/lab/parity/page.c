@@ -31,7 +31,10 @@ static bool has(const struct json *object, const char *name, const char *value)
 	return strcmp(json_text(object, name), value) == 0;
 }
 
-/* Returns the first array element, starting at 'item', whose field 'name' equals 'value'. */
+/*
+ * Returns the first array element, starting at 'item', whose field 'name' equals 'value'. Returns
+ * NULL if there is no such element.
+ */
 static const struct json *find(const struct json *item, const char *name, const char *value)
 {
 	while (item && !has(item, name, value))

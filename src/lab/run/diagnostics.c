@@ -54,8 +54,8 @@ struct group_list {
 	size_t count;
 	size_t occurrences;
 	/*
-	 * Identifies the message groups that were selected for printing. The array is large enough
-	 * for either errors or warnings.
+	 * The 'identity' strings of the message groups that were selected for printing. The array
+	 * is large enough for either errors or warnings.
 	 */
 	const char *shown[ERRORS_SHOWN];
 	size_t n_shown;

@@ -9,7 +9,10 @@
 #include <string.h>
 
 #define DEPTH_MAX 64
-/* Stands for the closing character of a shell block that ends with }, fi, done, or esac. */
+/*
+ * A placeholder for the closing character of a shell block that ends with a keyword: }, fi, done,
+ * or esac.
+ */
 #define BY_KEYWORD '}'
 
 enum role { ARGUMENT, OUTPUT, ERRORS, DELIMITER, IGNORED };

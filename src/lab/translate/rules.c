@@ -60,8 +60,8 @@ const struct rule translate_singlecmd_login = {
     KMU, "loginHSM", "", "CLOUDHSM_ROLE={u:role} CLOUDHSM_PIN={s}:{p} [{hpswd:}]"};
 
 /*
- * Don't use apostrophes in a rule's 'note' text. page.c converts every single quote to a Markdown
- * backquote.
+ * Don't use apostrophes in a rule's 'note' text, because 'localhsm translate --table' converts
+ * every single quote to a Markdown backquote.
  */
 const struct rule translate_rules[] = {
     {KMU, "loginHSM -u CU -s alice -p Passw0rd", "",

@@ -8,7 +8,7 @@
 
 /*
  * Before the user replaces HSMs, we list the users and keys that would be lost. This is the maximum
- * length of that list. If there are more, no repair command is suggested.
+ * number of names in that list. If the list would be longer, no repair command is suggested.
  */
 #define NAMES_MAX 20
 
@@ -93,7 +93,10 @@ static const char *find_blocker(const struct inventory *cluster)
 	return NULL;
 }
 
-/* Returns how many HSMs the repair commands for other clusters in the same Region would add. */
+/*
+ * Returns the number of HSMs that the report's repair commands would add to the clusters that were
+ * checked earlier in the same Region.
+ */
 static uint64_t count_planned_hsms(const struct checker *checker)
 {
 	const struct check_report *report = checker->report;

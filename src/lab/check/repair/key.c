@@ -327,7 +327,10 @@ static bool can_make_consistent(
 	return false;
 }
 
-/* Builds the repair command for a key that exists on every HSM, but whose copies differ. */
+/*
+ * Builds the repair command for a key that exists on every HSM, but whose attributes or shared
+ * users differ between HSMs.
+ */
 static int make_consistent(struct checker *checker, const struct key_record *key,
     const struct spread *spread, struct error *err)
 {

@@ -316,8 +316,8 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 }
 
 /*
- * Tells the reader of the current finding how to repair a user account. The advice and the repair
- * command are cached, because they may be needed again for every key that the user owns.
+ * Adds advice and a repair command for a user account to the current finding. Both are cached,
+ * because they may be needed again for every key that the user owns.
  */
 void repair_user(struct checker *checker, const struct inventory_user *user)
 {

@@ -8,7 +8,7 @@
 #include "localhsm/hsm-rules.h"
 
 #define EXPIRY_NOTICE (90 * USEC_PER_DAY)
-#define SECRET_BYTES_MIN 14 /* The minimum secure key length is 112 bits. */
+#define SECRET_BYTES_MIN 14 /* The minimum secure key length is 14 bytes (112 bits). */
 
 void rule_old_hsm_type(struct checker *checker)
 {

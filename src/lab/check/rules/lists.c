@@ -10,8 +10,8 @@
 #include <string.h>
 
 /*
- * The maximum number of problems reported for each cluster. A damaged file can cause one for every
- * key.
+ * The maximum number of problems in the saved listing that are reported for each cluster. The limit
+ * is needed because one damaged file can cause a problem for every key.
  */
 #define GAPS_NAMED_MAX 10
 #define AGE_MAX (30 * USEC_PER_DAY)

@@ -50,8 +50,8 @@ static bool has_disagreement(const struct drill_trial *trial)
 }
 
 /*
- * Determines why a test case ended in the wrong state, given that no resource was lost or
- * duplicated.
+ * Determines why a test case ended in the wrong state. The caller has already ruled out lost key
+ * material and duplicated resources.
  */
 static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 {

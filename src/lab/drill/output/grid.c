@@ -99,8 +99,8 @@ static void say_mark(struct page *page, const struct mark *mark)
 }
 
 /*
- * The text grid is laid out by hand, because the generic table renderer is too wide and doesn't
- * support color.
+ * Returns the number of characters in 'text'. We need this to lay out the plain-text results table
+ * by hand, because the generic table renderer is too wide and doesn't support color.
  */
 
 static size_t width_of(const struct bytes *text)

@@ -22,8 +22,9 @@
 
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /*
- * Returns how many of the tested command's requests never had a failure injected into them.
- * Repeated read-only requests of the same type are counted only once.
+ * Returns the number of requests that were selected for fault injection, but never received a fault
+ * because the tested command didn't send them again. Read-only requests of the same type count as
+ * one request.
  */
 size_t drill_count_untested(const struct drill *drill);
 /* Appends a one-line summary of the overall result. */
@@ -115,7 +116,8 @@ void drill_append_finding(const struct drill_view *view, const struct drill_tria
     struct bytes *cause, struct bytes *facts);
 void drill_put_findings(struct page *page, const struct drill_view *view);
 /*
- * Describes a test case, whether it passed or failed, and includes the command's complete output.
+ * Describes a test case, whether it passed or failed, and includes all of the command's output that
+ * was saved.
  */
 void drill_put_trial(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial);

@@ -71,8 +71,9 @@ static void append_change(struct bytes *out, const char *baseline, const char *a
 }
 
 /*
- * Decides whether a changed resource counts as damage. A cluster that has gained or lost a single
- * HSM doesn't count, because the command may have stopped while replacing that HSM.
+ * Decides whether a change to a resource is harmful. A cluster that has gained or lost a single HSM
+ * isn't considered damaged, because the command may have stopped while replacing that HSM. Losing
+ * the last HSM does count as damage.
  */
 static enum drill_damage classify_change(const struct state_comparison *c,
     const struct state_item *baseline, const struct state_item *item)

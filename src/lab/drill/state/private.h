@@ -39,8 +39,9 @@ struct known_value {
 	 */
 	enum material_kind material;
 	/*
-	 * The index of the resource that contains this value. This field is set only in the
-	 * snapshot of the account that is taken before the tested command runs.
+	 * For key material, this is the index of the resource that contains the material. The index
+	 * is valid only in the initial state of the account, because later states reorder their
+	 * resources.
 	 */
 	size_t item;
 	const char *name; /* The display name of a cluster that has a Name tag, or NULL. */
@@ -108,7 +109,10 @@ struct drill_state {
 	size_t n_items;
 	struct known_value *values;
 	void *value_tree; /* A tsearch() tree that indexes 'values'. */
-	/* The key labels and resource names that didn't exist before the tested command ran. */
+	/*
+	 * The key labels and resource names that didn't exist before the tested command ran. In the
+	 * initial state, this list contains all existing labels and names instead.
+	 */
 	struct name_list names;
 	struct drill_login *logins;
 	size_t n_logins;
