@@ -31,7 +31,7 @@ void steps_finally(struct bytes *line, const char *undo)
 		bytes_append_format(steps_next(line), " %s" OR_ELSE "%s; false; }", undo, undo);
 }
 
-static size_t joint_length(const char *text)
+static size_t separator_length(const char *text)
 {
 	if (starts_with(text, AND " "))
 		return strlen(AND " ");
@@ -48,12 +48,12 @@ size_t steps_take(const char **rest)
 	const char *step = *rest, *at = step;
 	bool is_quoted = false;
 
-	for (; *at != '\0' && (is_quoted || joint_length(at) == 0); at++) {
+	for (; *at != '\0' && (is_quoted || separator_length(at) == 0); at++) {
 		if (*at == '\'')
 			is_quoted = !is_quoted;
 		else if (*at == '\\' && !is_quoted && at[1] != '\0')
 			at++;
 	}
-	*rest = at + joint_length(at);
+	*rest = at + separator_length(at);
 	return (size_t)(*rest - step);
 }

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 /* Truncates 'path' to its parent directory. Returns false if it has no parent. */
-static bool go_up(char *path)
+static bool truncate_to_parent(char *path)
 {
 	char *slash = strrchr(path, '/');
 
@@ -30,7 +30,7 @@ bool doctor_find_obstacle(const char *path, int mode, struct obstacle *obstacle)
 	(void)snprintf(obstacle->path, sizeof(obstacle->path), "%s", path);
 	obstacle->needs_write = (mode & W_OK) != 0;
 	for (; stat(obstacle->path, &status) != 0; is_above = true) {
-		if (!go_up(obstacle->path))
+		if (!truncate_to_parent(obstacle->path))
 			return false;
 	}
 	if (is_above && !S_ISDIR(status.st_mode)) {
@@ -60,7 +60,7 @@ static bool is_in_my_directory(const char *path)
 	char parent[PATH_MAX];
 
 	(void)snprintf(parent, sizeof(parent), "%s", path);
-	return go_up(parent) && is_mine(parent);
+	return truncate_to_parent(parent) && is_mine(parent);
 }
 
 static bool can_repair(const struct obstacle *obstacle)

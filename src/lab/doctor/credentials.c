@@ -139,7 +139,7 @@ static void check_pair(struct doctor *doctor, const struct doctor_login *login)
 }
 
 /* Checks the n3fips_password variable, which the OpenSSL modules read if CLOUDHSM_PIN isn't set. */
-static void check_old_pin(struct doctor *doctor, const char *pin)
+static void check_n3fips_password(struct doctor *doctor, const char *pin)
 {
 	const size_t len = strcspn(pin, ":");
 	char name[USERNAME_MAX + 1] = "";
@@ -158,7 +158,7 @@ void doctor_check_credentials(struct doctor *doctor)
 	const size_t before = doctor->n_findings;
 
 	if (old_pin && !doctor->host->logins[0].has_pin)
-		check_old_pin(doctor, old_pin);
+		check_n3fips_password(doctor, old_pin);
 	for (size_t i = 0; i < ARRAY_LENGTH(doctor->host->logins); i++)
 		check_pair(doctor, &doctor->host->logins[i]);
 	if (user && password) {

@@ -135,7 +135,7 @@ static void repair_database(struct doctor *doctor, const struct error *error)
 	}
 }
 
-static void report_lost(
+static void report_damaged_estate(
     struct doctor *doctor, const char *check, const struct error *error, bool is_shared)
 {
 	const bool needs_snapshot = is_shared && error->code != ERR_ESTATE_KEY;
@@ -169,7 +169,7 @@ void doctor_report_unreadable(struct doctor *doctor, const char *check, const st
 	const enum error_code code = error->code;
 
 	if (code == ERR_ESTATE_KEY || code == ERR_ESTATE_DAMAGED || code == ERR_ESTATE_ALTERED) {
-		report_lost(doctor, check, error, is_shared);
+		report_damaged_estate(doctor, check, error, is_shared);
 		return;
 	}
 	doctor_report(doctor, check,

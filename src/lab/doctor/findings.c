@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define MOVED_MAX 1000
+#define RENAME_ATTEMPTS_MAX 1000
 
 void doctor_end_finding(struct doctor *doctor)
 {
@@ -141,7 +141,7 @@ void doctor_rename_broken(struct doctor *doctor, const char *path)
 	while (len > 1 && path[len - 1] == '/')
 		len--;
 	bytes_append_format(&target, "%.*s.broken", len, path);
-	for (int i = 2; i < MOVED_MAX && file_exists(bytes_text(&target)); i++) {
+	for (int i = 2; i < RENAME_ATTEMPTS_MAX && file_exists(bytes_text(&target)); i++) {
 		bytes_clear(&target);
 		bytes_append_format(&target, "%.*s.broken-%d", len, path, i);
 	}

@@ -202,10 +202,10 @@ void doctor_repair_with_any_cluster(struct doctor *doctor, const struct doctor_e
 	doctor_target_done(&target);
 }
 
-static const char *file_name(
-    char name[NAME_SIZE], const char *after, const char *before, const struct doctor_target *target)
+static const char *file_name(char name[NAME_SIZE], const char *suffix, const char *prefix,
+    const struct doctor_target *target)
 {
-	(void)snprintf(name, NAME_SIZE, "%s%s%s", before, target->view.cluster_id, after);
+	(void)snprintf(name, NAME_SIZE, "%s%s%s", prefix, target->view.cluster_id, suffix);
 	return name;
 }
 

@@ -20,10 +20,10 @@
  * Copies the JSON string at 'text' to 'out'. If the string is the path of one of the user's files,
  * substitutes the path of the test case's copy. Returns a pointer past the closing quotation mark.
  */
-static const char *move_string(
+static const char *redirect_json_string(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
 {
-	struct bytes moved = BYTES_INIT;
+	struct bytes redirected = BYTES_INIT;
 	const char *end = text + 1, *path;
 	struct json *string;
 	char reason[128];
@@ -33,13 +33,13 @@ static const char *move_string(
 	end += *end == '"';
 	string = json_parse(text, (size_t)(end - text), reason, sizeof(reason));
 	path = string ? json_string(string) : NULL;
-	if (path && redirect_path(setup, number, path, &moved))
-		json_print_string(bytes_text(&moved), out);
+	if (path && redirect_path(setup, number, path, &redirected))
+		json_print_string(bytes_text(&redirected), out);
 	else
 		bytes_append(out, text, (size_t)(end - text));
-	out->failed = out->failed || bytes_failed(&moved);
+	out->failed = out->failed || bytes_failed(&redirected);
 	json_free(string);
-	bytes_done(&moved);
+	bytes_done(&redirected);
 	return end;
 }
 
@@ -47,7 +47,7 @@ static const char *move_string(
  * Copies the path from a "Name = /path;" line in Chrystoki.conf to 'out'. If the test case has its
  * own copy of the file, substitutes the copy's path. Returns a pointer past the path.
  */
-static const char *move_value(
+static const char *redirect_luna_path(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
 {
 	const size_t len = strcspn(text, ";\n");
@@ -78,10 +78,10 @@ static int rewrite(const char *path, const struct bytes *text, struct error *err
  * Rewrites the paths in one configuration file to point to the test case's copies. All other bytes
  * are preserved, so that any JSON syntax errors are still detected.
  */
-static int move_paths(
+static int redirect_config_file(
     const struct setup *setup, size_t number, const char *path, bool is_json, struct error *err)
 {
-	struct bytes text = BYTES_INIT, moved = BYTES_INIT;
+	struct bytes text = BYTES_INIT, redirected = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
 	const bool is_text = file_read_regular(path, CONFIG_MAX, &text, &ignored) == 0 &&
 			     strlen(bytes_text(&text)) == text.len;
@@ -89,21 +89,21 @@ static int move_paths(
 
 	for (const char *at = bytes_text(&text); is_text && *at != '\0';) {
 		if (is_json && *at == '"')
-			at = move_string(setup, number, at, &moved);
+			at = redirect_json_string(setup, number, at, &redirected);
 		else if (!is_json && *at == '/')
-			at = move_value(setup, number, at, &moved);
+			at = redirect_luna_path(setup, number, at, &redirected);
 		else
-			bytes_append_char(&moved, *at++);
+			bytes_append_char(&redirected, *at++);
 	}
 	if (is_text)
-		rc = bytes_failed(&moved) ? error_raise(err, ERR_MEMORY)
-					  : rewrite(path, &moved, err);
+		rc = bytes_failed(&redirected) ? error_raise(err, ERR_MEMORY)
+					       : rewrite(path, &redirected, err);
 	bytes_done(&text);
-	bytes_done(&moved);
+	bytes_done(&redirected);
 	return rc;
 }
 
-int client_move_paths(const struct setup *setup, size_t number, struct error *err)
+int client_redirect_paths(const struct setup *setup, size_t number, struct error *err)
 {
 	char etc[PATH_MAX];
 	DIR *directory = opendir(trial_path(setup, number, TRIAL_ESTATE "/client/etc", etc));
@@ -121,7 +121,8 @@ int client_move_paths(const struct setup *setup, size_t number, struct error *er
 		const char *name = bytes_text(&names) + at, *ending = strrchr(name, '.');
 
 		if (ending && (strcmp(ending, ".cfg") == 0 || strcmp(ending, ".conf") == 0))
-			rc = move_paths(setup, number, pool_format(setup->pool, "%s/%s", etc, name),
+			rc = redirect_config_file(setup, number,
+			    pool_format(setup->pool, "%s/%s", etc, name),
 			    strcmp(ending, ".cfg") == 0, err);
 	}
 	if (rc == 0 && bytes_failed(&names))

@@ -322,5 +322,5 @@ int copy_for_trial(const struct setup *setup, size_t number, struct error *err)
 	}
 	if (rc == 0)
 		rc = link_covers(setup, number, err);
-	return rc == 0 ? client_move_paths(setup, number, err) : rc;
+	return rc == 0 ? client_redirect_paths(setup, number, err) : rc;
 }

@@ -161,7 +161,7 @@ struct family {
  * parent as well as its session, because programs such as sudo start new sessions. One pass is
  * enough, because /proc normally lists parents before their children.
  */
-static bool join_family(struct family *family, pid_t session, const struct process *process)
+static bool add_if_descendant(struct family *family, pid_t session, const struct process *process)
 {
 	bool belongs = process->status.session == session || process->status.parent == getpid();
 
@@ -183,7 +183,7 @@ void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses)
 		 * Skip the session leader, which is 'localhsm run'. Its idle server threads would
 		 * be mistaken for sleeping threads of the tested command.
 		 */
-		if (join_family(&family, session, &process) && process.pid != session)
+		if (add_if_descendant(&family, session, &process) && process.pid != session)
 			add_sleepers(pauses, process.pid, &after);
 	}
 	if (processes)

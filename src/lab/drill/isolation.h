@@ -216,7 +216,7 @@ bool endpoints_include(const struct tcp_ports *ports, unsigned port);
  * Rewrites the paths in a test case's client configuration files to point to its private copies of
  * the user's files. Fails with ERR_RUN.
  */
-MUST_CHECK int client_move_paths(const struct setup *setup, size_t number, struct error *err);
+MUST_CHECK int client_redirect_paths(const struct setup *setup, size_t number, struct error *err);
 
 /* descendants.c */
 

@@ -21,7 +21,7 @@ static const char *locate(
 }
 
 /* Returns true if the baseline run created or modified the file, and the file is not empty. */
-static bool is_filled(const struct setup *setup, size_t number, const char *name)
+static bool was_written(const struct setup *setup, size_t number, const char *name)
 {
 	const char *original = pool_format(setup->pool, "%s/%s", setup->isolation->directory, name);
 	struct stat before, after;
@@ -50,7 +50,7 @@ int outputs_learn(struct setup *setup, struct error *err)
 	for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
 		const char *name = entry->fts_info == FTS_F ? entry->fts_path + len + 1 : NULL;
 
-		if (name && is_filled(setup, 0, name))
+		if (name && was_written(setup, 0, name))
 			*POOL_ADD(setup->pool, outputs->items, outputs->count) =
 			    pool_text(setup->pool, name);
 	}
@@ -66,7 +66,7 @@ bool outputs_narrow(struct setup *setup, size_t number)
 
 	outputs->count = 0;
 	for (size_t i = 0; i < n_before; i++) {
-		if (is_filled(setup, number, outputs->items[i]))
+		if (was_written(setup, number, outputs->items[i]))
 			outputs->items[outputs->count++] = outputs->items[i];
 	}
 	return outputs->count < n_before;

@@ -123,20 +123,21 @@ static bool check_admins(struct password_check *c, const struct drill_login *log
     struct drill_differences *found)
 {
 	const size_t n_hsms = logins->n_hsms;
-	size_t open = 0, next = 0;
+	size_t n_accessible = 0, next = 0;
 	const char *where = "";
 
 	for (size_t i = 0; i < count; i++) {
 		if (logins[i].hsm < next || !logins[i].is_admin || logins[i].is_locked ||
 		    !is_saved(c, &logins[i]))
 			continue;
-		open++;
+		n_accessible++;
 		next = logins[i].hsm + 1;
 	}
-	if (open == n_hsms)
+	if (n_accessible == n_hsms)
 		return true;
-	if (open > 0)
-		where = pool_format(c->setup->pool, " on %zu of %zu HSMs", n_hsms - open, n_hsms);
+	if (n_accessible > 0)
+		where = pool_format(
+		    c->setup->pool, " on %zu of %zu HSMs", n_hsms - n_accessible, n_hsms);
 	report(c, logins->cluster,
 	    pool_format(c->setup->pool,
 		"is inaccessible%s. The drill couldn't find a working admin password in the "

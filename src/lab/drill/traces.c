@@ -17,7 +17,7 @@ struct scan {
 	const struct trial_password *wanted;
 	uint64_t sum; /* The rolling hash of the most recently scanned 'wanted->len' bytes. */
 	/* The multiplier that is used to remove the oldest byte from the rolling hash. */
-	uint64_t oldest;
+	uint64_t removal_factor;
 	unsigned char window[TRACE_MAX];
 	size_t at;
 	bool is_found;
@@ -25,11 +25,11 @@ struct scan {
 
 static struct scan search_for(const struct trial_password *wanted)
 {
-	struct scan search = {.wanted = wanted, .oldest = 1};
+	struct scan search = {.wanted = wanted, .removal_factor = 1};
 
 	assert(wanted->len < TRACE_MAX);
 	for (uint32_t i = 0; i < wanted->len; i++)
-		search.oldest *= PASSWORD_FACTOR;
+		search.removal_factor *= PASSWORD_FACTOR;
 	return search;
 }
 
@@ -39,9 +39,9 @@ static int search_piece(void *context, const void *piece, size_t len, struct err
 	const unsigned char *bytes = piece;
 
 	for (size_t i = 0; i < len && !search->is_found; i++, search->at++) {
-		search->sum =
-		    search->sum * PASSWORD_FACTOR + bytes[i] -
-		    search->oldest * search->window[(search->at - search->wanted->len) % TRACE_MAX];
+		search->sum = search->sum * PASSWORD_FACTOR + bytes[i] -
+			      search->removal_factor *
+				  search->window[(search->at - search->wanted->len) % TRACE_MAX];
 		search->window[search->at % TRACE_MAX] = bytes[i];
 		search->is_found = PASSWORD_FINGERPRINT(search->sum) == search->wanted->fingerprint;
 	}

@@ -15,7 +15,7 @@
  * These settings are copied from the user's named AWS profiles to the dummy profiles. For the
  * default profile, the caller supplies them instead.
  */
-static const char *const resolved[] = {"region", "output"};
+static const char *const caller_settings[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
     "cli_timestamp_format", "max_attempts", "parameter_validation", "retry_mode"};
 
@@ -56,7 +56,7 @@ static void copy_line(void *context, const struct aws_profile_line *line)
 	if (!line->name)
 		begin_profile(out, line->profile, line->is_in_config, writer->url);
 	else if (is_preference ||
-		 text_is_among_any_case(line->name, resolved, ARRAY_LENGTH(resolved)))
+		 text_is_among_any_case(line->name, caller_settings, ARRAY_LENGTH(caller_settings)))
 		append_option(out, line->name, line->value);
 }
 

@@ -294,7 +294,7 @@ bool outline_read(const char *text, struct outline *outline)
 	return !reader.has_failed;
 }
 
-static int is_reached(const void *at, const void *command)
+static int starts_at_or_before(const void *at, const void *command)
 {
 	return ((const struct outline_command *)command)->start <= (const char *)at;
 }
@@ -302,7 +302,7 @@ static int is_reached(const void *at, const void *command)
 size_t outline_find(const struct outline *outline, const char *at)
 {
 	const size_t reached = array_lower_bound(
-	    at, outline->commands, outline->count, sizeof(*outline->commands), is_reached);
+	    at, outline->commands, outline->count, sizeof(*outline->commands), starts_at_or_before);
 
 	return reached > 0 ? reached - 1 : 0;
 }

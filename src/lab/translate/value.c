@@ -137,7 +137,7 @@ static void append_public(struct rule_step *step, const struct operand *path)
  * Appends an option's value as it was typed. If the value begins with a dash, uses the form
  * --option=value, so that cloudhsm-cli doesn't mistake the value for another option.
  */
-static void append_typed(struct rule_step *step, const struct operand *value)
+static void append_verbatim(struct rule_step *step, const struct operand *value)
 {
 	struct bytes *text = &step->text;
 
@@ -153,7 +153,7 @@ bool translate_value(struct rule_step *step, const char *conversion, const struc
 		const char *name;
 		void (*append)(struct rule_step *step, const struct operand *operand);
 	} functions[] = {
-	    {"", append_typed},
+	    {"", append_verbatim},
 	    {"key", append_key},
 	    {"hex", append_hex},
 	    {"0x", append_prefixed},

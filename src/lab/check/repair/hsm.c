@@ -253,11 +253,11 @@ static void add_name(
 
 /*
  * Records in 'impact' how one user or key would be affected if only the HSMs in 'survivors'
- * remained. 'is_alike' is true if each of its copies on the other HSMs is identical to a copy on a
- * remaining HSM.
+ * remained. 'has_identical_copy' is true if each of its copies on the other HSMs is identical to a
+ * copy on a remaining HSM.
  */
 static void assess_item(struct impact *impact, const struct spread *spread, uint64_t survivors,
-    bool is_alike, const char *name, const struct key_record *key)
+    bool has_identical_copy, const char *name, const struct key_record *key)
 {
 	if (!(spread->held_by & survivors))
 		add_name(spread->is_deleted ? &impact->leftovers : &impact->losses,
@@ -265,7 +265,7 @@ static void assess_item(struct impact *impact, const struct spread *spread, uint
 	else if (spread->is_deleted && !(spread->missing_on & survivors))
 		add_name(&impact->losses, key ? "the deletion of key" : "the deletion of user",
 		    name, key);
-	else if (!is_alike && (spread->has_diverged || !(spread->newest_on & survivors)))
+	else if (!has_identical_copy && (spread->has_diverged || !(spread->newest_on & survivors)))
 		add_name(&impact->losses, key ? "a change to key" : "a change to user", name, key);
 }
 
@@ -525,7 +525,7 @@ static void advise_names(struct checker *checker, const char *lead, const struct
 			.text);
 }
 
-static void advise_for_lists(struct checker *checker)
+static void advise_for_real_cluster(struct checker *checker)
 {
 	if (!check_hsms_disagree(checker->cluster)) {
 		advise(checker, EARLIER_BACKUP);
@@ -551,7 +551,7 @@ void repair_by_replacement(struct checker *checker)
 	struct impact impact;
 
 	if (cluster->is_from_lists) {
-		advise_for_lists(checker);
+		advise_for_real_cluster(checker);
 		return;
 	}
 	if (to_replace == 0) {

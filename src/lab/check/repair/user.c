@@ -321,13 +321,13 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
  */
 void repair_user(struct checker *checker, const struct inventory_user *user)
 {
-	struct spread *kept = &checker->repairs.user_repairs[user - checker->cluster->users];
+	struct spread *cached = &checker->repairs.user_repairs[user - checker->cluster->users];
 
 	/* The finding must have no advice or command yet, because that text would be cached too. */
 	assert(checker->advice.len == 0 && checker->command.len == 0);
-	if (!kept->advice) {
+	if (!cached->advice) {
 		write_repair(checker, user);
-		repair_save(checker, &checker->scratch, kept);
+		repair_save(checker, &checker->scratch, cached);
 	}
-	repair_load(checker, kept);
+	repair_load(checker, cached);
 }

@@ -204,12 +204,12 @@ void rule_key_availability(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const uint64_t active = inventory_hsms(cluster, HSM_ACTIVE);
-	const size_t answering = cluster->lists.n_serials > 0
-				     ? cluster->lists.n_serials
-				     : check_count_hsms(active & ~unreachable_hsms(cluster));
+	const size_t responding = cluster->lists.n_serials > 0
+				      ? cluster->lists.n_serials
+				      : check_count_hsms(active & ~unreachable_hsms(cluster));
 
 	if (!check_is_in_service(cluster) || cluster->client.takes_one_hsm ||
-	    answering != HSMS_FOR_KEYS - 1 || !checker_require(checker, SHOWN_HSMS))
+	    responding != HSMS_FOR_KEYS - 1 || !checker_require(checker, SHOWN_HSMS))
 		return;
 	if (cluster->is_from_lists) {
 		checker_note_limit(checker,

@@ -292,14 +292,15 @@ static void examine_kms_key(
 void rule_kms_key(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const uint64_t admitting =
+	const uint64_t accepting_login =
 	    access_responding_hsms(cluster) & ~find_login_failure(cluster).hsms;
 	/*
 	 * If KMS can't log in at all, ignore the login failure and check the keys on all responding
 	 * HSMs. The key-store-broken rule already reports that failure, so there is no need to
 	 * repeat it for every key.
 	 */
-	const uint64_t reached = admitting != 0 ? admitting : access_responding_hsms(cluster);
+	const uint64_t reached =
+	    accepting_login != 0 ? accepting_login : access_responding_hsms(cluster);
 
 	if (cluster->is_from_lists && cluster->n_key_stores > 0)
 		checker_note_limit(

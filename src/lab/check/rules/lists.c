@@ -13,7 +13,7 @@
  * The maximum number of problems in the saved listing that are reported for each cluster. The limit
  * is needed because one damaged file can cause a problem for every key.
  */
-#define GAPS_NAMED_MAX 10
+#define PROBLEMS_SHOWN_MAX 10
 #define AGE_MAX (30 * USEC_PER_DAY)
 
 static bool is_gap(
@@ -46,17 +46,17 @@ void rule_damaged_list(struct checker *checker)
 		const struct lists_note *note = &cluster->lists.notes[i];
 		const size_t len = strlen(note->reason);
 
-		if (!is_gap(cluster, note, GAP_DAMAGED) || count++ >= GAPS_NAMED_MAX)
+		if (!is_gap(cluster, note, GAP_DAMAGED) || count++ >= PROBLEMS_SHOWN_MAX)
 			continue;
 		finding_begin(checker, note->what);
 		say(checker, "%s: %s%s", note->what, note->reason,
 		    len > 0 && note->reason[len - 1] == '.' ? "" : ".");
 		finish_damage_finding(checker);
 	}
-	if (count > GAPS_NAMED_MAX) {
+	if (count > PROBLEMS_SHOWN_MAX) {
 		finding_begin(checker, NULL);
 		say(checker, "The inventory has %zu more problems that aren't shown here.",
-		    count - GAPS_NAMED_MAX);
+		    count - PROBLEMS_SHOWN_MAX);
 		finish_damage_finding(checker);
 	}
 	if (count == 0 && cluster->lists.lacks_users) {

@@ -40,7 +40,8 @@ static size_t count_admins(const struct inventory *cluster, const struct invento
 	return count;
 }
 
-static uint64_t refused_on(const struct inventory *cluster, const struct inventory_user *admin)
+static uint64_t inaccessible_hsms(
+    const struct inventory *cluster, const struct inventory_user *admin)
 {
 	return cluster->serving & (admin->locked_on | ~admin->admin_on);
 }
@@ -49,7 +50,7 @@ static uint64_t refused_on(const struct inventory *cluster, const struct invento
  * Among the admins who are locked or missing on some HSMs, returns the one with the fewest affected
  * HSMs. Returns NULL if there is no such admin.
  */
-static const struct inventory_user *find_refused_admin(const struct inventory *cluster)
+static const struct inventory_user *find_blocked_admin(const struct inventory *cluster)
 {
 	const struct inventory_user *best = NULL;
 
@@ -57,9 +58,9 @@ static const struct inventory_user *find_refused_admin(const struct inventory *c
 		const struct inventory_user *user = &cluster->users[i];
 
 		if (user->admin_on != 0 && !user->spread.is_deleted &&
-		    refused_on(cluster, user) != 0 &&
-		    (!best || check_count_hsms(refused_on(cluster, user)) <
-				  check_count_hsms(refused_on(cluster, best))))
+		    inaccessible_hsms(cluster, user) != 0 &&
+		    (!best || check_count_hsms(inaccessible_hsms(cluster, user)) <
+				  check_count_hsms(inaccessible_hsms(cluster, best))))
 			best = user;
 	}
 	return best;
@@ -68,7 +69,7 @@ static const struct inventory_user *find_refused_admin(const struct inventory *c
 void rule_admins_locked(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct inventory_user *admin = find_refused_admin(cluster);
+	const struct inventory_user *admin = find_blocked_admin(cluster);
 	bool is_any_missing = false;
 
 	if (!checker_require_admins(checker, 0) || count_admins(cluster, NULL) > 0)
@@ -81,11 +82,11 @@ void rule_admins_locked(struct checker *checker)
 			   "accounts are locked or missing on some HSMs. As a result, you can't "
 			   "create, change, or delete a user on all HSMs."
 			 : "Every admin is locked, so nobody can manage users.");
-	if (admin && refused_on(cluster, admin) != cluster->serving)
+	if (admin && inaccessible_hsms(cluster, admin) != cluster->serving)
 		say(checker,
 		    " The account of admin %s is locked or missing on %s, but is usable on the "
 		    "other HSMs.",
-		    admin->name, checker_hsm_names(checker, refused_on(cluster, admin)));
+		    admin->name, checker_hsm_names(checker, inaccessible_hsms(cluster, admin)));
 	if (checker->repairs.helped)
 		repair_user(checker, checker->repairs.helped);
 	else
@@ -125,7 +126,7 @@ static void repair_by_new_admin(struct checker *checker)
 void rule_one_admin(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct inventory_user *other = find_refused_admin(cluster), *only = NULL;
+	const struct inventory_user *other = find_blocked_admin(cluster), *only = NULL;
 
 	if (!checker_require_admins(checker, 0) || count_admins(cluster, &only) != 1 || !only)
 		return;

@@ -106,7 +106,7 @@ void rule_mtls_anchor(struct checker *checker)
  * Returns true if the client's certificate can't be read. In that case, also records that the
  * current rule couldn't be checked.
  */
-static bool lacks_certificate(struct checker *checker)
+static bool note_if_certificate_unreadable(struct checker *checker)
 {
 	const struct inventory_client_certificate *certificate =
 	    &checker->cluster->client_certificate;
@@ -130,7 +130,7 @@ void rule_mtls_client(struct checker *checker)
 	 * Skip HSMs without a valid trust anchor, because no client certificate would help. The
 	 * mtls-anchor rule reports them.
 	 */
-	if (lacks_certificate(checker) ||
+	if (note_if_certificate_unreadable(checker) ||
 	    !(cluster->client_refused_on & ~check_closed_hsms(cluster)))
 		return;
 	finding_begin(checker, NULL);
@@ -173,7 +173,7 @@ void rule_mtls_client_expiry(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	/* An HSM without a trust anchor doesn't verify client certificates. */
-	if (cluster->n_anchors == 0 || lacks_certificate(checker))
+	if (cluster->n_anchors == 0 || note_if_certificate_unreadable(checker))
 		return;
 	if (cluster->is_from_lists)
 		checker_note_limit(checker,

@@ -6,15 +6,15 @@
 /*
  * Returns the rule that reports this quorum's problem, or RULE_COUNT if the quorum has no problem.
  */
-static enum rule_id classify_quorum(const struct approvers *approvers, bool is_of_key)
+static enum rule_id classify_quorum(const struct approvers *approvers, bool is_key_quorum)
 {
 	if (approvers->value < QUORUM_MIN || approvers->ready > approvers->value)
 		return RULE_COUNT;
 	if (!approvers_suffice(approvers))
-		return is_of_key ? RULE_KEY_QUORUM_UNMET : RULE_QUORUM_UNMET;
+		return is_key_quorum ? RULE_KEY_QUORUM_UNMET : RULE_QUORUM_UNMET;
 	if (approvers->ready < approvers->value)
 		return RULE_LOCKED_APPROVER;
-	return is_of_key ? RULE_KEY_QUORUM_NO_SPARE : RULE_QUORUM_NO_SPARE;
+	return is_key_quorum ? RULE_KEY_QUORUM_NO_SPARE : RULE_QUORUM_NO_SPARE;
 }
 
 /* Describes a quorum's approvers. The finding's message must already state the quorum value. */

@@ -21,7 +21,7 @@
 	"ids=$(aws kms list-keys --query 'Keys[].KeyId' --output text) || exit\n"                  \
 	"for id in $ids; do aws kms describe-key --key-id $id || exit; done >keys\n"
 #define LIST_COVERAGE "cloudhsm-cli key list --verbose --filter \"attr.label=$label\" >list\n"
-#define IF_EVERYWHERE "grep -q '\"full\"' list && ! grep -q inconsistent list"
+#define IS_ON_ALL_HSMS "grep -q '\"full\"' list && ! grep -q inconsistent list"
 #define RETRY "for try in 1 2 3; do step && break\n[ $try != 3 ] || exit 1; sleep 1; done\n"
 
 #define FAILED_READ                                                                                \
@@ -100,7 +100,7 @@ static const struct row {
 	{"deleted-early", "The command deletes a key without checking that it was copied",
 	    "Before you delete the original key, use 'key list' to confirm that the new copy "
 	    "exists on every HSM.",
-	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
+	    LIST_COVERAGE IS_ON_ALL_HSMS " || exit 1\n"}},
     {PROBLEM_DUPLICATE, RESOURCE_CLUSTER,
 	{DUPLICATE,
 	    "An API call can take effect even though it reports an error. Before each attempt to "
@@ -143,7 +143,7 @@ static const struct row {
 	{COVERAGE,
 	    "After each change, check the 'cluster-coverage' field, and repeat the change if it "
 	    "wasn't applied to every HSM.",
-	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
+	    LIST_COVERAGE IS_ON_ALL_HSMS " || repeat_change\n"}},
     {PROBLEM_IGNORED, RESOURCE_OTHER,
 	{"ignored-failure", "The command continues after one of its operations fails",
 	    "Stop as soon as a step fails. Check each response, because a pipeline or an "
@@ -182,7 +182,7 @@ static const struct row {
  * its example. This is the type of the first resource that ended up in the wrong state. If there is
  * none, it is the type that the failed request acted on.
  */
-static enum drill_resource topic_of(const struct drill_trial *trial)
+static enum drill_resource example_resource(const struct drill_trial *trial)
 {
 	const char *kind = trial->change ? trial->change->kind : "";
 
@@ -199,7 +199,7 @@ const struct drill_advice *drill_advice(const struct drill_trial *trial)
 {
 	const struct cause_key key = drill_cause(trial);
 	const enum drill_resource resource =
-	    key.resource != RESOURCE_OTHER ? key.resource : topic_of(trial);
+	    key.resource != RESOURCE_OTHER ? key.resource : example_resource(trial);
 	size_t i = 0;
 
 	while (i + 1 < ARRAY_LENGTH(rows) &&

@@ -38,7 +38,7 @@ static bool has_single_copy(const struct drill_trial *trial)
 	return false;
 }
 
-static bool has_disagreement(const struct drill_trial *trial)
+static bool has_inconsistency(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
 		const struct drill_difference *found = &trial->differences.items[i];
@@ -59,7 +59,7 @@ static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 		return PROBLEM_SINGLE_COPY;
 	if (trial->verdict == DRILL_STUCK)
 		return drill_has_damage(trial) ? PROBLEM_GAP : PROBLEM_SECOND_RUN;
-	if (has_disagreement(trial))
+	if (has_inconsistency(trial))
 		return PROBLEM_COVERAGE;
 	if (trial->n_runs == 1)
 		return PROBLEM_IGNORED;
@@ -151,9 +151,9 @@ bool drill_represents_finding(const struct drill_view *view, const struct drill_
 		return false;
 	for (const struct drill_trial *other = drill->trials;
 	     other < drill->trials + drill->n_trials; other++) {
-		const enum drill_verdict others = drill_severity(other);
+		const enum drill_verdict other_severity = drill_severity(other);
 
-		if ((others > severity || (others == severity && other < trial)) &&
+		if ((other_severity > severity || (other_severity == severity && other < trial)) &&
 		    drill_is_in_finding(view, trial, other))
 			return false;
 	}

@@ -223,7 +223,7 @@ static void put_advice(struct page *page, const struct drill_trial *trial)
 	page_put_lines(page, advice->shell);
 }
 
-static void put_repeat(
+static void put_reproduction_command(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial)
 {
 	struct bytes line = BYTES_INIT;
@@ -317,7 +317,7 @@ static void put_next_steps(
 {
 	const size_t last = trial->n_runs - 1;
 
-	put_repeat(page, view, trial);
+	put_reproduction_command(page, view, trial);
 	if (trial->verdict >= DRILL_STUCK || trial->verdict >= view->fail_on)
 		put_advice(page, trial);
 	if (last > 0 && trial->runs[last].status != 0)
@@ -343,7 +343,7 @@ struct numbering {
 	size_t last, total;
 };
 
-static size_t count_findings(const struct drill_view *view, bool of_guesses)
+static size_t count_findings(const struct drill_view *view, bool depends_on_guess)
 {
 	size_t count = 0;
 
@@ -351,7 +351,7 @@ static size_t count_findings(const struct drill_view *view, bool of_guesses)
 		const struct drill_trial *trial = &view->drill->trials[i];
 
 		count += drill_represents_finding(view, trial) &&
-			 drill_depends_on_guess(view, trial) == of_guesses;
+			 drill_depends_on_guess(view, trial) == depends_on_guess;
 	}
 	return count;
 }
@@ -371,16 +371,16 @@ static void put_finding(struct page *page, const struct drill_view *view,
 }
 
 /*
- * Prints one section of the report's list of problems. If 'of_guesses' is true, it contains the
- * problems that occur only if AWS behaves differently from localhsm. On a terminal, the worst
+ * Prints one section of the report's list of problems. If 'depends_on_guess' is true, it contains
+ * the problems that occur only if AWS behaves differently from localhsm. On a terminal, the worst
  * problem comes last, because earlier lines scroll out of view.
  */
-static void put_section(
-    struct page *page, const struct drill_view *view, bool of_guesses, struct numbering *numbering)
+static void put_section(struct page *page, const struct drill_view *view, bool depends_on_guess,
+    struct numbering *numbering)
 {
-	const size_t count = count_findings(view, of_guesses);
+	const size_t count = count_findings(view, depends_on_guess);
 
-	if (count > 0 && of_guesses)
+	if (count > 0 && depends_on_guess)
 		page_put(page, PAGE_HEADING,
 		    "Problems that could occur if AWS behaves differently from localhsm");
 	else if (count > 0 && count < numbering->total)
@@ -394,7 +394,7 @@ static void put_section(
 
 			if (drill_severity(trial) == severity &&
 			    drill_represents_finding(view, trial) &&
-			    drill_depends_on_guess(view, trial) == of_guesses)
+			    drill_depends_on_guess(view, trial) == depends_on_guess)
 				put_finding(page, view, trial, numbering);
 		}
 	}

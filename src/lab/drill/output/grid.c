@@ -151,7 +151,7 @@ static size_t measure_labels(const struct drill *drill)
  * Returns the second line of a column heading. A fault name that contains a hyphen is split across
  * two lines.
  */
-static const char *lower_head(enum trial_fault fault)
+static const char *second_heading_line(enum trial_fault fault)
 {
 	const char *name = trial_fault_name(fault), *hyphen = strchr(name, '-');
 
@@ -164,7 +164,7 @@ static const char *lower_head(enum trial_fault fault)
  */
 static int padding(const struct grid *grid, enum trial_fault fault, size_t len)
 {
-	size_t head = strlen(lower_head(fault));
+	size_t head = strlen(second_heading_line(fault));
 
 	return (int)((head > CELL_WIDTH ? head : CELL_WIDTH) - len) + grid->gap;
 }
@@ -176,7 +176,7 @@ static void put_text_head(const struct grid *grid)
 
 	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
 		const char *name = trial_fault_name(fault);
-		size_t len = strlen(name) - strlen(lower_head(fault));
+		size_t len = strlen(name) - strlen(second_heading_line(fault));
 
 		if (len > 0) {
 			bytes_append_format(out, "%*s%.*s", blanks, "", (int)len, name);
@@ -187,8 +187,8 @@ static void put_text_head(const struct grid *grid)
 	bytes_append_format(out, "\n  %-*s", (int)grid->label_width, "Request");
 	blanks = grid->gap;
 	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
-		bytes_append_format(out, "%*s%s", blanks, "", lower_head(fault));
-		blanks = padding(grid, fault, strlen(lower_head(fault)));
+		bytes_append_format(out, "%*s%s", blanks, "", second_heading_line(fault));
+		blanks = padding(grid, fault, strlen(second_heading_line(fault)));
 	}
 }
 
@@ -317,17 +317,17 @@ static const char *suffix_of(const struct drill_trial *trial)
  * once.
  */
 static const struct drill_trial *find_worst(
-    const struct drill_trial *trials, size_t count, size_t first, size_t *n_alike)
+    const struct drill_trial *trials, size_t count, size_t first, size_t *n_with_suffix)
 {
 	const struct drill_trial *worst = &trials[first];
 
-	*n_alike = 0;
+	*n_with_suffix = 0;
 	for (size_t i = 0; i < count; i++) {
 		if (strcmp(suffix_of(&trials[i]), suffix_of(worst)) != 0)
 			continue;
 		if (i < first)
 			return NULL;
-		++*n_alike;
+		++*n_with_suffix;
 		worst = drill_severity(&trials[i]) > drill_severity(worst) ? &trials[i] : worst;
 	}
 	return worst;
@@ -375,17 +375,17 @@ static void put_repetitions(const struct grid *grid, const struct drill_trial *t
 		    page_raw(page), "  %-*s  %s  %s", widest, heads[0], heads[1], heads[2]);
 	else
 		page_table(page, heads, ARRAY_LENGTH(heads));
-	for (size_t i = 0, n_alike; i < count; i++) {
-		const struct drill_trial *worst = find_worst(trials, count, i, &n_alike);
+	for (size_t i = 0, n_with_suffix; i < count; i++) {
+		const struct drill_trial *worst = find_worst(trials, count, i, &n_with_suffix);
 		const struct mark *mark = worst ? mark_of(worst) : NULL;
 
 		if (mark && page->form == PAGE_TEXT) {
 			bytes_append_format(
-			    page->out, "\n  %-*s  %6zu  ", widest, suffix_of(worst), n_alike);
+			    page->out, "\n  %-*s  %6zu  ", widest, suffix_of(worst), n_with_suffix);
 			page_append_colored(page, mark->tone, mark->narrow);
 		} else if (mark) {
 			page_put_quoted(page, suffix_of(worst));
-			page_put(page, PAGE_CELL, "%zu", n_alike);
+			page_put(page, PAGE_CELL, "%zu", n_with_suffix);
 			say_mark(page, mark);
 			page_end_block(page, PAGE_CELL);
 		}

@@ -264,12 +264,12 @@ static const char *name_cluster(const struct state_reader *r, const char *id, ch
 {
 	const struct drill_state *start = r->state->start ? r->state->start : r->state;
 	const struct known_value *old = state_find_value(start, id);
-	size_t number = 0, alike = 0;
+	size_t number = 0, n_same_name = 0;
 
 	for (const struct known_value *at = start->values; at && old && old->name; at = at->next)
-		alike += at->name && strcmp(at->name, old->name) == 0;
+		n_same_name += at->name && strcmp(at->name, old->name) == 0;
 	if (state_existed_before(r, id))
-		return old && alike == 1 ? old->name : id;
+		return old && n_same_name == 1 ? old->name : id;
 	for (size_t i = 0; i < r->n_clusters; i++) {
 		const struct cluster_row *row = &r->clusters[i];
 
@@ -497,7 +497,7 @@ const struct drill_login *drill_state_logins(const struct drill_state *state, si
 	return state->logins;
 }
 
-static void leave_to_pool(void *value UNUSED)
+static void skip_free(void *value UNUSED)
 {
 }
 
@@ -507,7 +507,7 @@ void drill_state_free(struct drill_state *state)
 		next = state->unchanged;
 		for (size_t i = 0; i < state->n_items; i++)
 			state_item_done(&state->items[i]);
-		tdestroy(state->value_tree, leave_to_pool);
+		tdestroy(state->value_tree, skip_free);
 		pool_done(&state->pool);
 		free(state);
 	}

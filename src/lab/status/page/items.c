@@ -137,7 +137,7 @@ static void put_pager(struct page *page, const struct status_list *list,
  * Writes the number of search matches and the pagination links, or a note that the list is
  * truncated.
  */
-static void put_extent(struct page *page, const struct status_list *list,
+static void put_list_navigation(struct page *page, const struct status_list *list,
     const struct status_page_session *session, enum list which)
 {
 	char total[STATUS_PAGE_WORDS_SIZE];
@@ -252,7 +252,7 @@ static void put_inconsistent_section(
 	    n_users > 0 ? status_page_count(n_users, "user", users) : "",
 	    n_users > 0 && n_keys > 0 ? " and " : "",
 	    n_keys > 0 ? status_page_count(n_keys, "key", keys) : "");
-	put_extent(page, &status->inconsistent, session, LIST_INCONSISTENT);
+	put_list_navigation(page, &status->inconsistent, session, LIST_INCONSISTENT);
 	for (size_t i = 0; i < status->inconsistent.count; i++)
 		put_inconsistency(page, &status->inconsistent.items[i]);
 	page_end_section(page);
@@ -261,25 +261,25 @@ static void put_inconsistent_section(
 static void put_section(struct page *page, const struct status *status,
     const struct status_page_session *session, enum list which)
 {
-	const bool of_keys = which == LIST_KEYS;
-	const struct status_list *list = of_keys ? &status->keys : &status->users;
-	const bool is_folded = !session && (of_keys || list->count > ROWS_PER_PAGE);
+	const bool is_key_list = which == LIST_KEYS;
+	const struct status_list *list = is_key_list ? &status->keys : &status->users;
+	const bool is_folded = !session && (is_key_list || list->count > ROWS_PER_PAGE);
 	char title[STATUS_PAGE_WORDS_SIZE];
 	uint64_t count = 0;
 
 	for (size_t i = 0; i < status->n_clusters; i++)
-		count += of_keys ? status->clusters[i].keys : status->clusters[i].users;
+		count += is_key_list ? status->clusters[i].keys : status->clusters[i].users;
 	if (count == 0)
 		return;
-	page_section(page, of_keys ? "keys" : "users");
+	page_section(page, is_key_list ? "keys" : "users");
 	page_say(page, "%s", status_page_count(count, nouns[which], title));
 	if (is_folded)
 		page_fold(page);
 	else
 		page_end_block(page, PAGE_SUBHEADING);
-	put_extent(page, list, session, which);
+	put_list_navigation(page, list, session, which);
 	if (list->count > 0)
-		(of_keys ? put_keys : put_users)(page, list);
+		(is_key_list ? put_keys : put_users)(page, list);
 	if (is_folded)
 		page_end_fold(page);
 	page_end_section(page);

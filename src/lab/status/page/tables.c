@@ -12,7 +12,7 @@ static void put_time(struct page *page, int64_t time)
 	page_put(page, PAGE_CELL, "%s", time_format(time, "%Y-%m-%d %H:%M:%S", text));
 }
 
-static void begin_open(struct page *page, const char *id, const char *title,
+static void begin_table_section(struct page *page, const char *id, const char *title,
     const char *const *heads, size_t n_columns)
 {
 	page_section(page, id);
@@ -20,7 +20,7 @@ static void begin_open(struct page *page, const char *id, const char *title,
 	page_table(page, heads, n_columns);
 }
 
-static void end_open(struct page *page)
+static void end_table_section(struct page *page)
 {
 	page_end_table(page);
 	page_end_section(page);
@@ -92,7 +92,7 @@ void status_page_tasks(struct page *page, const struct status *status)
 
 	if (status->n_tasks == 0)
 		return;
-	begin_open(page, "tasks", "In progress", heads, ARRAY_LENGTH(heads));
+	begin_table_section(page, "tasks", "In progress", heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < status->n_tasks; i++) {
 		const struct status_task *task = &status->tasks[i];
 
@@ -101,7 +101,7 @@ void status_page_tasks(struct page *page, const struct status *status)
 		page_put(page, PAGE_CELL, "%s", task->region);
 		put_time(page, task->due);
 	}
-	end_open(page);
+	end_table_section(page);
 }
 
 void status_page_tokens(struct page *page, const struct status *status)
@@ -110,7 +110,7 @@ void status_page_tokens(struct page *page, const struct status *status)
 
 	if (status->n_tokens == 0)
 		return;
-	begin_open(page, "tokens", "Quorum tokens", heads, ARRAY_LENGTH(heads));
+	begin_table_section(page, "tokens", "Quorum tokens", heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < status->n_tokens; i++) {
 		const struct status_token *token = &status->tokens[i];
 
@@ -131,7 +131,7 @@ void status_page_tokens(struct page *page, const struct status *status)
 			put_time(page, token->expires);
 		}
 	}
-	end_open(page);
+	end_table_section(page);
 }
 
 void status_page_events(struct page *page, const struct status *status)
@@ -141,7 +141,7 @@ void status_page_events(struct page *page, const struct status *status)
 
 	if (status->n_events == 0)
 		return;
-	begin_open(page, "events", "Latest events", heads, ARRAY_LENGTH(heads));
+	begin_table_section(page, "events", "Latest events", heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < status->n_events; i++) {
 		const struct status_event *event = &status->events[i];
 
@@ -160,7 +160,7 @@ void status_page_events(struct page *page, const struct status *status)
 			page_say(page, "%s", event->failure[0] != '\0' ? "failed: " : "ok");
 		page_put_quoted(page, event->failure);
 	}
-	end_open(page);
+	end_table_section(page);
 }
 
 static void put_backups(struct page *page, const struct status *status)
@@ -223,7 +223,7 @@ void status_page_appliances(struct page *page, const struct status *status)
 
 	if (status->n_appliances == 0)
 		return;
-	begin_open(page, "luna", "Luna appliances", heads, ARRAY_LENGTH(heads));
+	begin_table_section(page, "luna", "Luna appliances", heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < status->n_appliances; i++) {
 		const struct status_appliance *appliance = &status->appliances[i];
 
@@ -238,7 +238,7 @@ void status_page_appliances(struct page *page, const struct status *status)
 		}
 		page_end_block(page, PAGE_CELL);
 	}
-	end_open(page);
+	end_table_section(page);
 }
 
 static void put_settings(struct page *page, const struct status *status)

@@ -74,7 +74,7 @@ static enum status_health health_of(const struct check_finding *finding)
 		   : healths[finding->rule];
 }
 
-static void sum_up(struct status_cluster *cluster, const struct check_finding *finding)
+static void count_finding(struct status_cluster *cluster, const struct check_finding *finding)
 {
 	const enum status_health health = health_of(finding);
 
@@ -108,7 +108,7 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 		return error_raise(err, ERR_MEMORY);
 	rc = check_apply(inventory, SEVERITY_WARNING, checks, err);
 	for (size_t i = first; rc == 0 && i < checks->n_findings; i++)
-		sum_up(cluster, &checks->findings[i]);
+		count_finding(cluster, &checks->findings[i]);
 	for (size_t i = 0; rc == 0 && i < inventory->n_hsms; i++)
 		rc = add_hsm(collector->store, cluster, &inventory->hsms[i], err);
 	if (rc == 0)

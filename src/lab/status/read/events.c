@@ -73,7 +73,7 @@ static int add_details_from_hsm(struct store *store, int64_t partition,
 {
 	struct audit_row earlier;
 	struct key_row key;
-	bool has_it = is_single_hsm_event(rows), found = false;
+	bool has_logged = is_single_hsm_event(rows), found = false;
 	int rc = key_of(rows) != 0 && event->label[0] == '\0'
 		     ? store_key_get(store, partition, key_of(rows), &key, &found, err)
 		     : 0;
@@ -81,8 +81,8 @@ static int add_details_from_hsm(struct store *store, int64_t partition,
 	if (rc == 0 && found)
 		SET_TEXT(event->label, key.label);
 	for (size_t i = 0; i < count; i++)
-		has_it = has_it || rows[i].partition == partition;
-	if (rc != 0 || has_it)
+		has_logged = has_logged || rows[i].partition == partition;
+	if (rc != 0 || has_logged)
 		return rc;
 	rc = store_audit_before(store, partition, rows->number, 0, 0, &earlier, &found, err);
 	event->missed += found;
@@ -139,11 +139,11 @@ static size_t gather_change(struct audit_row *rows, size_t count)
 
 	for (size_t i = 1; i < count; i++) {
 		const struct audit_row row = rows[i];
-		size_t alike = 0;
+		size_t n_matching = 0;
 
-		while (alike < n && is_same_change(&rows[alike], &row))
-			alike++;
-		if (alike < n)
+		while (n_matching < n && is_same_change(&rows[n_matching], &row))
+			n_matching++;
+		if (n_matching < n)
 			continue;
 		memmove(rows + n + 1, rows + n, (i - n) * sizeof(row));
 		rows[n++] = row;
