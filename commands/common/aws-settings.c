@@ -23,7 +23,10 @@ struct reader {
 	bool is_config_file;
 	bool in_profile, found;
 	struct aws_settings *settings;
-	/* An optional callback for each line of the files. If it is set, 'settings' is unused. */
+	/*
+	 * An optional callback that receives each line of the AWS config and credentials files. If
+	 * 'visit' is set, 'settings' is unused.
+	 */
 	aws_line_fn *visit;
 	void *context;
 	/* The name of the profile being read, or NULL if the current section isn't a profile. */

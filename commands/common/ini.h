@@ -10,7 +10,8 @@ enum ini_line { INI_END, INI_BAD, INI_SECTION, INI_OPTION, INI_CONTINUATION };
 struct ini {
 	/*
 	 * The name of the current section or option, and the option's value. Both point into the
-	 * text being parsed. If a value continues on another line, 'name' stays the same.
+	 * text being parsed. For a continuation line, 'name' still refers to the option that is
+	 * being continued.
 	 */
 	char *name, *value;
 	char *rest;

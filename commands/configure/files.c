@@ -47,8 +47,9 @@ static bool is_blank_file(const char *path)
 }
 
 /*
- * Checks whether a file has yet to be provided. If so, returns "doesn't exist yet" or "is empty",
- * for use in a warning. Otherwise returns NULL, and the caller should validate the file.
+ * Checks whether a certificate or key file is missing or empty. If so, returns "doesn't exist yet"
+ * or "is empty", for use in a warning. Otherwise returns NULL, and the caller should validate the
+ * file.
  */
 static const char *describe_pending_file(const char *path)
 {

@@ -37,14 +37,14 @@ struct app {
 ASSERT_HOST_FIRST(struct app);
 
 /*
- * Initializes 'app'. Copies LOCALHSM_ADMIN_PASSWORD and wipes it from the environment, where other
- * processes could read it. Can fail with ERR_MEMORY.
+ * Initializes 'app'. Copies the value of LOCALHSM_ADMIN_PASSWORD and wipes it from the environment,
+ * where other processes could read it. Can fail with ERR_MEMORY.
  */
 MUST_CHECK int app_init(struct app *app, struct error *err);
 void app_done(struct app *app);
 /*
- * Puts LOCALHSM_ADMIN_PASSWORD back in the environment, so that getenv() and child processes can
- * read it. app_init() removed the variable. Can fail with ERR_MEMORY.
+ * Restores the value of LOCALHSM_ADMIN_PASSWORD, which app_init() wiped, so that getenv() and child
+ * processes can read it. Can fail with ERR_MEMORY.
  */
 MUST_CHECK int app_export_password(const struct app *app, struct error *err);
 

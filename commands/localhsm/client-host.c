@@ -123,9 +123,9 @@ static int advise_adding(struct visit *visit, const struct cluster_view *cluster
 	if (rc != 0)
 		return rc;
 	/*
-	 * Normally, suggest 'configure-cli add-cluster'. But if the configuration has no cluster
-	 * IDs, it contains only an outdated IP address. The first suggested command then omits
-	 * "add-cluster", so that it replaces that address.
+	 * Normally, suggest 'configure-cli add-cluster'. However, a configuration without cluster
+	 * IDs can't contain several clusters. In that case, the first suggested command omits
+	 * "add-cluster", so that it replaces the configured IP address.
 	 */
 	bytes_append_text(&visit->commands, "\n  ");
 	quoted_append_words(&visit->commands, "configure-cli");

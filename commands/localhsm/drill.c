@@ -318,8 +318,8 @@ static int run_trials(struct command_context *context, const struct args *args,
 }
 
 /*
- * Builds the 'localhsm drill' command line that the user can run to repeat a single test case. The
- * command line includes every option that affects the result.
+ * Builds the 'localhsm drill' command line that repeats a single test case. The caller inserts the
+ * --only option between 'before' and 'after'.
  */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {

@@ -13,7 +13,7 @@ struct leftovers {
 	struct estate *estate;
 	const struct config *config;
 	struct bytes unfinished, unknown; /* Lists of cluster IDs, with a space before each ID. */
-	/* True if the client configuration lists none of the existing clusters. */
+	/* True if the client configuration is missing, unreadable, or has no clusters yet. */
 	bool has_only_unknown;
 };
 

@@ -110,7 +110,7 @@ static int remove_from_config(struct app *app, const struct ids *ids, struct err
 
 	for (size_t i = 0; rc == 0 && i < ids->count; i++) {
 		rc = config_remove_cluster(app->host.config, ids->at[i], err);
-		/* Another process has already removed the cluster. */
+		/* It isn't an error if another process has already removed the cluster. */
 		if (rc == ERR_CONFIG_NO_CLUSTER)
 			rc = 0;
 	}

@@ -192,7 +192,10 @@ static int choose_guess(const char *name, struct error *err)
 	return environment_set(GUESS_VARIABLE, name, err);
 }
 
-/* Invalid AWS settings cause only a warning, because the command may not need them. */
+/*
+ * Reads the Region and output format from the user's AWS CLI settings. Invalid settings cause only
+ * a warning, because the child process may not need them.
+ */
 static int read_settings(
     struct command_context *context, struct aws_settings *settings, struct error *err)
 {

@@ -24,8 +24,8 @@
 #define SECRET_MAX 1024
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]"
 /*
- * Keep this interval short, because a signal that arrives just before a sleep isn't noticed until
- * the sleep ends.
+ * How long the server's main thread sleeps between checks for a signal. Keep this interval short,
+ * because a signal that arrives just before a sleep isn't noticed until the sleep ends.
  */
 #define SLEEP_MS 250
 

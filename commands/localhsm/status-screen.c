@@ -107,7 +107,7 @@ static void finish_table(struct bytes *out, struct json *rows)
 	json_free(rows);
 }
 
-/* Prints up to 'most' entries of a list as a table. Prints nothing if the list is empty. */
+/* Prints up to 'limit' entries of a list as a table. Prints nothing if the list is empty. */
 static void put_list(
     const struct screen *screen, const char *title, const struct json *list, size_t most)
 {

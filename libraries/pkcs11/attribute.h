@@ -54,8 +54,8 @@ struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle);
 struct result object_find_init(
     struct session *session, const CK_ATTRIBUTE *template, CK_ULONG count);
 /*
- * Implements C_FindObjects. If 'handles' is NULL, counts the remaining matches without advancing
- * the search.
+ * Implements C_FindObjects. If 'handles' is NULL, only counts the remaining matches, without
+ * advancing the search. A nonzero 'max_count' also limits that count.
  */
 struct result object_find(
     struct session *session, CK_OBJECT_HANDLE *handles, CK_ULONG max_count, CK_ULONG *count);

@@ -10,10 +10,14 @@
 #include "localhsm/crypto-context.h"
 
 enum call_kind {
-	CALL_EXCLUSIVE,    /* The call initializes or finalizes the library. */
-	CALL_LOCAL,        /* The call can run without refreshing the cluster connections. */
-	CALL_REQUEST,      /* The cluster connections must be refreshed before the call. */
-	CALL_CONTINUATION, /* The call continues an operation that is already active. */
+	CALL_EXCLUSIVE, /* The call initializes or finalizes the library. */
+	CALL_LOCAL,     /* The call can run without refreshing the cluster connections. */
+	CALL_REQUEST,   /* The cluster connections must be refreshed before the call. */
+	/*
+	 * Like CALL_REQUEST, but skips the check for pending background tasks. This saves time in
+	 * calls such as C_SignUpdate.
+	 */
+	CALL_CONTINUATION,
 };
 
 /*
@@ -28,8 +32,8 @@ struct result call_enter(enum call_kind kind);
  */
 bool call_lock(enum call_kind kind);
 /*
- * Logs the result, releases the locks, and returns the PKCS #11 return code. 'before' must be the
- * value that crypto_context_enter() returned.
+ * Releases the locks, and returns the PKCS #11 return code. Logs the return code if the call failed
+ * or if debug logging is on. 'before' must be the value that crypto_context_enter() returned.
  */
 CK_RV call_leave(const char *name, void *before, struct result result);
 /* Releases the locks and restores the OpenSSL context, without logging a result. */

@@ -217,6 +217,11 @@ EXPORTED_CALL C_OpenSession(
 			: session_open(id, flags, session));
 }
 
+/*
+ * Implements C_CloseSession. An invalid handle may belong to a session that was lost when
+ * localhsm's database was reopened. After the application has closed all lost sessions, it no
+ * longer expects to be logged in.
+ */
 static struct result close_session(CK_SESSION_HANDLE handle)
 {
 	struct session *session = NULL;

@@ -184,8 +184,9 @@ struct result operation_refuse_multipart(const struct operation *operation, CK_R
  * Loads and validates the key in operation->wanted, for a function such as C_SignInit. The caller
  * frees *use with key_use_free(). *cause receives the internal error code, or ERR_OK.
  *
- * If the client is configured with --disable-validate-key-at-init, this function succeeds even for
- * an unusable key. In that case, *use stays NULL, and cache_recheck_key() returns the error later.
+ * If the client is configured with --disable-validate-key-at-init, errors that only an HSM can
+ * detect are postponed. This function then succeeds and leaves *use NULL, and cache_recheck_key()
+ * returns the error later.
  */
 struct result cache_open_key(const struct session *session, struct operation *operation,
     struct key_use **use, enum error_code *cause);

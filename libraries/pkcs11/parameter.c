@@ -319,9 +319,9 @@ static struct result read_gcm_wrap(
 }
 
 /*
- * Checks the IV parameter for AES key wrap. The HSM always uses the default IV from RFC 3394, which
- * the application may pass explicitly. Any other IV is ignored by default, but causes an error if
- * localhsm's strict mode is on.
+ * Checks the IV parameter for AES key wrap. The HSM always uses the default IV, so we ignore the
+ * application's IV, or reject it if localhsm's strict mode is on. The default IV from RFC 3394 is
+ * always accepted, except for the zero-padding mechanism (RFC 5649).
  */
 static struct result check_wrap_iv(const struct mechanism *mechanism, const CK_MECHANISM *given)
 {

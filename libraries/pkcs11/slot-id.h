@@ -16,7 +16,10 @@ static inline CK_SLOT_ID slot_id(size_t index)
 	return (CK_SLOT_ID)(UINT64_C(0x2000000000000001) + index);
 }
 
-/* If the ID is below the first slot's ID, the subtraction wraps around to an invalid index. */
+/*
+ * Converts a slot ID to an index. If the ID is lower than the first slot's ID, the subtraction
+ * wraps around to an invalid index.
+ */
 static inline size_t slot_index(CK_SLOT_ID id)
 {
 	return id - slot_id(0);

@@ -85,8 +85,8 @@ bool ask_text(struct demo *demo, const char *question, struct secret *answer);
 void ask_pin(struct demo *demo, const char *question, struct secret *pin);
 void ask_hex(struct demo *demo, const char *question, struct bytes *data);
 /*
- * Parses a decimal number, or a hexadecimal number with a 0x prefix. Returns false if it is
- * invalid.
+ * Parses a decimal number, or a hexadecimal number with a 0x prefix. Returns false if 'answer' is
+ * not a valid number.
  */
 bool demo_parse_number(const struct secret *answer, int64_t *number);
 int64_t ask_number(struct demo *demo, const char *question, int64_t min, int64_t max);

@@ -94,7 +94,7 @@ MUST_CHECK int tool_confirm(
 MUST_CHECK int tool_print(struct tool *tool, const struct json *object);
 /*
  * If 'rc' is 0, prints the formatted message as the Status field of a JSON object. Otherwise,
- * returns 'rc'.
+ * prints nothing and returns 'rc'.
  */
 MUST_CHECK int tool_status(struct tool *tool, int rc, const char *format, ...) PRINTF_LIKE(3, 4);
 

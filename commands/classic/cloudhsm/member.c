@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+/* A partition's serial number is its appliance's serial number followed by three digits. */
 static bool is_on_appliance(uint64_t partition, uint64_t appliance)
 {
 	return partition / 1000 == appliance;

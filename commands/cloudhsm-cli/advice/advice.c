@@ -145,8 +145,8 @@ static void advise_new_attributes(const struct args *args, struct error *err)
 }
 
 /*
- * Adds a hint that is based only on the command's arguments. Returns false if there is no such hint
- * for this error.
+ * Adds a hint to 'err' that is based only on the command's arguments. Returns false if no such hint
+ * applies to the error.
  */
 static bool advise_about_arguments(const struct args *args, struct error *err)
 {

@@ -30,7 +30,8 @@
 /* Binary input that the user passed either as a base64 argument or in a file. */
 struct input {
 	/*
-	 * The name of the base64 option, such as "data". The matching file option is "data-path".
+	 * The name of the option that accepts base64 text, such as "data". The option that accepts
+	 * a file has the same name with the suffix "-path".
 	 */
 	const char *option;
 	const char *path; /* The file's path, or NULL if the input was passed in base64. */

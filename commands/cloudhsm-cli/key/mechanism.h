@@ -63,8 +63,8 @@ enum own_option {
 /* The parsed values of a mechanism's options. Free them with mechanism_values_done(). */
 struct mechanism_values {
 	/*
-	 * The key wrapping parameters. Their additional authenticated data (AAD) is stored in
-	 * 'aad'.
+	 * The key wrapping parameters. For GCM, they point to the additional authenticated data
+	 * (AAD) in the 'aad' field below.
 	 */
 	struct wrap_parameters parameters;
 	struct bytes aad;

@@ -70,8 +70,8 @@ static const struct command_group cloudhsm = {
 };
 
 /*
- * The number of services, at the start of 'services', that have a man page for each command. Only
- * cloudhsmv2 does. Commands for the other services are generated on demand.
+ * The first SERVICES_WITH_PAGES entries of 'services' have a man page for each command. Currently,
+ * that is only cloudhsmv2. Commands for the other services are generated only when they are needed.
  */
 #define SERVICES_WITH_PAGES 1
 static const struct derived_service services[] = {

@@ -8,8 +8,9 @@
 struct program;
 
 /*
- * Returns a copy of 'program' with the cloudhsmv2 commands added, or NULL if memory runs out. This
- * function is used by the tests in tests/table, and must be called only once.
+ * Returns a copy of 'program' with the cloudhsmv2 commands added, or NULL if memory runs out. These
+ * are the only generated commands that have their own man pages. Call this function only once,
+ * because the result is stored in a static variable.
  */
 const struct program *derive_with_pages(const struct program *program);
 /*

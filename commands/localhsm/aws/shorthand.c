@@ -114,7 +114,7 @@ static int expect_between_blanks(struct scan *scan, char wanted)
 
 /*
  * The characters that aren't allowed in an unquoted value. 'not_first' applies to the value's first
- * character, and 'not_after' applies to the rest.
+ * character, and 'not_after' applies to all later characters.
  */
 struct plain {
 	const char *not_first, *not_after;

@@ -117,7 +117,10 @@ static int set_identity(
 	return rc;
 }
 
-/* Collects the addresses of all active HSMs in the cluster that contains the HSM at 'address'. */
+/*
+ * Collects the addresses of the active and degraded HSMs in the cluster that contains the HSM at
+ * 'address'.
+ */
 struct peers {
 	const char *address;
 	char cluster_id[RESOURCE_ID_MAX + 1];

@@ -23,7 +23,10 @@ struct new_key {
 	struct kmu_users shared_users;
 };
 
-/* Checks that -m_value is used with -u, and that -timeout is used with -min_srv. */
+/*
+ * Returns ERR_USAGE if -m_value is greater than 1 and -u is missing, or if -timeout is specified
+ * without -min_srv.
+ */
 MUST_CHECK int kmu_check_new_key(const struct args *args, struct error *err);
 /*
  * Waits until enough HSMs are available to satisfy both the -min_srv option and the client

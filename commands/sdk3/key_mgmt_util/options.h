@@ -81,8 +81,8 @@ MUST_CHECK int kmu_modulus(const struct args *args, struct bytes *out, struct er
  */
 MUST_CHECK int kmu_write(const struct args *args, const struct bytes *data, struct error *err);
 /*
- * Checks that a file can be written, without modifying it. Call this first, so that an invalid path
- * doesn't waste a single-use quorum token.
+ * Checks that a file can be written, without modifying the file. Call this function before using a
+ * key, so that an invalid output path doesn't waste a single-use quorum token.
  */
 MUST_CHECK int kmu_check_output(const char *path, struct error *err);
 
