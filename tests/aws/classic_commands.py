@@ -14,6 +14,7 @@ SAME = [
     "list-hsms --max-items 1",
     "list-hsms --max-items 1 --output text",
     "list-hsms --max-items 1 --starting-token eyJOZXh0VG9rZW4iOiBudWxsLCAiYm90b190cnVuY2F0ZV9hbW91bnQiOiAxfQ==",
+    """list-hsms --max-items 1 --cli-input-json '{"Unknown": 1}'""",
     "list-hapgs --next-token abc",
     "list-luna-clients --region eu-west-1",
     "describe-hsm --hsm-arn <HSM_ARN>",

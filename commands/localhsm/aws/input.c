@@ -328,8 +328,10 @@ static int take_members(const struct aws_request *request, const struct json *gi
 {
 	const struct args *args = request->args;
 	int rc = 0;
-	bool has_paging =
-	    args_has_by_name(args, "page-size") || args_has_by_name(args, "max-items");
+	/* CloudHSM Classic has no page size parameter, so 'limit' is NULL for that service. */
+	const char *limit = request->service->paging.limit;
+	bool ignores_limit =
+	    limit && (args_has_by_name(args, "page-size") || args_has_by_name(args, "max-items"));
 
 	if (json_type_of(given) != JSON_OBJECT)
 		return error_raisef(err, ERR_USAGE,
@@ -338,8 +340,7 @@ static int take_members(const struct aws_request *request, const struct json *gi
 	for (const struct json *at = json_first(given); at && rc == 0; at = json_next(at)) {
 		const char *name = json_name(at);
 
-		if (json_member(input, name) ||
-		    (has_paging && strcmp(name, request->service->paging.limit) == 0))
+		if (json_member(input, name) || (ignores_limit && strcmp(name, limit) == 0))
 			continue;
 		rc = take_member(request, at, input, err);
 	}
