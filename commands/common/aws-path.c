@@ -24,7 +24,7 @@ static const char *home_of(const char *user)
  * If 'path' starts with ~ or ~user, appends that home directory to 'out'. Returns the rest of the
  * path.
  */
-static const char *take_home(const char *path, struct bytes *out)
+static const char *expand_home(const char *path, struct bytes *out)
 {
 	size_t len = strcspn(path, "/");
 	const char *home;
@@ -63,7 +63,7 @@ static size_t name_length(const char *text)
  * Appends the value of the environment variable whose name starts at 'at', just after the "$".
  * Returns the rest of the path.
  */
-static const char *take_variable(const char *at, struct bytes *out)
+static const char *expand_variable(const char *at, struct bytes *out)
 {
 	size_t braces = at[0] == '{' && strchr(at, '}');
 	size_t len = braces ? strcspn(at + 1, "}") : name_length(at);
@@ -83,11 +83,11 @@ static const char *take_variable(const char *at, struct bytes *out)
 char *aws_path_expand(const char *path)
 {
 	struct bytes out = BYTES_INIT;
-	const char *at = take_home(path, &out);
+	const char *at = expand_home(path, &out);
 
 	while (*at) {
 		if (*at == '$') {
-			at = take_variable(at + 1, &out);
+			at = expand_variable(at + 1, &out);
 		} else {
 			bytes_append_char(&out, *at);
 			at++;

@@ -77,7 +77,7 @@ static void begin_section(struct reader *reader, char *header)
 	pass_line(reader, NULL, NULL);
 }
 
-static int take_option(struct aws_settings *settings, const struct ini *ini, struct error *err)
+static int apply_option(struct aws_settings *settings, const struct ini *ini, struct error *err)
 {
 	if (strcasecmp(ini->name, "region") == 0)
 		return text_replace(&settings->region, ini->value, err);
@@ -88,7 +88,7 @@ static int take_option(struct aws_settings *settings, const struct ini *ini, str
 	return 0;
 }
 
-static int take_lines(
+static int parse_lines(
     struct reader *reader, const char *path, struct bytes *contents, struct error *err)
 {
 	enum ini_line line;
@@ -104,7 +104,7 @@ static int take_lines(
 		else if (line == INI_OPTION && reader->visit)
 			pass_line(reader, ini.name, ini.value);
 		else if (line == INI_OPTION && reader->in_profile)
-			rc = take_option(reader->settings, &ini, err);
+			rc = apply_option(reader->settings, &ini, err);
 	}
 	return rc;
 }
@@ -123,7 +123,7 @@ static int read_file(
 	int rc = path ? 0 : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0 && file_read_regular(path, FILE_MAX, &contents, &ignored) == 0)
-		rc = take_lines(reader, path, &contents, err);
+		rc = parse_lines(reader, path, &contents, err);
 	bytes_done(&contents);
 	free(path);
 	return rc;

@@ -21,7 +21,7 @@ void ini_begin(struct ini *ini, char *text, size_t len)
 	ini->rest = text;
 }
 
-static enum ini_line take_line(struct ini *ini, char *text, size_t indent)
+static enum ini_line parse_line(struct ini *ini, char *text, size_t indent)
 {
 	char *end = strrchr(text, ']'), *sign = text + strcspn(text, "=:");
 
@@ -51,7 +51,7 @@ enum ini_line ini_next(struct ini *ini)
 
 		ini->line++;
 		if (*text != '\0' && *text != '#' && *text != ';')
-			return take_line(ini, text, (size_t)(text - line));
+			return parse_line(ini, text, (size_t)(text - line));
 	}
 	return ini->is_text ? INI_END : INI_BAD;
 }

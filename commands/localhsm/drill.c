@@ -245,7 +245,7 @@ static unsigned count_processors(void)
 	return count > JOBS_MAX ? JOBS_MAX : (unsigned)count;
 }
 
-static void say_lines(struct command_context *context, const struct bytes *lines)
+static void print_lines(struct command_context *context, const struct bytes *lines)
 {
 	char *rest = (char *)lines->data;
 
@@ -311,7 +311,7 @@ static int run_trials(struct command_context *context, const struct args *args,
 		rc = read_timeout(args, &request.limit_seconds, err);
 	if (rc == 0)
 		rc = drill_run(&request, drill, &explanation, err);
-	say_lines(context, &explanation);
+	print_lines(context, &explanation);
 	bytes_done(&explanation);
 	free((void *)variables);
 	return rc;

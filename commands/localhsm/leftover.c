@@ -14,7 +14,7 @@ struct leftovers {
 	const struct config *config;
 	struct bytes unfinished, unknown; /* Lists of cluster IDs, with a space before each ID. */
 	/* True if the client configuration is missing, unreadable, or has no clusters yet. */
-	bool has_only_unknown;
+	bool is_unconfigured;
 };
 
 static bool is_unfinished(const struct cluster_view *cluster)
@@ -38,7 +38,7 @@ static int classify_cluster(void *arg, const struct cluster_view *cluster, struc
 	if (rc != 0)
 		return rc;
 	if (entry.is_known)
-		leftovers->has_only_unknown = false;
+		leftovers->is_unconfigured = false;
 	else if (cluster->n_hsms > 0)
 		bytes_append_format(&leftovers->unknown, " %s", cluster->cluster_id);
 	return 0;
@@ -81,7 +81,7 @@ static void report(
 		    "The client on this host is not configured for these clusters:%s. To add a "
 		    "cluster, run 'configure-cli %s--cluster-id <CLUSTER ID>'",
 		    bytes_text(&leftovers->unknown),
-		    leftovers->has_only_unknown ? "" : "add-cluster ");
+		    leftovers->is_unconfigured ? "" : "add-cluster ");
 		hint(context, screen, &text);
 	}
 }
@@ -98,7 +98,7 @@ void leftover_report(struct command_context *context, const struct app *app, str
 
 	if (!leftovers.config && config_load(app->host.home.client, &loaded, &ignored) == 0)
 		leftovers.config = loaded;
-	leftovers.has_only_unknown = !leftovers.config || config_is_template(leftovers.config);
+	leftovers.is_unconfigured = !leftovers.config || config_is_template(leftovers.config);
 	if (estate_each_cluster(estate, classify_cluster, &leftovers, &ignored) == 0)
 		report(context, screen, &leftovers);
 	bytes_done(&leftovers.unfinished);

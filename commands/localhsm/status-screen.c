@@ -109,7 +109,7 @@ static void finish_table(struct bytes *out, struct json *rows)
 
 /* Prints up to 'limit' entries of a list as a table. Prints nothing if the list is empty. */
 static void put_list(
-    const struct screen *screen, const char *title, const struct json *list, size_t most)
+    const struct screen *screen, const char *title, const struct json *list, size_t limit)
 {
 	const struct json *row = json_first(list);
 	struct json *rows;
@@ -119,10 +119,10 @@ static void put_list(
 		return;
 	bytes_append_format(screen->out, "\n\n%s", title);
 	rows = json_new_array();
-	for (size_t i = 0; row && i < most; i++, row = json_next(row))
+	for (size_t i = 0; row && i < limit; i++, row = json_next(row))
 		add_row(screen->out, rows, json_copy(row));
 	finish_table(screen->out, rows);
-	put_omitted_count(screen, most, count);
+	put_omitted_count(screen, limit, count);
 }
 
 /* The following functions print the clusters and their HSMs. */
@@ -492,8 +492,8 @@ void status_screen(struct bytes *out, const struct status_view *view,
     const struct share_view *share, bool shows_all)
 {
 	struct json *answer = status_json_tree(view);
-	const size_t most = shows_all ? SIZE_MAX : SCREEN_LIST_MAX;
-	const struct screen screen = {out, view, answer, most};
+	const size_t limit = shows_all ? SIZE_MAX : SCREEN_LIST_MAX;
+	const struct screen screen = {out, view, answer, limit};
 
 	if (!answer) {
 		out->failed = true;
@@ -507,9 +507,9 @@ void status_screen(struct bytes *out, const struct status_view *view,
 	}
 	if (!output_is_terminal())
 		put_inconsistent(&screen);
-	put_list(&screen, "In progress\n", json_member(answer, "in-progress"), most);
-	put_list(&screen, "Quorum tokens\n", json_member(answer, "quorum-tokens"), most);
-	put_list(&screen, "", json_member(answer, "backups"), most);
+	put_list(&screen, "In progress\n", json_member(answer, "in-progress"), limit);
+	put_list(&screen, "Quorum tokens\n", json_member(answer, "quorum-tokens"), limit);
+	put_list(&screen, "", json_member(answer, "backups"), limit);
 	put_kms(&screen);
 	if (!output_is_terminal())
 		(void)put_orphaned_stores(&screen);

@@ -117,7 +117,7 @@ static struct result derive(struct session *session, const CK_MECHANISM *mechani
 
 	if (is_ok(result)) {
 		rc = key_derive_secret(session_connection(session), &parameters, base,
-		    template->type, &template->engine, template->value_len, &view, &err);
+		    template->type, &template->key_template, template->value_len, &view, &err);
 		if (rc == ERR_KEY_NOT_SINGLE || rc == ERR_KEY_NOT_PERMITTED ||
 		    rc == ERR_KEY_TYPE_MISMATCH)
 			result = refuse_key(&err, base, CKA_DERIVE);

@@ -49,7 +49,7 @@ struct result make_finish_key(struct session *session, const struct template *te
 
 	if (rc != 0)
 		return refuse_creation(template, err);
-	result = template->engine.session ? session_own(session, view->reference) : RESULT_OK;
+	result = template->key_template.session ? session_own(session, view->reference) : RESULT_OK;
 	if (is_ok(result))
 		result = handle_issue(session, view->reference, key);
 	usage_check_new_key(view, template);
@@ -89,7 +89,7 @@ static struct result generate_secret(struct session *session, enum key_type type
 
 	if (spec.size == 0)
 		return refuse_missing(CKA_VALUE_LEN);
-	rc = key_generate(connection, &spec, &template->engine, &view, NULL, NULL, &err);
+	rc = key_generate(connection, &spec, &template->key_template, &view, NULL, NULL, &err);
 	return make_finish_key(session, template, rc, &view, &err, key);
 }
 
@@ -179,8 +179,8 @@ static struct result generate_pair(struct session *session, enum key_type type,
 
 	if (!is_ok(result))
 		return result;
-	rc = key_generate(connection, &spec, &private_template->engine, &private_view,
-	    &public_template->engine, &public_view, &err);
+	rc = key_generate(connection, &spec, &private_template->key_template, &private_view,
+	    &public_template->key_template, &public_view, &err);
 	result = make_finish_key(session, public_template, rc, &public_view, &err, public_key);
 	/*
 	 * For an EC key, ERR_POLICY means that the curve isn't allowed in the cluster's mode (FIPS
@@ -293,7 +293,7 @@ struct result make_imported_key(
 	if (is_ok(result))
 		result = check_numbers(type, class, &template.numbers);
 	if (is_ok(result)) {
-		rc = key_create(session_connection(session), &template.engine, type, class,
+		rc = key_create(session_connection(session), &template.key_template, type, class,
 		    &template.numbers, &view, &err);
 		result = make_finish_key(session, &template, rc, &view, &err, key);
 		if (rc != 0)

@@ -83,7 +83,7 @@ struct session {
 	 * The session keys that were created in this session. They are destroyed when the session
 	 * closes.
 	 */
-	TAILQ_HEAD(owned_keys, owned_key) own;
+	TAILQ_HEAD(owned_keys, owned_key) owned_keys;
 	/* The state of an active search. C_FindObjects returns the object IDs in 'found'. */
 	bool is_finding;
 	uint64_t *found;

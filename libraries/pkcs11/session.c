@@ -80,7 +80,7 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 		    .is_rw = (flags & CKF_RW_SESSION) != 0,
 		    .generation = (uint16_t)(session->generation + 1),
 		    .slot = slot};
-		TAILQ_INIT(&session->own);
+		TAILQ_INIT(&session->owned_keys);
 		hash_table_add(&module.open, &session->link, slot);
 		*handle = handle_of(session);
 		return RESULT_OK;
@@ -94,7 +94,7 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 static void disown(struct owned_key *key)
 {
 	hash_table_remove(&module.owned_keys, &key->link);
-	TAILQ_REMOVE(&key->session->own, key, in_session);
+	TAILQ_REMOVE(&key->session->owned_keys, key, in_session);
 	free(key);
 }
 
@@ -122,7 +122,7 @@ struct result session_own(struct session *session, uint64_t handle)
 	session_disown(session->slot, handle);
 	key->session = session;
 	hash_table_add(&module.owned_keys, &key->link, handle);
-	TAILQ_INSERT_TAIL(&session->own, key, in_session);
+	TAILQ_INSERT_TAIL(&session->owned_keys, key, in_session);
 	return RESULT_OK;
 }
 
@@ -132,7 +132,7 @@ struct result session_own(struct session *session, uint64_t handle)
  */
 static size_t remove_key_batch(struct session *session, uint64_t handles[DELETE_BATCH_MAX])
 {
-	struct owned_key *key = TAILQ_FIRST(&session->own), *next;
+	struct owned_key *key = TAILQ_FIRST(&session->owned_keys), *next;
 	size_t count = 0;
 
 	for (; key && count < DELETE_BATCH_MAX; key = next) {
@@ -148,7 +148,7 @@ static void forget_keys(struct session *session)
 {
 	uint64_t handles[DELETE_BATCH_MAX];
 
-	while (!TAILQ_EMPTY(&session->own))
+	while (!TAILQ_EMPTY(&session->owned_keys))
 		(void)remove_key_batch(session, handles);
 }
 
@@ -156,7 +156,7 @@ static void destroy_keys(struct session *session)
 {
 	uint64_t handles[DELETE_BATCH_MAX];
 
-	while (!TAILQ_EMPTY(&session->own)) {
+	while (!TAILQ_EMPTY(&session->owned_keys)) {
 		struct error ignored = ERROR_INIT;
 		const size_t count = remove_key_batch(session, handles);
 

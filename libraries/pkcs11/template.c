@@ -107,7 +107,7 @@ static struct result read_label(const CK_ATTRIBUTE *attribute, struct template *
 	struct result result = template_copy_label(attribute, template->label);
 
 	if (is_ok(result) && template->label[0] != '\0')
-		template->engine.label = template->label;
+		template->key_template.label = template->label;
 	return result;
 }
 
@@ -153,7 +153,7 @@ static struct result read_component(const CK_ATTRIBUTE *attribute, struct key_nu
  * Adds an entry to the template's attribute list. Returns NULL if the attribute is already in the
  * list or the list is full.
  */
-static struct attribute_value *next_value(struct template *template, enum key_attribute attribute)
+static struct attribute_value *add_value(struct template *template, enum key_attribute attribute)
 {
 	struct attribute_value *value = &template->values[template->list.count];
 
@@ -161,7 +161,7 @@ static struct attribute_value *next_value(struct template *template, enum key_at
 		if (template->values[i].attribute == attribute)
 			return NULL;
 	}
-	if (template->list.count == TEMPLATE_FLAGS_MAX)
+	if (template->list.count == TEMPLATE_ATTRIBUTES_MAX)
 		return NULL;
 	template->list.count++;
 	*value = (struct attribute_value){.attribute = attribute, .binary = BYTES_INIT};
@@ -177,7 +177,7 @@ static struct result refuse_duplicate(const CK_ATTRIBUTE *attribute)
 
 static struct result read_id(const CK_ATTRIBUTE *attribute, struct template *template)
 {
-	struct attribute_value *value = next_value(template, ATTR_ID);
+	struct attribute_value *value = add_value(template, ATTR_ID);
 	struct result result =
 	    value ? template_check_length(attribute, KEY_ID_MAX) : refuse_duplicate(attribute);
 
@@ -197,7 +197,7 @@ static struct result set_flag(
 	if (!is_ok(result))
 		return result;
 	if (flag == ATTR_TOKEN) {
-		template->engine.session = !on;
+		template->key_template.session = !on;
 		return RESULT_OK;
 	}
 	if (flag == ATTR_TRUSTED)
@@ -209,7 +209,7 @@ static struct result set_flag(
 		return refuse(CKR_TEMPLATE_INCONSISTENT,
 		    "CKA_EXTRACTABLE can't be false for a public key" FIX
 		    "Set the attribute only in the private key's template");
-	value = next_value(template, flag);
+	value = add_value(template, flag);
 	if (!value)
 		return refuse_duplicate(attribute);
 	value->flag = on;
@@ -285,12 +285,12 @@ static struct result read_conditions(const CK_ATTRIBUTE *attribute, struct condi
 
 	if (conditions->filter.count > 0)
 		return with_code(refuse_duplicate(attribute), CKR_ATTRIBUTE_VALUE_INVALID);
-	if (attribute->ulValueLen % sizeof(*list) != 0 || count > TEMPLATE_FLAGS_MAX ||
+	if (attribute->ulValueLen % sizeof(*list) != 0 || count > TEMPLATE_ATTRIBUTES_MAX ||
 	    (count > 0 && !list))
 		return refuse_value("%s has an invalid length" FIX
 				    "Pass an array of at most %d CK_ATTRIBUTE elements, and set "
 				    "ulValueLen to its size in bytes",
-		    attribute_name(attribute->type).text, TEMPLATE_FLAGS_MAX);
+		    attribute_name(attribute->type).text, TEMPLATE_ATTRIBUTES_MAX);
 	conditions->filter.conditions = conditions->conditions;
 	for (size_t i = 0; i < count && is_ok(result); i++)
 		result = read_condition(
@@ -420,11 +420,11 @@ struct result template_read(const struct raw_template *raw, enum origin origin, 
 	struct result result = RESULT_OK;
 
 	*template = (struct template){
-	    .engine = {.session = true, .by_pkcs11 = true}, .type = type, .class = class};
+	    .key_template = {.session = true, .by_pkcs11 = true}, .type = type, .class = class};
 	template->list.values = template->values;
-	template->engine.attributes = &template->list;
-	template->engine.wrap_template = &template->wraps.filter;
-	template->engine.unwrap_template = &template->unwraps.filter;
+	template->key_template.attributes = &template->list;
+	template->key_template.wrap_template = &template->wraps.filter;
+	template->key_template.unwrap_template = &template->unwraps.filter;
 	for (CK_ULONG i = 0; i < raw->count && is_ok(result); i++)
 		result = is_consistent(raw, i)
 			     ? read_attribute(&raw->attributes[i], origin, type, class, template)

@@ -11,8 +11,8 @@
 #include "localhsm/key-numbers.h"
 
 /* Maximum number of attributes in a parsed template. */
-#define TEMPLATE_FLAGS_MAX 32
-_Static_assert(TEMPLATE_FLAGS_MAX >= ATTR_COUNT, "a template cannot hold all attributes");
+#define TEMPLATE_ATTRIBUTES_MAX 32
+_Static_assert(TEMPLATE_ATTRIBUTES_MAX >= ATTR_COUNT, "a template cannot hold all attributes");
 
 #define refuse_value(...) refuse(CKR_ATTRIBUTE_VALUE_INVALID, __VA_ARGS__)
 #define refuse_missing(type)                                                                       \
@@ -31,12 +31,12 @@ struct raw_template {
 struct template
 {
 	/* The template to pass to the HSM. It points into the other fields of this structure. */
-	struct key_template engine;
+	struct key_template key_template;
 	enum key_type type;
 	enum key_class class;
 	char label[KEY_LABEL_SIZE];
 	struct attribute_list list;
-	struct attribute_value values[TEMPLATE_FLAGS_MAX];
+	struct attribute_value values[TEMPLATE_ATTRIBUTES_MAX];
 	/* Parameters for generating the key. Each is 0 if the template doesn't specify it. */
 	CK_ULONG value_len, modulus_bits;
 	uint64_t public_exponent;
@@ -47,7 +47,7 @@ struct template
 	/* The parsed values of CKA_WRAP_TEMPLATE and CKA_UNWRAP_TEMPLATE. */
 	struct conditions {
 		struct key_filter filter;
-		struct key_condition conditions[TEMPLATE_FLAGS_MAX];
+		struct key_condition conditions[TEMPLATE_ATTRIBUTES_MAX];
 		char label[KEY_LABEL_SIZE];
 	} wraps, unwraps;
 };

@@ -106,8 +106,8 @@ static struct result unwrap(struct session *session, const struct wrap_parameter
 	struct error err = ERROR_INIT;
 	struct key_view view;
 	int rc = key_unwrap(session_connection(session), parameters, KEY_HANDLE(unwrapping),
-	    template->type, template->class, &template->engine, wrapped, wrapped_len, NULL, &view,
-	    &err);
+	    template->type, template->class, &template->key_template, wrapped, wrapped_len, NULL,
+	    &view, &err);
 
 	switch (rc) {
 	case ERR_KEY_NOT_SINGLE:

@@ -54,7 +54,7 @@ struct aws_option aws_negation_of(const struct args *args, const struct api_memb
 }
 
 /* A request parameter, and the option that supplies its value. */
-struct given {
+struct parameter_option {
 	const struct api_member *member;
 	struct aws_option option;
 	bool has_raw_blobs;
@@ -64,7 +64,7 @@ struct given {
  * Returns the value of a single-valued option, even if it is secret. Returns NULL if the option is
  * absent.
  */
-static const char *word_of(const struct args *args, unsigned option)
+static const char *option_value(const struct args *args, unsigned option)
 {
 	const struct secret *secret = args_secret(args, option);
 
@@ -161,7 +161,7 @@ static int read_shorthand(
 }
 
 /* Parses a structure or map, which is in either JSON or the AWS CLI's shorthand syntax. */
-static int read_structure(const struct given *given, const struct api_shape *shape,
+static int read_structure(const struct parameter_option *given, const struct api_shape *shape,
     const char *text, bool as_json, struct json **value, struct error *err)
 {
 	bool has_lists = shape->elements && shape->elements->type == JSON_ARRAY;
@@ -184,7 +184,7 @@ static bool looks_like_json(const char *text)
  * contents.
  */
 static int read_word(
-    const struct given *given, const char *word, struct json **value, struct error *err)
+    const struct parameter_option *given, const char *word, struct json **value, struct error *err)
 {
 	const struct api_shape *shape = given->member->shape;
 	char *text = NULL;
@@ -202,7 +202,7 @@ static int read_word(
 }
 
 /* Converts each argument of a list option to one element of a JSON array. */
-static int read_words(const struct given *given, const char *const *words, size_t count,
+static int read_words(const struct parameter_option *given, const char *const *words, size_t count,
     struct json **value, struct error *err)
 {
 	const struct api_shape *element = given->member->shape->elements;
@@ -234,8 +234,8 @@ static int read_words(const struct given *given, const char *const *words, size_
  * Parses the value of a list option. A single argument may also be a JSON array, or a file:// URL
  * for a file that contains one.
  */
-static int read_list(
-    const struct args *args, const struct given *given, struct json **value, struct error *err)
+static int read_list(const struct args *args, const struct parameter_option *given,
+    struct json **value, struct error *err)
 {
 	size_t count;
 	const char *const *words = args_list(args, given->option.index, &count);
@@ -257,8 +257,8 @@ static int read_list(
 	return rc;
 }
 
-static int read_value(
-    const struct args *args, const struct given *given, struct json **value, struct error *err)
+static int read_value(const struct args *args, const struct parameter_option *given,
+    struct json **value, struct error *err)
 {
 	switch (given->member->shape->type) {
 	case JSON_ARRAY:
@@ -276,10 +276,10 @@ static int read_value(
 	case JSON_NULL:
 		break;
 	}
-	return read_word(given, word_of(args, given->option.index), value, err);
+	return read_word(given, option_value(args, given->option.index), value, err);
 }
 
-static int take_options(const struct aws_request *request, struct json *input, struct error *err)
+static int add_options(const struct aws_request *request, struct json *input, struct error *err)
 {
 	const struct api_shape *structure = &request->operation->input;
 	const struct args *args = request->args;
@@ -287,7 +287,7 @@ static int take_options(const struct aws_request *request, struct json *input, s
 
 	for (size_t i = 0; i < structure->n_members && rc == 0; i++) {
 		const struct api_member *member = &structure->members[i];
-		const struct given given = {
+		const struct parameter_option given = {
 		    member, aws_option_of(args, member), request->has_raw_blobs};
 		struct json *value = NULL;
 
@@ -306,7 +306,7 @@ static int take_options(const struct aws_request *request, struct json *input, s
  * parameters that were already set by options.
  */
 
-static int take_member(const struct aws_request *request, const struct json *member,
+static int copy_input_field(const struct aws_request *request, const struct json *member,
     struct json *input, struct error *err)
 {
 	const struct api_shape *shape =
@@ -323,7 +323,7 @@ static int take_member(const struct aws_request *request, const struct json *mem
 	return rc;
 }
 
-static int take_members(const struct aws_request *request, const struct json *given,
+static int copy_input_fields(const struct aws_request *request, const struct json *given,
     struct json *input, struct error *err)
 {
 	const struct args *args = request->args;
@@ -342,15 +342,16 @@ static int take_members(const struct aws_request *request, const struct json *gi
 
 		if (json_member(input, name) || (ignores_limit && strcmp(name, limit) == 0))
 			continue;
-		rc = take_member(request, at, input, err);
+		rc = copy_input_field(request, at, input, err);
 	}
 	return rc;
 }
 
-static int take_document(const struct aws_request *request, struct json *input, struct error *err)
+static int merge_input_json(
+    const struct aws_request *request, struct json *input, struct error *err)
 {
 	const char *word =
-	    word_of(request->args, args_option(request->args, input_flag + strlen("--")));
+	    option_value(request->args, args_option(request->args, input_flag + strlen("--")));
 	char reason[REASON_MAX] = "", *text = NULL;
 	struct json *given;
 	int rc = word ? parameter_load(input_flag, "input", word, &text, err) : 0;
@@ -358,7 +359,7 @@ static int take_document(const struct aws_request *request, struct json *input, 
 	if (rc != 0 || !text)
 		return rc;
 	given = json_parse(text, strlen(text), reason, sizeof(reason));
-	rc = given ? take_members(request, given, input, err)
+	rc = given ? copy_input_fields(request, given, input, err)
 		   : error_raisef(err, ERR_USAGE,
 			 "Error parsing parameter '%s': Invalid JSON received.\n%s",
 			 input_flag + strlen("--"), reason);
@@ -370,10 +371,10 @@ static int take_document(const struct aws_request *request, struct json *input, 
 int aws_input_read(const struct aws_request *request, struct json **input, struct error *err)
 {
 	struct json *built = json_new_object();
-	int rc = built ? take_options(request, built, err) : error_raise(err, ERR_MEMORY);
+	int rc = built ? add_options(request, built, err) : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0)
-		rc = take_document(request, built, err);
+		rc = merge_input_json(request, built, err);
 	if (rc == 0)
 		rc = aws_input_validate(built, &request->operation->input, err);
 	if (rc == 0)
