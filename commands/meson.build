@@ -1,9 +1,10 @@
-# The programs. Each folder sets `sources`, and `uses` for the libraries of other commands that it needs.
+# Builds the programs. Each subdirectory sets `sources` to its source files, and `uses` to the command libraries that
+# it links with.
 
 subdir('common')
 subdir('sdk3')
 
-# The tables are libraries without the mains, for the man pages and the tests too.
+# Each command table is a library without main(), so that the man page generator and the tests can link with it.
 tables = {}
 mains = {}
 command_libraries = {}
