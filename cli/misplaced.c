@@ -36,7 +36,9 @@
  */
 struct option_name {
 	char text[OPTION_NAME_MAX + 1];
-	/* ends[i] points to the position in the original argument that corresponds to text[i]. */
+	/*
+	 * ends[i] points into the original argument, just past the first i characters of the name.
+	 */
 	const char *ends[OPTION_NAME_MAX + 1];
 	size_t len, n_dashes;
 };
@@ -86,9 +88,9 @@ static void read_name(const char *at, struct option_name *name)
 }
 
 /*
- * Searches 'name' for the name of a secret option, such as "password", which is passed in 'secret'.
- * At the start of 'name', a misspelling also counts as a match. If the match ends before offset
- * '*len', sets '*len' to the end of the match.
+ * Searches a command-line argument ('name') for the name of a secret option ('secret'), such as
+ * "password". A misspelling also matches if it is at the start of the argument. If the match ends
+ * before offset '*len', sets '*len' to the end of the match.
  */
 static void match(const struct option_name *name, const char *secret, size_t *len)
 {
@@ -122,9 +124,9 @@ static bool is_longer_name(const struct option_name *name, size_t len)
 }
 
 /*
- * Searches 'name' for the name of each of the command's secret options, such as "password". Lowers
- * '*len' to the offset at which the earliest match ends. Returns true if 'name' is exactly the name
- * of one of the command's nonsecret options.
+ * Searches an argument ('name') for each of the command's secret options, such as --password.
+ * Lowers '*len' to the offset at which the earliest match ends. Returns true if the argument is
+ * exactly the name of an option that isn't secret.
  */
 static bool match_options(
     const struct option_name *name, const struct command *command, size_t *len)

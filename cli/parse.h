@@ -24,7 +24,11 @@ struct value {
 	bool given;
 	/* The value as a string. For an OPTION_ENUM, this is the canonical spelling. */
 	const char *text;
-	const char *typed; /* The value exactly as the user typed it, including any quotes. */
+	/*
+	 * The value exactly as it appears in a user's script, including any quotes. This field is
+	 * NULL except during lines_visit().
+	 */
+	const char *typed;
 	uint64_t number;
 	int choice;
 	const char **list;

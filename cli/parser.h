@@ -49,7 +49,8 @@ struct parser {
 MUST_CHECK int parser_settle(struct parser *parser, enum parse_outcome outcome);
 /*
  * Records a usage error for the argument at index 'at', and returns SETTLED to stop the parser.
- * 'option' and 'word' may be NULL. If 'word' isn't valid UTF-8, it is left out of the message.
+ * 'option' and 'word' may be NULL. If 'word' isn't valid UTF-8, the error is recorded as
+ * USAGE_NOT_UTF8 instead of 'fault'.
  */
 MUST_CHECK int parser_refuse(struct parser *parser, enum usage_fault fault,
     const struct option_spec *option, const char *word, size_t at);
@@ -72,7 +73,10 @@ MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
  */
 MUST_CHECK int parser_refuse_option(struct parser *parser, size_t len, size_t at);
 
-/* Records that argument 'at' contains only the option's name, with no attached value. */
+/*
+ * Records that the argument at index 'at' is an option's name, with no attached value. The argument
+ * may then be logged, unless the option takes a secret.
+ */
 void parser_note_name(struct parser *parser, const struct option_spec *option, size_t at);
 
 /* Returns true if the option accepts an empty string as its value. */

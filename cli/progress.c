@@ -43,7 +43,7 @@ static struct timespec start_time;
 /* The line that is currently on the screen. It is empty if no line is shown. */
 static struct line drawn;
 
-/* The signal handler doesn't use these variables. */
+/* The remaining variables are used only outside the signal handler. */
 static timer_t timer;
 static bool is_running;
 static unsigned n_pauses;

@@ -59,8 +59,9 @@ static bool is_recorded(const struct parsed *parsed, int rc)
 }
 
 /*
- * Appends the shell-quoted command line to 'line'. The values of secret options are omitted, and
- * any other argument that looks sensitive is redacted. Returns false if an argument was redacted.
+ * Appends the shell-quoted command line to 'line'. Secret options, such as --password, are omitted
+ * along with their values. Any other argument that looks sensitive is redacted. Returns false if an
+ * argument was redacted.
  */
 static bool append_line(struct redaction *redaction, const struct words *words,
     const struct word_use *uses, struct bytes *line)

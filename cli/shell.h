@@ -32,7 +32,10 @@ struct shell {
 	/* The current command's output and usage error, saved for the program's 'record' hook. */
 	struct bytes answered, refused;
 	struct redaction redaction;
-	/* True if the user canceled the current command at a confirmation prompt. */
+	/*
+	 * True if the user answered the last question with anything but the first accepted response
+	 * (see reply_choose()). This usually means that the user canceled the command.
+	 */
 	bool is_declined;
 	/*
 	 * True if the last command is safe to save in the history file once its secret values have
@@ -57,8 +60,9 @@ int shell_run(struct shell *shell, const struct words *words, const struct parse
 int shell_run_words(struct shell *shell, const struct program *program, const struct words *words);
 
 /*
- * Writes 'answer' to standard output, and returns 'status'. If the write fails, reports ERR_OUTPUT
- * and returns that error's exit status instead.
+ * Writes 'answer' to standard output, adds a final newline if necessary, and returns 'status'. If
+ * the write fails, reports ERR_OUTPUT and returns that error's exit status instead. A closed pipe
+ * (EPIPE) doesn't count as a failure.
  */
 int shell_write(struct shell *shell, struct bytes *answer, int status);
 /* Prints an error in the program's default format, and returns the error's exit status. */

@@ -74,8 +74,9 @@ int table_option_by_short(const struct command *command, char letter);
  */
 int table_option_by_position(const struct command *command, size_t count);
 /*
- * Searches the subcommands of 'path' for a global option (OPTION_ANYWHERE) named 'name'. For
- * commands that imitate the AWS CLI, 'name' may be abbreviated. Returns the first match, or NULL.
+ * Searches the subcommands of 'path' for a global option (OPTION_ANYWHERE) named 'name', and
+ * returns NULL if there is none. For commands that imitate the AWS CLI, 'name' may be abbreviated,
+ * but an exact match takes precedence.
  */
 const struct option_spec *table_option_below(
     const struct program *program, const char *path, const char *name, size_t len);

@@ -70,7 +70,10 @@ static bool confirm_list(struct edit *edit, size_t count)
 	return result == 1 && is_one_of(&key, YES_KEYS);
 }
 
-/* Fills the columns from top to bottom, as ls does. */
+/*
+ * Prints the completions in columns. Each column is filled from top to bottom, as in the output of
+ * ls.
+ */
 static void print_rows(FILE *out, const struct candidates *candidates, size_t rows, size_t width)
 {
 	struct bytes text = BYTES_INIT;
@@ -138,8 +141,8 @@ static void delete_duplicate(EditLine *el, const char *completion, size_t typed_
 }
 
 /*
- * Inserts a completion. 'typed' is the current word as it appears in the line, and 'word' is the
- * same word without quotes.
+ * Inserts a tab completion into the line, or lists the candidates if there is nothing to insert.
+ * 'typed' is the current word as it appears in the line, and 'word' is that word without quotes.
  */
 static unsigned char insert(
     struct edit *edit, const struct candidates *candidates, const char *typed, const char *word)

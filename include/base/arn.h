@@ -12,8 +12,9 @@
 
 struct arn {
 	char partition[ARN_PART_SIZE], service[ARN_PART_SIZE];
-	char region[ARN_PART_SIZE], account[ARN_PART_SIZE]; /* either may be empty */
-	const char *resource;                               /* points into the parsed string */
+	/* The Region and the account ID. Each may be an empty string. */
+	char region[ARN_PART_SIZE], account[ARN_PART_SIZE];
+	const char *resource; /* points into the parsed string */
 };
 /*
  * Splits an ARN into its six parts, without validating them. Returns false if a part is missing or

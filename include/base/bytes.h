@@ -57,8 +57,8 @@ void bytes_append_blob(struct bytes *bytes, const void *data, size_t len);
 void bytes_append_text_blob(struct bytes *bytes, const char *text);
 
 /*
- * Returns the contents and leaves the buffer empty. The caller must free the result. Returns NULL
- * if memory ran out. 'len' may be NULL.
+ * Returns the buffer's contents as a string that the caller must free, and leaves the buffer empty.
+ * If memory has run out, returns NULL and leaves the buffer unchanged. 'len' may be NULL.
  */
 char *bytes_detach(struct bytes *bytes, size_t *len);
 
@@ -92,8 +92,9 @@ uint64_t bytes_read_u64(struct bytes_reader *reader);
  */
 const unsigned char *bytes_read_blob(struct bytes_reader *reader, size_t *len);
 /*
- * These functions copy the next length-prefixed byte string to 'to'. If the string doesn't fit,
- * they mark the reader as failed. bytes_read_up_to() returns the string's length.
+ * These functions copy the next length-prefixed byte string to 'to'. They mark the reader as failed
+ * if the string doesn't fit. bytes_read_exactly() also fails if the string is shorter than 'size'.
+ * bytes_read_up_to() returns the string's length.
  */
 size_t bytes_read_up_to(struct bytes_reader *reader, void *to, size_t size);
 void bytes_read_exactly(struct bytes_reader *reader, void *to, size_t size);

@@ -68,7 +68,11 @@ enum error_cause {
 	 * There is no backup from which to create the new HSM. Used with ERR_API_INVALID_REQUEST.
 	 */
 	CAUSE_NO_BACKUP,
-	/* AWS sends this API exception without a message, so localhsm supplies one. */
+	/*
+	 * AWS sends this API exception without a message, so localhsm supplies one. With
+	 * ERR_API_ENDPOINT, this cause makes the HTTP server close the connection without
+	 * responding.
+	 */
 	CAUSE_NO_MESSAGE,
 	CAUSE_REGION_UNKNOWN, /* The requested AWS Region doesn't exist. Used with ERR_LAB. */
 	/* An HSM is missing a user who owns or shares the key. Used with ERR_LAB. */
@@ -207,7 +211,7 @@ bool error_subject(const struct error *err, struct bytes *subject);
 struct error_words error_reason(const struct error *err, const char *subject);
 /*
  * Removes the suggested fix from the end of an error message, so that the caller can suggest a
- * different one. Everything from the {advice} or {unchanged} placeholder onward is removed.
+ * different fix. The suggestion starts at the message's {advice} or {unchanged} placeholder.
  */
 void error_drop_advice(struct error *err);
 /* Returns a copy of the error message without the suggested fix at its end. */
@@ -232,8 +236,9 @@ enum error_class error_class_of(enum error_code code);
 int error_exit_status(enum error_code code);
 
 /*
- * Returns true for a system failure, such as running out of memory or a damaged file, as opposed to
- * a rejected request. A request can't continue after a system failure.
+ * Returns true if the error is a system failure and not a rejected request. System failures include
+ * running out of memory, internal errors, and all configuration, connection, and database errors
+ * (CLASS_START).
  */
 bool error_is_fault(enum error_code code);
 

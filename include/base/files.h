@@ -72,7 +72,7 @@ struct file_beginning {
 };
 /*
  * Opens a user-specified file for random access. A pipe isn't seekable, so it is read into memory.
- * 'path' must remain valid until file_source_close() is called.
+ * 'beginning' must not be NULL, and 'path' must remain valid until file_source_close() is called.
  */
 MUST_CHECK int file_source_open(const char *path, size_t max,
     const struct file_beginning *beginning, struct source *source, struct error *err);

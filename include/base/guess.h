@@ -28,8 +28,8 @@ enum guess_id {
 };
 
 /*
- * Selects a macro by the number of arguments: 'one' for one argument, and 'two' for two. This lets
- * callers handle the optional last column of guesses.def.
+ * GUESS_BY_TEXTS expands to the macro name 'one' if it has one variable argument, and to 'two' if
+ * it has two. Callers use it to handle the optional last column of guesses.def.
  */
 #define GUESS_BY_TEXTS(one, two, ...) GUESS_THIRD(__VA_ARGS__, two, one, )
 #define GUESS_THIRD(first, second, third, ...) third

@@ -9,10 +9,12 @@
 struct error;
 
 /*
- * Lets users test whether their scripts depend on an error message whose exact wording on AWS is
- * unknown. For such an error, this function records that the wording is an unconfirmed assumption.
- * If the user has turned on the test, it also replaces the message with a generic one. The error's
- * code and hint are kept. Call one of the reword functions before you print an error.
+ * Lets users test whether their scripts depend on the wording of an error message. If AWS's wording
+ * of the error is unknown and the user has turned on this test, the message is replaced with a
+ * generic one. The error's code and hint are kept.
+ *
+ * Call one of the functions in this header before you print an error. They also record that the
+ * command relied on unconfirmed wording.
  */
 void reword_refusal(struct error *err);
 /*

@@ -31,8 +31,8 @@ enum placeholder {
 #define SENTENCE_ELLIPSIS "..." /* replaces the middle of a shortened value */
 #define SENTENCE_PLACES_MAX 14
 /*
- * The maximum number of inserted values, such as file names, that struct places tracks for one
- * message. Its remaining entries are reserved for placeholders.
+ * The maximum number of inserted values, such as file names, whose positions are recorded for one
+ * message. The limit leaves space in struct places for the positions of placeholders.
  */
 #define SENTENCE_VALUES_MAX 7
 

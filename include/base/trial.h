@@ -107,8 +107,8 @@ enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };
  */
 struct trial_password {
 	/*
-	 * The first bytes of the password's salt. They identify the HSM user record that the
-	 * password belongs to.
+	 * For a password, the first bytes of its salt, which identify the HSM user record that the
+	 * password belongs to. For a wrapped key, the key reference.
 	 */
 	uint64_t verifier;
 	uint64_t fingerprint; /* PASSWORD_FINGERPRINT() of the password's rolling hash */

@@ -132,7 +132,10 @@ struct option_spec {
 	 */
 	const char *numbers;
 	unsigned flags;
-	/* If nonzero, exactly one of the options that share this group number must be specified. */
+	/*
+	 * If nonzero, the user must specify exactly one of the options that share this group
+	 * number. Commands that imitate the AWS CLI must check this rule themselves.
+	 */
 	unsigned one_of;
 	/*
 	 * If nonzero, the options that share this group number must be specified together or not at
@@ -179,7 +182,7 @@ struct command_context {
 	void *app;        /* The program's own state, declared in commands/<program>/app.h. */
 	bool interactive; /* True if the command runs in an interactive session. */
 	struct shell *shell;
-	/* An extra hint to print if the command fails. Set by context_explain(). */
+	/* An extra hint to print on a terminal if the command fails. Set by context_explain(). */
 	char hint[CONTEXT_HINT_MAX];
 	/* The exit status to use if the command succeeds. Set by context_set_status(). */
 	int status;
@@ -487,11 +490,15 @@ void context_advise(struct command_context *context, const struct error *err);
  * report a negative result, as grep does when it finds no match.
  */
 void context_set_status(struct command_context *context, int status);
-/* Sets an additional hint, which is printed after the error message if the command fails. */
+/*
+ * Sets an additional hint to print after the error message if the command fails. The hint is
+ * printed only if standard error is a terminal.
+ */
 void context_explain(struct command_context *context, const char *text);
 /*
  * These functions queue a warning or hint to print after the command's output, so that long output
- * doesn't scroll it out of view. The message is discarded if the command fails.
+ * doesn't scroll it out of view. The message is discarded if the command fails. Hints are printed
+ * only if standard error is a terminal.
  */
 void context_warn_after(struct command_context *context, const char *text);
 void context_hint_after(struct command_context *context, const char *text);

@@ -90,7 +90,8 @@ struct question {
 	const char *text; /* The prompt, such as "Do you want to continue(y/n)?". */
 	/*
 	 * The accepted responses, separated by spaces, such as "y n". They are case-insensitive.
-	 * The first response must be the one that means "yes, continue".
+	 * Put the response that means "continue" first. After any other response, the command's
+	 * arguments are redacted in the log as if the command had failed.
 	 */
 	const char *answers;
 	/* The message to print after an invalid response, including its final newline. */

@@ -54,7 +54,8 @@ struct json_field {
 	const char *const *words;
 	/*
 	 * An optional callback that converts and stores the value, for example as an enum. It
-	 * returns false if the value is invalid.
+	 * returns false if the value is invalid. The callback is skipped if the value is only being
+	 * validated and not stored.
 	 */
 	bool (*take)(const struct json *value, void *place);
 	/* An optional message that the error callback can show if this member is invalid. */

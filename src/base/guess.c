@@ -38,9 +38,9 @@ static const struct {
 static_assert(RECORD_SIZE <= sizeof(struct guess_set), "a set has room for each");
 
 /*
- * The names under which the command history records two things: assumptions about AWS, and types of
- * request that AWS might reject. The strings are fixed-size arrays, because pointers would need
- * relocation at every program start.
+ * The names of all assumptions about AWS, followed by the names of the request types that AWS might
+ * reject. The command history stores these names. The strings are fixed-size arrays, because
+ * pointers would need relocation at every program start.
  */
 static const char names[RECORD_SIZE][48] = {
 #undef STANDING
@@ -114,8 +114,8 @@ bool guess_holds(enum guess_id id)
 {
 	/*
 	 * Record that the caller relies on this assumption about AWS. Assumptions marked STANDING
-	 * matter only to the fault-injection test ('localhsm drill'). Skip them in commands that
-	 * the test can't affect, such as 'localhsm up'.
+	 * are recorded only so that 'localhsm drill' can test them. Don't record them in commands
+	 * that have no AWS equivalent, such as 'localhsm up'.
 	 */
 	if (!guesses[id].is_standing || leniency_has_judge())
 		guess_record(id);

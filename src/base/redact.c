@@ -48,9 +48,9 @@ static const char *const identifiers[] = {
 };
 
 /*
- * Indicates whether an error shows that a name on the command line, such as a username, exists. An
- * unknown name is treated as a possible secret, because the user may have typed a password there by
- * mistake.
+ * What an error reveals about the names on the command line, such as a username. A name that
+ * doesn't exist is treated as a possible secret, because the user may have typed a password in its
+ * place.
  */
 enum verdict {
 	NO_VERDICT,

@@ -37,8 +37,9 @@ void reword_answer(struct error *err)
 
 /*
  * Replaces an API error message if the user is testing whether a script depends on AWS's wording.
- * The user can select that test as either GUESS_API_MESSAGE or GUESS_REFUSAL_TEXTS. This function
- * records only GUESS_API_MESSAGE as used, so that 'localhsm drill' doesn't run the test twice.
+ * Either GUESS_API_MESSAGE or GUESS_REFUSAL_TEXTS turns on that test. Only GUESS_API_MESSAGE is
+ * recorded in the command history, because 'localhsm drill' would otherwise run the same test
+ * twice.
  */
 void reword_exception(struct error *err)
 {

@@ -12,9 +12,9 @@
 #define FAILED "at '%s' failed to satisfy constraint: Member must "
 #define COUNT_MAX 48 /* buffer size for the "N validation errors detected" prefix */
 /*
- * Maximum number of constraint violations whose values are enclosed in NUL bytes. These delimiters
- * allow long values to be shortened later. Further violations don't need them, because they won't
- * fit in the error message anyway.
+ * In the text of a violation, the invalid value is enclosed in NUL bytes, so that it can be found
+ * and shortened later. Only this many violations are marked in that way, because more wouldn't fit
+ * in the error message.
  */
 #define DELIMITED_MAX 20
 

@@ -80,9 +80,9 @@ static char *value_before_sudo(const char *name)
 }
 
 /*
- * Adds the environment variable 'name' to 'dropped' if its removal by sudo changed which directory
- * is used. 'found' is the directory that is now in use. It is compared with the variable's original
- * value, followed by the subdirectory 'below' if that isn't NULL.
+ * Adds the environment variable 'name' to 'dropped' if sudo removed it and a different directory is
+ * used as a result. 'found' is the directory that is now in use. The expected directory is the
+ * variable's original value, followed by the subdirectory 'below' if 'below' isn't NULL.
  */
 static void check_variable(
     struct dropped *dropped, const char *name, const char *below, const char *found)

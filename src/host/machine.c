@@ -80,9 +80,9 @@ static uint64_t fnv1a(uint64_t hash, const void *data, size_t len)
 static uint64_t read_boot_number(void)
 {
 	/*
-	 * Earlier localhsm releases measured uptime in another way, which gives different values in
-	 * some containers. Adding the name of our method to the hash gives us a different boot
-	 * number, so that the two kinds of uptime are never compared.
+	 * Earlier localhsm releases measured uptime with another method, which gives different
+	 * values in some containers. Include the method's name in the hash, so that uptimes from
+	 * different methods have different boot numbers and are never compared.
 	 */
 	static const char uptime_of[] = "sysinfo";
 	uint64_t hash = UINT64_C(0xcbf29ce484222325);

@@ -41,7 +41,10 @@ int topology_record_arrival(
 	return store_setting_set(store, name, value, err);
 }
 
-/* Partition IDs increase and are never reused, so a greater ID means a newer HSM. */
+/*
+ * Checks whether the HSM that ended the last outage is newer than the given HSM. Partition IDs
+ * increase and are never reused, so a greater ID means a newer HSM.
+ */
 int topology_had_outage(struct store *store, const char *cluster_id, int64_t partition,
     bool *had_outage, struct error *err)
 {

@@ -20,8 +20,9 @@ struct store;
 struct hsm_faults {
 	bool has[FAULT_KINDS];
 	/*
-	 * The parameter of each injected failure, which is either a delay in milliseconds or the
-	 * number of requests that it will still affect. See fault.h.
+	 * The parameter of each injected failure: either a delay in milliseconds, or the number of
+	 * requests that the failure will still affect. Zero means a one-second delay, or an
+	 * unlimited number of requests.
 	 */
 	uint32_t amount[FAULT_KINDS];
 };
@@ -83,9 +84,9 @@ bool faults_allow_changes(const struct hsm_faults *faults);
 MUST_CHECK int topology_faults(
     struct store *store, const char *hsm_id, struct hsm_faults *faults, struct error *err);
 /*
- * Some injected failures last for a limited number of requests. This function decrements the
- * remaining count for the failure 'kind' on each of the cluster's HSMs, and clears the failure at
- * zero. Sets *is_met to true if any HSM had the failure. Requires a write transaction.
+ * Counts one request against the injected failure 'kind' on each of the cluster's HSMs. A failure
+ * that lasts for a limited number of requests is removed when its count runs out. Sets
+ * '*is_triggered' to true if any HSM had the failure. Requires a write transaction.
  */
 MUST_CHECK int topology_count_request(struct store *store, const char *cluster_id,
     enum fault_kind kind, bool *is_met, struct error *err);

@@ -263,7 +263,10 @@ static int end_words(struct parser *parser)
 	if (!text[0])
 		return 0;
 	rc = parser_refuse(parser, USAGE_UNKNOWN_OPTION, NULL, text, parser->unknown_at);
-	/* The text may list several unknown options. Suggest a correction only for the first. */
+	/*
+	 * The error message may list several unknown options. Limit the word length to the first
+	 * option, so that a spelling correction is suggested only for that option.
+	 */
 	parser->parsed->usage.word_len = strcspn(text, "=,.");
 	return rc;
 }

@@ -279,7 +279,10 @@ static void put_members(struct yaml *yaml, const struct json *object, size_t ind
 			new_line(yaml, indent);
 		put_string(yaml, json_name(members[i]), indent, false);
 		put_text(yaml, is_nonempty_container(members[i]) ? ":" : ": ");
-		/* Don't indent a list under its key. Other nested values are indented. */
+		/*
+		 * A list starts in the same column as its key. All other nested values are
+		 * indented.
+		 */
 		put_value(yaml, members[i],
 		    is_nonempty_container(members[i]) && is_list ? indent : indent + INDENT, false);
 	}

@@ -176,8 +176,8 @@ int reply_choose(
 		secret_done(&line);
 		if (is_over) {
 			/*
-			 * The first response in the list means "yes". Any other response cancels
-			 * the command.
+			 * Any response other than the first might cancel the command, so redact
+			 * the command's arguments in the log as if the command had failed.
 			 */
 			reply->shell->is_declined = rc == 0 && *choice > 0;
 			return rc;

@@ -96,8 +96,8 @@ static int open_unnamed(const char *target, mode_t mode)
 }
 
 /*
- * Checks that a rename can replace the file. In a sticky directory, only root, the file's owner,
- * and the directory's owner can do so.
+ * Returns true if this user may replace the file with rename(). In a sticky directory such as /tmp,
+ * only root, the file's owner, and the directory's owner may do so.
  */
 static bool can_be_replaced(const char *target, const struct stat *file)
 {
