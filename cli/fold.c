@@ -14,7 +14,7 @@
 #define HANGING_INDENT 2
 #define CONTINUATION " \\"
 
-struct folder {
+struct wrapper {
 	struct bytes *out;
 	size_t columns, indent, column;
 	bool has_word;
@@ -39,32 +39,32 @@ static size_t quoted_length(const char *word, const char *end)
  * Appends the text 'piece' to the current line, if it fits with 'reserved' columns to spare.
  * Otherwise, ends the line with 'line_end' and puts the text on a new line.
  */
-static void put_piece(struct folder *folder, size_t n_spaces, const char *piece, size_t len,
+static void put_piece(struct wrapper *wrapper, size_t n_spaces, const char *piece, size_t len,
     size_t reserved, const char *line_end)
 {
 	const size_t width = utf8_count(piece, len);
 
-	if (folder->has_word && folder->column + n_spaces + width + reserved > folder->columns) {
-		bytes_append_format(folder->out, "%s\n", line_end);
-		folder->column = 0;
-		n_spaces = folder->indent;
+	if (wrapper->has_word && wrapper->column + n_spaces + width + reserved > wrapper->columns) {
+		bytes_append_format(wrapper->out, "%s\n", line_end);
+		wrapper->column = 0;
+		n_spaces = wrapper->indent;
 	}
-	text_indent(folder->out, n_spaces);
-	bytes_append(folder->out, piece, len);
-	folder->column += n_spaces + width;
-	folder->has_word = true;
+	text_indent(wrapper->out, n_spaces);
+	bytes_append(wrapper->out, piece, len);
+	wrapper->column += n_spaces + width;
+	wrapper->has_word = true;
 }
 
 /*
  * Appends a shell command that is too long for one line. Lines are broken only before an option,
  * because any other space might be inside a quoted value.
  */
-static void put_command(struct folder *folder, size_t n_spaces, const char *at, const char *end)
+static void put_command(struct wrapper *wrapper, size_t n_spaces, const char *at, const char *end)
 {
 	for (const char *line_end = ""; at < end; line_end = CONTINUATION, n_spaces = 1) {
 		const char *next = memmem(at, (size_t)(end - at), " -", 2);
 
-		put_piece(folder, n_spaces, at, (size_t)((next ? next : end) - at),
+		put_piece(wrapper, n_spaces, at, (size_t)((next ? next : end) - at),
 		    next ? strlen(CONTINUATION) : 0, line_end);
 		at = next ? next + 1 : end;
 	}
@@ -72,19 +72,19 @@ static void put_command(struct folder *folder, size_t n_spaces, const char *at, 
 
 static void fold_line(struct bytes *out, const char *at, const char *end, size_t columns)
 {
-	struct folder folder = {
+	struct wrapper wrapper = {
 	    .out = out, .columns = columns, .indent = strspn(at, " ") + HANGING_INDENT};
 
 	while (at < end) {
 		const size_t n_spaces = strspn(at, " ");
 		size_t len = quoted_length(at += n_spaces, end);
-		const bool fits = folder.indent + utf8_count(at, len) <= columns;
+		const bool fits = wrapper.indent + utf8_count(at, len) <= columns;
 
 		if (!fits && memmem(at, len, " -", 2)) {
-			put_command(&folder, n_spaces, at, at + len);
+			put_command(&wrapper, n_spaces, at, at + len);
 		} else {
 			len = len > 0 && fits ? len : strcspn(at, " \n");
-			put_piece(&folder, n_spaces, at, len, 0, "");
+			put_piece(&wrapper, n_spaces, at, len, 0, "");
 		}
 		at += len;
 	}

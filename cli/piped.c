@@ -43,15 +43,15 @@ static void write_noise(const char *text)
  */
 static int buffer_output(struct piped *piped)
 {
-	const int held = memfd_create("answers", MFD_CLOEXEC);
+	const int buffer_fd = memfd_create("answers", MFD_CLOEXEC);
 	int failed = 0;
 
-	if (held < 0)
+	if (buffer_fd < 0)
 		return errno;
 	piped->output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
-	if (piped->output < 0 || dup2(held, STDOUT_FILENO) < 0)
+	if (piped->output < 0 || dup2(buffer_fd, STDOUT_FILENO) < 0)
 		failed = errno;
-	close(held);
+	close(buffer_fd);
 	return failed;
 }
 

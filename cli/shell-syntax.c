@@ -108,7 +108,7 @@ static const char *tip_for_word(const char *word)
  * Returns true if the word is an option's value. A '#' or '|' in a value is probably meant
  * literally, and not as shell syntax.
  */
-static bool is_intended(const struct words *words, const struct parsed *parsed, size_t index)
+static bool is_option_value(const struct words *words, const struct parsed *parsed, size_t index)
 {
 	const char *word = words->at[index];
 
@@ -131,7 +131,7 @@ const char *shell_syntax_tip(
 	 * error.
 	 */
 	for (size_t i = 0; !tip && i < words->count && i <= parsed->usage.at; i++)
-		tip = is_intended(words, parsed, i) ? NULL : tip_for_word(words->at[i]);
+		tip = is_option_value(words, parsed, i) ? NULL : tip_for_word(words->at[i]);
 	return tip;
 }
 

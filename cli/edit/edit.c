@@ -273,7 +273,7 @@ static enum input_result edit_line(struct edit *edit, struct secret *line)
 	const wchar_t *text = el_wgets(edit->el, &count);
 
 	(void)fflush(edit->out);
-	secret_wipe(edit->written, sizeof(edit->written));
+	secret_wipe(edit->out_buffer, sizeof(edit->out_buffer));
 	if (edit->interrupted)
 		return INPUT_INTERRUPTED;
 	if (!text || count <= 0) {
@@ -403,7 +403,7 @@ static void edit_free(struct input *input)
 		history_end(edit->history);
 	if (edit->out)
 		(void)fclose(edit->out);
-	secret_wipe(edit->written, sizeof(edit->written));
+	secret_wipe(edit->out_buffer, sizeof(edit->out_buffer));
 	bytes_done(&edit->editrc);
 	free(edit->prompt);
 	free(edit);
@@ -487,7 +487,7 @@ struct input *input_edit(struct shell *shell)
 	edit->input.shows_prompt = true;
 	edit->shell = shell;
 	edit->keyboard.fd = STDIN_FILENO;
-	edit->out = open_screen(edit->written, sizeof(edit->written));
+	edit->out = open_screen(edit->out_buffer, sizeof(edit->out_buffer));
 	edit->history = history_init();
 	if (!edit->out || !edit->history || tcgetattr(STDIN_FILENO, &edit->terminal) != 0 ||
 	    !begin_editing(edit)) {

@@ -33,7 +33,7 @@ struct edit {
 	History *history;
 	FILE *out;
 	/* The stdio buffer of 'out'. It contains echoed input, so it is wiped after each line. */
-	char written[4096];
+	char out_buffer[4096];
 	struct termios terminal; /* The terminal settings to restore when the session ends. */
 	char *prompt;
 	/* The SIGINT action to restore when the session ends. */

@@ -20,8 +20,9 @@ struct error;
 
 struct pool {
 	struct pool_block *blocks;
-	char *room; /* start of the free space in the memory block that is used for short strings */
-	size_t room_len;
+	char *free_start; /* start of the free space in the memory block that is used for short
+			     strings */
+	size_t free_len;
 	/*
 	 * True if an allocation failed. Callers may also set this flag if their own allocation
 	 * fails.

@@ -7,11 +7,11 @@
 
 void *array_grow(void *items, size_t count, size_t size)
 {
-	size_t room = count > 0 ? 2 * count : 1;
+	size_t capacity = count > 0 ? 2 * count : 1;
 
 	if (items && (count & (count - 1)) != 0)
 		return items;
-	return size <= SIZE_MAX / room ? realloc(items, room * size) : NULL;
+	return size <= SIZE_MAX / capacity ? realloc(items, capacity * size) : NULL;
 }
 
 void *array_add(void *items, size_t *count, size_t size)

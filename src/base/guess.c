@@ -21,7 +21,7 @@
 
 static const struct {
 	bool is_standing;
-	const char *page, *text, *other;
+	const char *page, *text, *alternative;
 } guesses[GUESS_COUNT] = {
 #define AREA(name, page, title)
 #define RECORDED(name, area, ...) {false, page_of_##area, __VA_ARGS__},
@@ -72,7 +72,7 @@ const char *guess_text(enum guess_id id)
 
 const char *guess_alternative(enum guess_id id)
 {
-	return guesses[id].other;
+	return guesses[id].alternative;
 }
 
 bool guess_is_standing(enum guess_id id)
@@ -90,7 +90,8 @@ static enum guess_id read_variable(void)
 	const char *name = sandbox_variable(GUESS_VARIABLE);
 	const int id = name ? guess_find_line(name, strlen(name)) : -1;
 
-	return id >= 0 && id < GUESS_COUNT && guesses[id].other ? (enum guess_id)id : GUESS_COUNT;
+	return id >= 0 && id < GUESS_COUNT && guesses[id].alternative ? (enum guess_id)id
+								      : GUESS_COUNT;
 }
 
 enum guess_id guess_chosen(void)

@@ -80,14 +80,14 @@ void *pool_array(struct pool *pool, size_t count, size_t size)
 /* Doubles the capacity of a full array. */
 static char *grow(struct pool *pool, char *items, size_t count, size_t size)
 {
-	const size_t room = count > 0 ? 2 * count : 1;
+	const size_t capacity = count > 0 ? 2 * count : 1;
 
-	if (!can_allocate(pool, room, size))
+	if (!can_allocate(pool, capacity, size))
 		return NULL;
-	items = link_block(
-	    pool, realloc(block_of(items), sizeof(struct pool_block) + room * size), room * size);
+	items = link_block(pool,
+	    realloc(block_of(items), sizeof(struct pool_block) + capacity * size), capacity * size);
 	if (items)
-		ASAN_POISON_MEMORY_REGION(items + count * size, (room - count) * size);
+		ASAN_POISON_MEMORY_REGION(items + count * size, (capacity - count) * size);
 	return items;
 }
 
@@ -120,16 +120,16 @@ static char *allocate_text(struct pool *pool, size_t len)
 		return NULL;
 	if (len + 1 > SHORT_TEXT_MAX)
 		return pool_array(pool, len + 1, 1);
-	if (len >= pool->room_len) {
+	if (len >= pool->free_len) {
 		text = pool_array(pool, TEXT_BLOCK_SIZE, 1);
 		if (!text)
 			return NULL;
-		pool->room = text;
-		pool->room_len = TEXT_BLOCK_SIZE;
+		pool->free_start = text;
+		pool->free_len = TEXT_BLOCK_SIZE;
 	}
-	text = pool->room;
-	pool->room += len + 1;
-	pool->room_len -= len + 1;
+	text = pool->free_start;
+	pool->free_start += len + 1;
+	pool->free_len -= len + 1;
 	return text;
 }
 

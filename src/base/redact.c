@@ -52,8 +52,8 @@ static const char *const identifiers[] = {
  * doesn't exist is treated as a possible secret, because the user may have typed a password in its
  * place.
  */
-enum verdict {
-	NO_VERDICT,
+enum evidence {
+	NO_EVIDENCE,
 	NAME_EXISTS,
 	NAME_UNKNOWN,
 	/*
@@ -63,12 +63,12 @@ enum verdict {
 	QUOTES_INPUT,
 };
 
-static enum verdict verdict_of(const struct error *refusal)
+static enum evidence evidence_of(const struct error *refusal)
 {
 	static const struct {
 		enum error_code code;
-		enum verdict verdict;
-	} verdicts[] = {
+		enum evidence evidence;
+	} by_error[] = {
 	    {ERR_USER_EXISTS, NAME_EXISTS},
 	    {ERR_USER_UNKNOWN, NAME_UNKNOWN},
 	    {ERR_USERNAME_LENGTH, NAME_UNKNOWN},
@@ -79,11 +79,11 @@ static enum verdict verdict_of(const struct error *refusal)
 	    {ERR_CREDENTIALS_ROLE, QUOTES_INPUT},
 	};
 
-	for (size_t i = 0; i < ARRAY_LENGTH(verdicts); i++) {
-		if (verdicts[i].code == refusal->code)
-			return verdicts[i].verdict;
+	for (size_t i = 0; i < ARRAY_LENGTH(by_error); i++) {
+		if (by_error[i].code == refusal->code)
+			return by_error[i].evidence;
 	}
-	return NO_VERDICT;
+	return NO_EVIDENCE;
 }
 
 static bool is_identifier(const char *value)
@@ -237,14 +237,14 @@ const char *redact_password_at(const char *value)
 static bool is_safe_to_store(struct redaction *redaction, bool is_named, const char *value)
 {
 	const struct error *refusal = redaction->refusal;
-	enum verdict verdict = verdict_of(refusal);
+	enum evidence evidence = evidence_of(refusal);
 
 	if (++redaction->n_examined > EXAMINED_MAX || strlen(value) > WITHHELD_MAX ||
 	    redact_password_at(value))
 		return false;
-	if (verdict == NAME_EXISTS || (is_named && is_short_word(value)) || is_identifier(value))
+	if (evidence == NAME_EXISTS || (is_named && is_short_word(value)) || is_identifier(value))
 		return true;
-	if (verdict != NO_VERDICT || !is_named || redaction->takes_secret)
+	if (evidence != NO_EVIDENCE || !is_named || redaction->takes_secret)
 		return false;
 	return has_fixed_text(refusal) || !find_value(refusal->text, value, NULL);
 }
@@ -290,7 +290,7 @@ void redaction_append_refusal(const struct redaction *redaction, struct bytes *o
 
 	if (has_fixed_text(&refusal)) {
 		bytes_append_text(out, refusal.text);
-	} else if (verdict_of(&refusal) == QUOTES_INPUT) {
+	} else if (evidence_of(&refusal) == QUOTES_INPUT) {
 		error_raise(&refusal, refusal.code, REDACTED, REDACTED);
 		bytes_append_text(out, refusal.text);
 	} else if (redaction->is_incomplete) {
@@ -318,7 +318,7 @@ void redaction_apply(const struct redaction *redaction, struct error *err)
 
 bool redaction_affects(const struct redaction *redaction, const char *text)
 {
-	return redaction->is_incomplete || verdict_of(redaction->refusal) == QUOTES_INPUT ||
+	return redaction->is_incomplete || evidence_of(redaction->refusal) == QUOTES_INPUT ||
 	       find_withheld(redaction, text, NULL);
 }
 

@@ -246,7 +246,7 @@ static bool read_description_next_to(const char *estate)
  */
 static void find_sandbox(void)
 {
-	const int number = errno;
+	const int saved_errno = errno;
 	struct ancestor keeper = {.process = 0};
 	char path[PATH_MAX];
 
@@ -264,7 +264,7 @@ static void find_sandbox(void)
 		(cached.state == SANDBOX_NONE && secure_getenv(TRIAL_DIRECTORY))) &&
 	    read_description_next_to(secure_getenv("LOCALHSM_HOME")))
 		cached.state = SANDBOX_ACCESSIBLE;
-	errno = number;
+	errno = saved_errno;
 }
 
 enum sandbox_state sandbox_state(void)

@@ -171,13 +171,13 @@ static size_t length_within(const struct sentence *sentence, size_t limit)
  * Returns the length to which values must be shortened for the message to fit. A shortened message
  * leaves some space free, because it may later be embedded in another message.
  */
-static size_t value_length_limit(const struct sentence *sentence, size_t room)
+static size_t value_length_limit(const struct sentence *sentence, size_t capacity)
 {
-	size_t limit = room;
+	size_t limit = capacity;
 
-	if (length_within(sentence, SIZE_MAX) <= room)
+	if (length_within(sentence, SIZE_MAX) <= capacity)
 		return limit;
-	while (limit > SHORTEST_VALUE && length_within(sentence, limit) > room - room / 8)
+	while (limit > SHORTEST_VALUE && length_within(sentence, limit) > capacity - capacity / 8)
 		limit--;
 	return limit > SHORTEST_VALUE ? limit : SHORTEST_VALUE;
 }
@@ -218,7 +218,7 @@ static char *put_part(char *at, const char *end, const struct sentence_part *par
 
 void sentence_end(struct sentence *sentence, char *out, struct places *places)
 {
-	const size_t room = sentence->size - 1, limit = value_length_limit(sentence, room);
+	const size_t capacity = sentence->size - 1, limit = value_length_limit(sentence, capacity);
 	size_t count = 0;
 	char *at = out;
 
@@ -226,7 +226,7 @@ void sentence_end(struct sentence *sentence, char *out, struct places *places)
 		const struct sentence_part *part = &sentence->parts[i];
 		const char *start = at;
 
-		at = put_part(at, out + room, part, limit);
+		at = put_part(at, out + capacity, part, limit);
 		if (!places || part->kind == PLACEHOLDER_NONE ||
 		    count >= (part->kind == PLACEHOLDER_VALUE ? SENTENCE_VALUES_MAX
 							      : SENTENCE_PLACES_MAX))

@@ -24,11 +24,11 @@ static const char *const file_members[] = {"hsm_ca_file", "client_cert_path", "c
 static size_t client_dir_length(const char *path)
 {
 	const char *name = path && path[0] == '/' ? strrchr(path, '/') : NULL;
-	const size_t folder = strlen("/etc");
+	const size_t subdir_len = strlen("/etc");
 
-	if (!name || (size_t)(name - path) <= folder)
+	if (!name || (size_t)(name - path) <= subdir_len)
 		return 0;
-	name -= folder;
+	name -= subdir_len;
 	if (fnmatch("/etc/customerCA*.crt", name, 0) != 0 &&
 	    fnmatch("/run/cloudhsm-*.log", name, 0) != 0)
 		return 0;

@@ -181,13 +181,13 @@ static bool borrow(struct config **config)
 {
 	struct error ignored = ERROR_INIT;
 	struct config *other = NULL;
-	bool fits = config_load_for(PROGRAM, (*config)->client_dir, &other, &ignored) == 0 &&
-		    config_cluster_count(other) == 1 && !config_is_template(other);
+	bool is_usable = config_load_for(PROGRAM, (*config)->client_dir, &other, &ignored) == 0 &&
+			 config_cluster_count(other) == 1 && !config_is_template(other);
 
-	config_free(fits ? *config : other);
-	if (fits)
+	config_free(is_usable ? *config : other);
+	if (is_usable)
 		*config = other;
-	return fits;
+	return is_usable;
 }
 
 static int read_servers(struct config *config, bool is_client, struct error *err)
@@ -219,7 +219,7 @@ bool config_sdk3_is_template(const char *client_dir, const char *file, bool is_c
 	return is_template;
 }
 
-static int fill(struct config *config, bool is_client, struct error *err)
+static int read_enabled_servers(struct config *config, bool is_client, struct error *err)
 {
 	int rc = read_servers(config, is_client, err);
 
@@ -249,23 +249,24 @@ static int disable_sdk5_checks(struct config *config, size_t cluster, struct err
 int config_load_sdk3(
     const char *client_dir, const char *file, struct config **config, struct error *err)
 {
-	struct config *made = NULL;
-	int rc = config_new_for(PROGRAM, client_dir, &made, err);
+	struct config *loaded = NULL;
+	int rc = config_new_for(PROGRAM, client_dir, &loaded, err);
 
 	if (rc != 0)
 		return rc;
-	free(made->path);
-	made->path = file ? locate(made, file) : path_join(made->client_dir, CONFIG_SDK3_CLIENT);
-	if (!made->path)
+	free(loaded->path);
+	loaded->path =
+	    file ? locate(loaded, file) : path_join(loaded->client_dir, CONFIG_SDK3_CLIENT);
+	if (!loaded->path)
 		rc = error_raise(err, ERR_MEMORY);
-	else if (file || file_exists(made->path) || !borrow(&made))
-		rc = fill(made, !file, err);
-	for (size_t i = 0; rc == 0 && i < config_cluster_count(made); i++)
-		rc = disable_sdk5_checks(made, i, err);
+	else if (file || file_exists(loaded->path) || !borrow(&loaded))
+		rc = read_enabled_servers(loaded, !file, err);
+	for (size_t i = 0; rc == 0 && i < config_cluster_count(loaded); i++)
+		rc = disable_sdk5_checks(loaded, i, err);
 	if (rc == 0)
-		*config = made;
+		*config = loaded;
 	else
-		config_free(made);
+		config_free(loaded);
 	return rc;
 }
 

@@ -17,16 +17,16 @@
 #include <time.h>
 #include <unistd.h>
 
-#define NANOSECONDS_A_MICROSECOND 1000
-#define MILLISECONDS 1000
-#define NANOSECONDS_A_MILLISECOND 1000000
+#define NANOSECONDS_PER_MICROSECOND 1000
+#define MILLISECONDS_PER_SECOND 1000
+#define NANOSECONDS_PER_MILLISECOND 1000000
 
 static int64_t machine_now(void *context UNUSED)
 {
 	struct timespec now = {0, 0};
 
 	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * USEC_PER_SEC + now.tv_nsec / NANOSECONDS_A_MICROSECOND;
+	return (int64_t)now.tv_sec * USEC_PER_SEC + now.tv_nsec / NANOSECONDS_PER_MICROSECOND;
 }
 
 static int machine_random(void *context UNUSED, void *data, size_t len)
@@ -44,8 +44,9 @@ static void discard_log_line(void *context UNUSED, enum log_level level UNUSED,
 /* Sleeps for the full duration, even if the application handles a signal. */
 static bool machine_sleep(void *context UNUSED, unsigned milliseconds)
 {
-	struct timespec left = {.tv_sec = milliseconds / MILLISECONDS,
-	    .tv_nsec = (long)(milliseconds % MILLISECONDS) * NANOSECONDS_A_MILLISECOND};
+	struct timespec left = {.tv_sec = milliseconds / MILLISECONDS_PER_SECOND,
+	    .tv_nsec =
+		(long)(milliseconds % MILLISECONDS_PER_SECOND) * NANOSECONDS_PER_MILLISECOND};
 
 	while (clock_nanosleep(CLOCK_MONOTONIC, 0, &left, &left) == EINTR)
 		continue;
@@ -84,7 +85,7 @@ static uint64_t read_boot_number(void)
 	 * values in some containers. Include the method's name in the hash, so that uptimes from
 	 * different methods have different boot numbers and are never compared.
 	 */
-	static const char uptime_of[] = "sysinfo";
+	static const char uptime_method[] = "sysinfo";
 	uint64_t hash = UINT64_C(0xcbf29ce484222325);
 	struct stat pid_namespace;
 	char id[64];
@@ -93,7 +94,7 @@ static uint64_t read_boot_number(void)
 	if (id[0] == '\0' || stat("/proc/self/ns/pid", &pid_namespace) != 0)
 		return 0;
 	hash = fnv1a(hash, id, strlen(id));
-	hash = fnv1a(hash, uptime_of, sizeof(uptime_of));
+	hash = fnv1a(hash, uptime_method, sizeof(uptime_method));
 	return fnv1a(hash, &pid_namespace.st_ino, sizeof(pid_namespace.st_ino)) | 1;
 }
 
@@ -102,7 +103,7 @@ static uint64_t read_boot_number(void)
  * unsuitable because tools such as faketime change it. Reading /proc/uptime is too slow, because
  * every transaction calls this function.
  */
-static bool machine_uptime(void *context UNUSED, int64_t *microseconds, uint64_t *start)
+static bool machine_uptime(void *context UNUSED, int64_t *microseconds, uint64_t *boot_number)
 {
 	static _Atomic uint64_t cached_boot;
 	uint64_t boot = cached_boot;
@@ -113,7 +114,7 @@ static bool machine_uptime(void *context UNUSED, int64_t *microseconds, uint64_t
 	if (boot == 0 || sysinfo(&info) != 0)
 		return false;
 	*microseconds = (int64_t)info.uptime * USEC_PER_SEC;
-	*start = boot;
+	*boot_number = boot;
 	return true;
 }
 

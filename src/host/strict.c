@@ -38,7 +38,8 @@ static const struct ports *find_log(const struct host *host, struct host *probe)
 	return probe->log ? &probe->ports : NULL;
 }
 
-static void log_verdict(struct host *host, struct host *probe, enum leniency_id id, bool is_allowed)
+static void log_decision(
+    struct host *host, struct host *probe, enum leniency_id id, bool is_allowed)
 {
 	const struct leniency *leniency = leniency_of(id);
 	const struct ports *log;
@@ -87,7 +88,7 @@ bool host_allows_leniency(struct host *host, unsigned id)
 
 	probe_begin(host, &probe);
 	is_allowed = !is_strict(host, &probe);
-	log_verdict(host, &probe, id, is_allowed);
+	log_decision(host, &probe, id, is_allowed);
 	probe_end(host, &probe);
 	return is_allowed;
 }
@@ -106,7 +107,7 @@ static void log_copy(void *context, enum copy_kind kind, const char *warning)
 	if (warning)
 		ports_log(find_log(host, &probe), LOG_LEVEL_WARN, "strict", "%s", warning);
 	else
-		log_verdict(host, &probe,
+		log_decision(host, &probe,
 		    kind == COPY_NEW_HSM ? LENIENCY_MERGED_HSMS : LENIENCY_MERGED_BACKUP, true);
 	probe_end(host, &probe);
 	leniency_set_judge(judge);

@@ -60,15 +60,15 @@ int topology_faults(
 	return rc;
 }
 
-static int count_on_hsm(
-    struct store *store, const char *hsm_id, enum fault_kind kind, bool *is_met, struct error *err)
+static int count_on_hsm(struct store *store, const char *hsm_id, enum fault_kind kind,
+    bool *is_triggered, struct error *err)
 {
 	struct hsm_faults faults;
 	int rc = topology_faults(store, hsm_id, &faults, err);
 
 	if (rc != 0 || !faults.has[kind])
 		return rc;
-	*is_met = true;
+	*is_triggered = true;
 	if (faults.amount[kind] == 0)
 		return 0;
 	if (faults.amount[kind] == 1)
@@ -77,15 +77,15 @@ static int count_on_hsm(
 }
 
 int topology_count_request(struct store *store, const char *cluster_id, enum fault_kind kind,
-    bool *is_met, struct error *err)
+    bool *is_triggered, struct error *err)
 {
 	struct hsm_row *hsms = NULL;
 	size_t count = 0;
 	int rc = store_hsm_list(store, cluster_id, &hsms, &count, err);
 
-	*is_met = false;
+	*is_triggered = false;
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = count_on_hsm(store, hsms[i].hsm_id, kind, is_met, err);
+		rc = count_on_hsm(store, hsms[i].hsm_id, kind, is_triggered, err);
 	free(hsms);
 	return rc;
 }

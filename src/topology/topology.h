@@ -89,7 +89,7 @@ MUST_CHECK int topology_faults(
  * '*is_triggered' to true if any HSM had the failure. Requires a write transaction.
  */
 MUST_CHECK int topology_count_request(struct store *store, const char *cluster_id,
-    enum fault_kind kind, bool *is_met, struct error *err);
+    enum fault_kind kind, bool *is_triggered, struct error *err);
 
 /*
  * The following functions track periods in which a cluster had no reachable HSM. The control plane

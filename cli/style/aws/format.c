@@ -32,7 +32,7 @@ static const struct option_choice aws_outputs[AWS_OUTPUTS] = {
     [AWS_OUTPUT_YAML_STREAM] = {.value = "yaml-stream"},
 };
 
-static const char *const aws_later_outputs[] = {"off", NULL};
+static const char *const unsupported_outputs[] = {"off", NULL};
 
 static const struct option_spec aws_options[] = {
     [AWS_QUERY] =
@@ -50,7 +50,7 @@ static const struct option_spec aws_options[] = {
 		    "AWS profile",
 	    .choices = aws_outputs,
 	    .n_choices = AWS_OUTPUTS,
-	    .later_choices = aws_later_outputs,
+	    .later_choices = unsupported_outputs,
 	    .default_text = "json",
 	    .flags = OPTION_ANYWHERE,
 	},

@@ -127,21 +127,21 @@ static int read_answer(
 int reply_ask(struct reply *reply, const char *question, bool hidden, struct secret *answer,
     struct error *err)
 {
-	size_t lead = strlen(question);
+	size_t prompt_start = strlen(question);
 	int rc;
 
 	/*
 	 * The line editor can't display newlines or tabs in a prompt. Print the question as
 	 * ordinary output through its last newline or tab, and use the rest as the prompt.
 	 */
-	while (lead > 0 && !strchr(LAYOUT, question[lead - 1]))
-		lead--;
-	visible_append(&reply->body, VISIBLE_LINES, question, lead);
+	while (prompt_start > 0 && !strchr(LAYOUT, question[prompt_start - 1]))
+		prompt_start--;
+	visible_append(&reply->body, VISIBLE_LINES, question, prompt_start);
 	reply->pour(reply);
 	secret_done(answer);
 	if (hidden && isatty(STDIN_FILENO))
-		return shell_ask_secret(question + lead, "a pipe", answer, err);
-	rc = read_answer(reply->shell, question + lead, answer, err);
+		return shell_ask_secret(question + prompt_start, "a pipe", answer, err);
+	rc = read_answer(reply->shell, question + prompt_start, answer, err);
 	if (rc == 0 && !hidden)
 		shell_note_answer(reply->shell, answer);
 	return rc;
