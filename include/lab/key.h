@@ -83,7 +83,7 @@ struct key_record {
 	uint64_t reference; /* Must be the first field, for compare_references(). */
 	uint64_t known;
 	/*
-	 * Bit mask of the attributes that are missing from the saved listing of the real cluster.
+	 * Bit mask of the attributes that are missing from the real cluster's saved inventory.
 	 * Default values are assumed for them.
 	 */
 	uint64_t presumed;
@@ -100,9 +100,9 @@ struct key_record {
 	enum key_provenance provenance;
 	const char *label, *owner;
 	/*
-	 * The key's label, or its key reference as a string if the label is empty. When an
-	 * unlabeled key is migrated, the copy gets the original's key reference as its label. Both
-	 * keys therefore have the same name.
+	 * The key's label, or its key reference as a string if the label is empty. The migration
+	 * script labels the copy of an unlabeled key with the original's key reference, so the key
+	 * and its copy have the same name.
 	 */
 	const char *name;
 	/* Sorted, NULL-terminated names of the users that the key is shared with. */
@@ -231,9 +231,10 @@ enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
  * Simulated keys are compared by a fingerprint of their key material. The key material of a real
  * cluster isn't available, so its keys are compared by their listed attributes:
  * - RSA and EC keys match if their moduli or EC points are equal.
- * - Generic secret keys can never be proved to match.
  * - Other keys match if they have the same key check value, and also the same name or reference. A
  *   key check value alone isn't enough, because it has only 24 bits.
+ * - Keys that have no usable key check value, such as generic secret keys, can't be proved to
+ *   match.
  *
  * If the result is MATCH_UNKNOWN and 'reason' isn't NULL, *reason is set to a static string that
  * explains why. The string has no final period.
@@ -307,7 +308,9 @@ void key_index_sort(struct key_index *index);
 const struct key_record *key_index_find(const struct key_index *index, const struct key_record *key,
     enum key_match match, const char **reason);
 
-/* Links a key to its counterpart in the other cluster, once the two keys are paired. */
+/*
+ * Holds one key while keys are paired with their copies. 'partner' is NULL until a match is found.
+ */
 
 struct key_slot {
 	const struct key_record *key; /* NULL if the slot has no key to match. */

@@ -130,7 +130,7 @@ struct unmatched_key_store {
 };
 
 /*
- * Flags that say which of a real cluster's properties are known from its saved listing. If a flag
+ * Flags that say which of a real cluster's properties are known from its saved inventory. If a flag
  * isn't set, a default value is assumed for the property.
  */
 enum shown_fact {
@@ -300,7 +300,7 @@ void lists_gap(struct lists *lists, const struct listed_cluster *cluster, const 
 /* Returns the cluster with the given ID, or NULL if the inventory doesn't contain it. */
 struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id);
 /*
- * Returns true if the saved listing includes the cluster's users or keys. It may include neither,
+ * Returns true if the saved inventory includes the cluster's users or keys. It may include neither,
  * because the describe-clusters output covers every cluster in the Region, even those that the user
  * never connected to.
  */
@@ -353,7 +353,7 @@ MUST_CHECK int lists_read(const char *directory, struct lists *lists, struct err
  */
 const char *lists_format_cluster_ids(const struct lists *lists, struct bytes *ids);
 /*
- * Checks that the saved listing contains the cluster, and fails with the error 'code' if it
+ * Checks that the saved inventory contains the cluster, and fails with the error 'code' if it
  * doesn't. Always succeeds if 'cluster_id' is NULL.
  */
 MUST_CHECK int lists_require_cluster(

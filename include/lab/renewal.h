@@ -38,17 +38,18 @@ struct renewal {
 /*
  * Prepares to replace client configurations that list only clusters that no longer exist.
  *
- * First, the function removes such clusters from lab->config, without saving the file. If no
- * clusters remain, it finds the host's other outdated configurations, and records them in
- * 'renewal'. It also renames customerCA.crt if localhsm generated that file and no cluster uses it.
+ * If lab->config is such a configuration, this function may empty it, without saving the file. If
+ * lab->config then lists no clusters, the function finds the host's other outdated configurations,
+ * and records them in 'renewal'. It also renames customerCA.crt if localhsm generated that file and
+ * no cluster uses it.
  *
  * lab->estate may be NULL. Fails with ERR_CONFIG_WRITE if customerCA.crt can't be renamed.
  */
 MUST_CHECK int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err);
 
 /*
- * Updates the outdated client configurations that renewal_begin() found, so that they list the same
- * clusters as the saved cloudhsm-cli configuration. Call this while lab->config still holds the
+ * Updates the outdated client configurations that renewal_begin() found, so that each one refers to
+ * a cluster in the saved cloudhsm-cli configuration. Call this while lab->config still holds the
  * configuration lock. If an update fails, the remaining configurations are still updated, and the
  * last error is returned.
  */

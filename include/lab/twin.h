@@ -107,10 +107,10 @@ bool twin_gaps_key_is_inconsistent(const struct twin_gaps *gaps, uint64_t refere
 bool twin_gaps_user_is_inconsistent(const struct twin_gaps *gaps, const char *name);
 /*
  * Returns true if the user's role, lock state, or signing key registration had to be assumed,
- * because the saved listing of the real cluster was incomplete or contradictory.
+ * because the real cluster's saved inventory was incomplete or contradictory.
  */
 bool twin_gaps_user_is_presumed(const struct twin_gaps *gaps, const char *name);
-/* Returns true if the saved listing of the real cluster may be missing some of the user's keys. */
+/* Returns true if the real cluster's saved inventory may be missing some of the user's keys. */
 bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 
 /*
@@ -201,14 +201,11 @@ MUST_CHECK int twin_certificate_sha256(
     const char *pem, char sha256[TWIN_SHA256_SIZE], struct error *err);
 
 /*
- * Determines where a simulated key came from, and stores the result in key->provenance. The key is
- * one of the following:
- * - A dummy key that stands in for a key of a real cluster.
- * - A copy of such a dummy key.
- * - An ordinary key that was created in the simulator.
+ * Determines where a simulated key came from, and stores the result in key->provenance. If the key
+ * is a dummy key that stands in for a real cluster's key, or a copy of such a dummy key,
+ * key->listed is set to the real key's record. Otherwise, key->listed is set to NULL.
  *
- * In the first two cases, key->listed is set to the real key's record. The key's reference, class,
- * and fingerprint must already be set.
+ * The key's reference, class, and fingerprint must already be set.
  */
 void twin_find_origin(
     const struct twin_facts *facts, const char *cluster_id, struct key_record *key);

@@ -20,8 +20,9 @@ static int record_store(struct declared_store *store, const struct json *found, 
 }
 
 /*
- * Searches the existing key stores ('all') for a declared key store. If there is no match,
- * increments *count and checks that the Region's quota allows another key store.
+ * Searches the existing key stores ('all') for a declared key store. If there is no match, the key
+ * store will be created. In that case, increments *count, and checks the Region's quota and the
+ * cluster's number of HSMs.
  */
 static int find_store(
     struct declared_store *store, const struct json *all, size_t *count, struct error *err)
@@ -157,8 +158,8 @@ int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
 			rc = apply_disconnect_store(estate, store, err);
 	}
 	/*
-	 * Leave the kmsuser password to KMS, unless the attempt to connect the key store failed. In
-	 * that case, 'localhsm apply' resets the password later.
+	 * Don't test or reset the kmsuser password, because KMS manages it. The exception is a key
+	 * store that failed to connect: 'localhsm apply' then resets the password later.
 	 */
 	store->user->is_left_to_kms = failure[0] == '\0';
 	return rc;

@@ -29,7 +29,8 @@ struct declared_store {
 
 /*
  * A KMS key that is declared in a 'localhsm apply' file. The strings and JSON values belong to the
- * parsed file. Fields that the file omits are NULL or 0.
+ * parsed file. Fields that the file omits are NULL or 0, except for 'region' and 'spec', which have
+ * defaults.
  */
 struct declared_kms_key {
 	struct place place, aliases_place;

@@ -150,9 +150,8 @@ static int login_admin(const struct apply_job *job, struct connection *connectio
 }
 
 /*
- * Returns true if the user must register a signing key for quorum approval or MFA. Changing the
- * password of a user who has MFA removes the user's quorum signing key, so that key must then be
- * registered again.
+ * Returns true if the user must register a signing key for quorum approval or MFA. A password
+ * change removes the quorum signing key of a user who has MFA, so such a user must register again.
  */
 static bool needs_signing_key(
     const struct declared_cluster *cluster, const struct declared_user *user)

@@ -25,7 +25,7 @@ static int check_id(const struct place *place, const char *member, const char *p
 	    DIGITS_MAX);
 }
 
-/* Subnets */
+/* The fields of one entry in a network's "subnets" array. */
 
 static const struct json_field subnet_fields[] = {
     {"subnet-id", JSON_STRING, JSON_REQUIRED, offsetof(struct planned_subnet, subnet_id)},
@@ -84,7 +84,7 @@ static int read_subnet(const struct lab_plan *plan, struct declared_network *net
 	return 0;
 }
 
-/* Networks */
+/* The fields of one entry in the "networks" array. */
 
 struct network_members {
 	const char *vpc_id, *group;

@@ -63,7 +63,7 @@ bool apply_take_flag(const struct json *value, void *flag)
 	return true;
 }
 
-/* Passwords */
+/* The following function reads a password from the document or from an environment variable. */
 
 int apply_read_password(const struct lab_plan *plan, const struct place *place,
     const char *const names[2], const char *const given[2], struct secret *password,
@@ -87,7 +87,7 @@ int apply_read_password(const struct lab_plan *plan, const struct place *place,
 	return user_password_check(password, err) == 0 ? 0 : place_blame(place, names[0], err);
 }
 
-/* Users */
+/* The fields of one entry in a cluster's "users" array. */
 
 struct user_members {
 	const char *username, *role, *password[2];
@@ -184,7 +184,7 @@ static int read_keys(const struct lab_plan *plan, struct declared_cluster *clust
 	return rc;
 }
 
-/* Clusters */
+/* The fields of one entry in the "clusters" array. */
 
 struct cluster_members {
 	const char *name, *hsm_type, *mode, *source, *password[2];
@@ -193,7 +193,7 @@ struct cluster_members {
 	enum declared_flag certificate_storage;
 	const struct json *quorum, *users, *keys;
 };
-/* These names must be in the same order as the HSM type and cluster mode enums. */
+/* The allowed values of the "hsm-type" and "mode" fields. */
 static const char *const types[] = {"hsm1.medium", "hsm2m.medium", NULL};
 static const char *const modes[] = {"FIPS", "NON_FIPS", NULL};
 static const char *const cluster_password[] = {"admin-password", "admin-password-env"};
@@ -350,7 +350,7 @@ static int read_cluster(const struct lab_plan *plan, const struct json *value,
 	return rc;
 }
 
-/* The document */
+/* The following functions parse the top level of the JSON document. */
 
 static int read_clusters(struct lab_plan *plan, const struct json *array, struct error *err)
 {

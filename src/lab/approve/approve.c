@@ -407,8 +407,8 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 		    "Specify a regular file",
 		    request->path);
 	/*
-	 * This transaction is used only as a lock, so that concurrent approvers don't overwrite
-	 * each other's signatures.
+	 * Nothing is written to the database. The write transaction serves as a lock, so that
+	 * concurrent approvers don't overwrite each other's signatures.
 	 */
 	if (rc == 0)
 		rc = store_begin(estate_store(estate), STORE_NO_FLUSH, err);

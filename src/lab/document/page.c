@@ -205,7 +205,10 @@ void page_append_colored(struct page *page, enum page_tone tone, const char *tex
 
 static void begin_block(struct page *page, enum page_block block)
 {
-	/* In Markdown, a banner is a block quote, so each of its lines must start with ">". */
+	/*
+	 * In Markdown, a highlighted banner is a block quote, so each of its lines must start with
+	 * ">".
+	 */
 	if (page->in_banner && page->form == PAGE_MARKDOWN) {
 		bytes_append_text(
 		    page->out, block == page->last && block == PAGE_ITEM ? "" : "\n>");

@@ -307,7 +307,11 @@ struct inventory {
 	size_t n_key_stores;
 	/* Certificates in PEM format, or NULL if unknown. */
 	const char *certificate, *ca_certificate;
-	/* Digest of the real cluster's certificate. Empty if unknown. */
+	/*
+	 * The SHA-256 digest of the cluster certificate, or an empty string if it is unknown. For a
+	 * local replica, inventory_use_facts() replaces it with the digest of the real cluster's
+	 * certificate.
+	 */
 	char certificate_sha256[TWIN_SHA256_SIZE];
 	int64_t certificate_expires, ca_expires; /* Expiration times, or 0 if unknown. */
 	bool is_strict, has_lag;
@@ -403,8 +407,9 @@ MUST_CHECK int inventory_open(struct pool *pool, struct estate *estate,
     const struct cluster_row *row, struct inventory *inventory, struct error *err);
 /*
  * Like inventory_open(), but looks up the cluster by ID and also counts its keys. Fails with
- * ERR_LAB unless the cluster is ACTIVE and has an HSM. 'purpose' completes the error message
- * "Cluster ... can't be <purpose>".
+ * ERR_LAB unless the cluster is ACTIVE and has an HSM. 'purpose' completes the error message "Only
+ * an ACTIVE cluster can be <purpose>". Set 'in_snapshot' if the cluster is read from a
+ * --source-snapshot file, so that the error for a missing cluster names that option.
  */
 MUST_CHECK int inventory_open_active(struct pool *pool, struct estate *estate, const char *id,
     const char *purpose, bool in_snapshot, struct inventory *inventory, struct error *err);

@@ -25,8 +25,9 @@ int64_t inventory_certificate_expiry(struct pool *pool, const char *pem);
  */
 void inventory_set_tags(struct inventory *inventory, const struct tag *tags, size_t count);
 /*
- * Updates the cluster's newest known backup if 'backup' is READY and newer. Backups in the
- * cluster's Region and copies in other Regions are tracked separately.
+ * Records 'backup' as the cluster's newest backup, unless a newer one is already recorded. The
+ * backup must be READY. Backups in the cluster's Region and copies in other Regions are tracked
+ * separately.
  */
 void inventory_record_backup(struct inventory *inventory, const struct listed_backup *backup);
 

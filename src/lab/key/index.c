@@ -139,9 +139,9 @@ void key_index_sort(struct key_index *index)
 }
 
 /*
- * Returns the position of the next index entry, starting at 'first', whose key may still be
- * unmatched. The number of skipped entries is cached, so that later searches can skip them in one
- * step.
+ * Skips the index entries whose keys are already paired, starting at 'first', and returns the
+ * position of the next entry. The number of skipped entries is cached, so that later searches can
+ * skip them in one step.
  */
 static size_t skip_paired(const struct key_index *index, size_t first)
 {

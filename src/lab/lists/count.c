@@ -22,13 +22,13 @@ struct user_tally {
 	size_t visible; /* Number of non-public keys in the cluster that the user can see. */
 	size_t on_page; /* Number of non-public keys on the current page that the user can see. */
 	/*
-	 * Number of saved key lists that don't name their user, but could belong to this user. A
-	 * list with several pages counts once.
+	 * Number of saved key lists that could be this user's, although nothing shows who ran 'key
+	 * list'. A list with several pages counts once.
 	 */
 	size_t candidate_pages;
 	/*
-	 * A saved key list that doesn't name its user can fit several users. Among the lists that
-	 * fit this user, this is the highest number of such users.
+	 * A saved key list from an unidentified user might belong to any of several users. This is
+	 * the highest number of possible users for any list that could be this user's.
 	 */
 	size_t candidate_users;
 	bool is_listed;
@@ -249,8 +249,9 @@ static void check_common_page(struct census *census, const struct lists_page *pa
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
 	/*
-	 * Only its owner can list an unshared secret or private key. If this complete 'key list'
-	 * output has such a key, the owner's keys must all be included.
+	 * An unshared secret or private key is visible to no crypto user but its owner. If this
+	 * complete 'key list' output contains such a key, the output must include all of that
+	 * owner's keys.
 	 */
 	for (size_t i = 0; i < page->count; i++) {
 		const struct key_view *key = find_key(census->cluster, page->references[i]);
@@ -305,9 +306,9 @@ static void check_unnamed_page(struct census *census, const struct lists_page *p
 }
 
 /*
- * Reports a problem if another file shows a key that should be in a user's complete key list but
- * isn't. The two files must have been saved at different times, so merging them could bring back
- * deleted keys.
+ * Reports a problem if a user's complete key list is missing a key that, according to another file,
+ * the user can see. The two files must have been saved at different times, so merging them could
+ * bring back deleted keys.
  */
 static void check_listers(const struct census *census, const struct lists_page *page)
 {

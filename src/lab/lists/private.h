@@ -50,8 +50,8 @@ struct lists_paging {
  * "cluster" instead of being named after the cluster ID.
  */
 struct lists_folder {
-	const char *path;                     /* Path of any file in the directory. */
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the cluster is unknown. */
+	const char *path; /* Path of any file in the directory. */
+	char cluster_id[RESOURCE_ID_MAX + 1];
 };
 
 struct lists_reader {

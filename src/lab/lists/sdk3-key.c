@@ -124,9 +124,9 @@ static void expand_list(
 	    list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
 
 	/*
-	 * Record that this user's key list is complete. Skip this if the list marks the user's own
-	 * keys with "(o)". The user is then identified later as the owner of those keys, which is
-	 * more reliable than using the file name.
+	 * Record that this user's key list is complete. If the list marks the user's own keys with
+	 * "(o)", make_key() does this instead. It identifies the user as the owner of those keys,
+	 * which is more reliable than using the file name.
 	 */
 	if (is_complete && !strstr(at, "(o"))
 		mark_listed(lists, cluster, list.subject.number);

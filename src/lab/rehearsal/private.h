@@ -57,8 +57,8 @@ size_t rehearsal_flow_rows(const struct movement *movement);
 
 /*
  * These functions write the sections of the report. Sections on the first page have a limited
- * length. If 'in_details' is true, a function writes only the content that didn't fit on the first
- * page.
+ * length. If 'in_details' is true, a function writes the full version of its section, but only if
+ * that version didn't fit on the first page.
  */
 void rehearsal_put_verdict(struct page *page, const struct rehearsal *rehearsal);
 void rehearsal_put_flow(struct page *page, const struct movement *movement, bool in_details);

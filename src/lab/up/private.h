@@ -22,7 +22,8 @@ struct cluster_job {
 	/* The temporary file with the new client configuration, or NULL. */
 	struct file_draft *config;
 	char *ca_file; /* Path of the cluster's CA file, or NULL if it hasn't been written yet. */
-	bool is_first; /* True if no other cluster is in the client configuration. */
+	/* True if the cluster is, or will become, the first entry in the client configuration. */
+	bool is_first;
 };
 
 /* Looks up the job's cluster. The caller must free *cluster with cluster_view_done(). */

@@ -188,8 +188,9 @@ MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
  */
 bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy *copy);
 /*
- * Searches the key list that was saved from a real cluster for a copy of 'key'. Pass MATCH_SAME to
- * find a confirmed copy, or MATCH_UNKNOWN to find a possible copy. Returns NULL if there is none.
+ * Searches the keys that were collected from a real cluster ('site') for a copy of 'key'. Pass
+ * MATCH_SAME to find a confirmed copy, or MATCH_UNKNOWN to find a possible copy. Returns NULL if
+ * there is none.
  */
 const struct key_copy *survey_find_listed(
     const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match);

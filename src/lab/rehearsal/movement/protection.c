@@ -150,8 +150,8 @@ void survey_compare_key(
 {
 	/*
 	 * If the key wasn't copied, compare its current attributes with those after its last
-	 * recorded change. They can differ if an out-of-sync HSM was cloned, which undoes the
-	 * change.
+	 * recorded change. The attributes differ if the cluster's data was later copied from an HSM
+	 * that had missed the change.
 	 */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
 	/*
