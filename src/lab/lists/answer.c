@@ -118,11 +118,17 @@ static void parse_key_list(struct lists_source *source, const struct json *data)
 	page->is_last = !lists_number(data, "next_token", &number);
 	page->is_merged = has(data, "listed_by");
 	page->is_verified_by_admin = page->is_merged && lists_is_true(data, "admin_list_is_whole");
+	/*
+	 * Append each username even if an earlier file named the same user. Every file needs its
+	 * own run of names, so that it can be checked for missing keys.
+	 */
 	page->first_lister = cluster->evidence->n_listed_by;
 	for (const struct json *at = lists_first_item(data, "listed_by"); at; at = json_next(at)) {
+		struct pool *pool = &source->lists->pool;
+
 		if (json_string(at))
-			lists_add_text(source->lists, &cluster->evidence->listed_by,
-			    &cluster->evidence->n_listed_by, json_string(at));
+			*POOL_ADD(pool, cluster->evidence->listed_by,
+			    cluster->evidence->n_listed_by) = pool_text(pool, json_string(at));
 	}
 	page->n_listers = cluster->evidence->n_listed_by - page->first_lister;
 }

@@ -689,9 +689,11 @@ class VerifyTest(LabTest):
         self.assertIn("no reliable creation date", " ".join(self.verify(0)["not-checked"]))
 
     def test_old_lists_among_the_new_do_not_hide_a_deletion(self):
-        for label, index in (("orders", 0), ("signer", 10)):
+        # Files are read in alphabetical order, so "old" comes after the current files and "backup" comes before them.
+        for label, index, folder in (("orders", 0, "old"), ("signer", 10, "old"), ("orders", 0, "backup")):
             self.migrate("in-place")
-            self.files = {f"lists/old/{name}": copy.deepcopy(data) for name, data in self.destination.lists().items()}
+            self.files = {f"lists/{folder}/{name}": copy.deepcopy(data)
+                          for name, data in self.destination.lists().items()}
             self.verify(0)
             self.assertEqual(self.destination.keys.pop(index)["attributes"]["label"], label)
             self.assertFinding(1, "lists", "at different times")
