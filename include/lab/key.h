@@ -311,7 +311,6 @@ const struct key_record *key_index_find(const struct key_index *index, const str
 /*
  * Holds one key while keys are paired with their copies. 'partner' is NULL until a match is found.
  */
-
 struct key_slot {
 	const struct key_record *key; /* NULL if the slot has no key to match. */
 	struct key_slot *partner;

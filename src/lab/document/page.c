@@ -184,13 +184,13 @@ void page_say_toned(struct page *page, enum page_tone tone, const char *text)
 	bytes_append_text(&page->block, page->form == PAGE_HTML ? "</mark>" : "");
 }
 
-static void begin_colour(struct page *page, enum page_tone tone)
+static void begin_color(struct page *page, enum page_tone tone)
 {
 	if (page->is_screen && page->form == PAGE_TEXT)
 		bytes_append_text(page->out, screen_colour(tone));
 }
 
-static void end_colour(struct page *page)
+static void end_color(struct page *page)
 {
 	if (page->is_screen && page->form == PAGE_TEXT)
 		bytes_append_text(page->out, SCREEN_PLAIN);
@@ -198,9 +198,9 @@ static void end_colour(struct page *page)
 
 void page_append_colored(struct page *page, enum page_tone tone, const char *text)
 {
-	begin_colour(page, tone);
+	begin_color(page, tone);
 	page_form_say(page->form, text, page->out);
-	end_colour(page);
+	end_color(page);
 }
 
 static void begin_block(struct page *page, enum page_block block)
@@ -314,9 +314,9 @@ void page_banner(struct page *page, enum page_tone tone)
 		    out, "<div class=\"verdict %s\">\n<p><strong>", page_tone_class(tone));
 	else if (page->form == PAGE_MARKDOWN)
 		bytes_append_text(out, "> **");
-	begin_colour(page, tone);
+	begin_color(page, tone);
 	flush_block(page, 0);
-	end_colour(page);
+	end_color(page);
 	bytes_append_text(out, ends[page->form]);
 	page->in_banner = true;
 }

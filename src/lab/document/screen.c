@@ -16,12 +16,12 @@
 
 const char *screen_colour(enum page_tone tone)
 {
-	static const char *const colours[] = {[PAGE_NEUTRAL] = "\033[2m",
+	static const char *const colors[] = {[PAGE_NEUTRAL] = "\033[2m",
 	    [PAGE_GOOD] = "\033[32m",
 	    [PAGE_WARNING] = "\033[33m",
 	    [PAGE_BAD] = "\033[1;31m"};
 
-	return colours[tone];
+	return colors[tone];
 }
 
 /*

@@ -126,7 +126,7 @@ static int try_password(struct inventory *cluster, const struct inventory_user *
 	return rc;
 }
 
-static int read_password(struct inventory *cluster, const char *store_id, struct error *err)
+static int check_kms_password(struct inventory *cluster, const char *store_id, struct error *err)
 {
 	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
 	struct secret password = SECRET_INIT;
@@ -225,7 +225,7 @@ int inventory_read_dependents(
 	}
 	/* A cluster can have at most one KMS custom key store. */
 	if (rc == 0 && inventory->n_key_stores > 0)
-		rc = read_password(inventory, inventory->key_stores->id, err);
+		rc = check_kms_password(inventory, inventory->key_stores->id, err);
 	if (rc == 0 && inventory->n_key_stores > 0)
 		rc = read_kms_keys(inventory, inventory->key_stores->id, err);
 	return rc == 0 ? pool_check(inventory->pool, err) : rc;

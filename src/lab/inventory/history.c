@@ -44,19 +44,19 @@ static int by_key(const void *a, const void *b)
 	return COMPARE(handle_of(a), handle_of(b));
 }
 
-static int by_age(const struct audit_row *a, const struct audit_row *b)
+static int newest_first(const struct audit_row *a, const struct audit_row *b)
 {
 	return COMPARE(b->number, a->number);
 }
 
 static int by_user_then_age(const void *a, const void *b)
 {
-	return by_user(a, b) != 0 ? by_user(a, b) : by_age(a, b);
+	return by_user(a, b) != 0 ? by_user(a, b) : newest_first(a, b);
 }
 
 static int by_key_then_age(const void *a, const void *b)
 {
-	return by_key(a, b) != 0 ? by_key(a, b) : by_age(a, b);
+	return by_key(a, b) != 0 ? by_key(a, b) : newest_first(a, b);
 }
 
 /*
@@ -146,7 +146,7 @@ static void find_newest_of(const struct inventory *cluster, const struct changes
 		find_newest(cluster, &changes->rows[first], end - first, spread);
 }
 
-static int read_users(struct inventory *cluster, struct error *err)
+static int read_user_history(struct inventory *cluster, struct error *err)
 {
 	struct audit_words lifecycle = {NULL, 0};
 	struct changes changes = {NULL, 0};
@@ -219,7 +219,8 @@ static int read_quorum_values(struct inventory *cluster, struct error *err)
 
 int inventory_read_history(struct inventory *inventory, struct error *err)
 {
-	bool users_differ = false, keys_differ = false, lacks_keys = false, values_differ = false;
+	bool users_differ = false, keys_differ = false, has_missing_keys = false,
+	     values_differ = false;
 	int rc = 0;
 
 	assert(inventory->step == INVENTORY_KEYS_READ);
@@ -228,13 +229,13 @@ int inventory_read_history(struct inventory *inventory, struct error *err)
 				inventory->users[i].spread.missing_on != 0;
 	for (size_t i = 0; i < inventory->n_keys; i++) {
 		keys_differ |= inventory->key_spreads[i].differs;
-		lacks_keys |= inventory->key_spreads[i].missing_on != 0;
+		has_missing_keys |= inventory->key_spreads[i].missing_on != 0;
 	}
 	for (size_t i = 0; i < QUORUM_VALUES; i++)
 		values_differ |= inventory->quorum_lower_on[i] != 0;
 	if (users_differ)
-		rc = read_users(inventory, err);
-	if (rc == 0 && lacks_keys)
+		rc = read_user_history(inventory, err);
+	if (rc == 0 && has_missing_keys)
 		rc = read_key_deletions(inventory, err);
 	if (rc == 0 && keys_differ)
 		rc = read_key_changes(inventory, err);

@@ -213,7 +213,7 @@ static bool is_serving(const char *state)
 	return true;
 }
 
-static void note_members(
+static void note_missing_fields(
     struct lists *lists, const struct listed_cluster *cluster, const struct json *object)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(expected_members); i++) {
@@ -289,7 +289,7 @@ static void fill_cluster(
 		parse_tag(lists, cluster, at);
 	parse_network_type(lists, cluster, object);
 	parse_certificate(lists, cluster, object);
-	note_members(lists, cluster, object);
+	note_missing_fields(lists, cluster, object);
 }
 
 void lists_parse_cluster(struct lists *lists, const struct json *object)

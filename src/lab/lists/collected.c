@@ -31,15 +31,16 @@ void lists_parse_origin(struct lists_source *source, const struct json *origin)
  */
 static enum gap_cause cause_of(const char *reason)
 {
-	static const char *const choices[] = {"no credentials were specified for this user",
+	static const char *const uncollected_phrases[] = {
+	    "no credentials were specified for this user",
 	    "the --signing-keys directory has no private key for the user",
 	    "KMS has changed the password", "KMS may have changed the password",
 	    /* Version 0.4.0 and earlier of the collect script used these phrases. */
 	    "because the credentials have no line for that user",
 	    "and --signing-keys has no key for it"};
 
-	for (size_t i = 0; i < ARRAY_LENGTH(choices); i++) {
-		if (strstr(reason, choices[i]))
+	for (size_t i = 0; i < ARRAY_LENGTH(uncollected_phrases); i++) {
+		if (strstr(reason, uncollected_phrases[i]))
 			return GAP_UNCOLLECTED;
 	}
 	return starts_with(reason, "only an admin saw ") ? GAP_PRESUMED : GAP_DAMAGED;

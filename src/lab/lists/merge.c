@@ -123,7 +123,7 @@ static bool check_key(
 	return true;
 }
 
-static void note_absent(
+static void note_missing_attribute(
     struct lists *lists, const struct listed_cluster *cluster, enum key_attribute attribute)
 {
 	char first[LISTS_NAME_SIZE] = "";
@@ -172,5 +172,5 @@ void lists_filter_keys(struct lists *lists, struct listed_cluster *cluster)
 	}
 	cluster->n_keys = kept;
 	for (unsigned i = 0; i < ATTR_COUNT; i++)
-		note_absent(lists, cluster, (enum key_attribute)i);
+		note_missing_attribute(lists, cluster, (enum key_attribute)i);
 }

@@ -131,7 +131,8 @@ static void find_id(const struct lists *lists, const char *path, char id[RESOURC
 	}
 }
 
-static void keep_folder(struct lists *lists, struct lists_evidence *evidence, const char *path)
+static void record_assumed_folder(
+    struct lists *lists, struct lists_evidence *evidence, const char *path)
 {
 	const char *folder = pool_copy(&lists->pool, path, strcspn(path, "/"));
 
@@ -165,6 +166,6 @@ struct listed_cluster *lists_source_cluster(struct lists_source *source)
 	if (!cluster)
 		lists_report(source, FINDING_NO_CLUSTER, 0);
 	else if (id[0] == '\0')
-		keep_folder(lists, cluster->evidence, source->path);
+		record_assumed_folder(lists, cluster->evidence, source->path);
 	return cluster;
 }

@@ -228,7 +228,7 @@ static void keep_complete_elements(struct scanner *scanner)
 	}
 }
 
-static void end_text(struct scanner *scanner)
+static void end_document(struct scanner *scanner)
 {
 	const struct state *state = &scanner->state;
 
@@ -282,7 +282,7 @@ static bool is_fragment(const char *line)
  * Adds a line to the open JSON document. Returns the unconsumed rest of the line, or NULL if the
  * line isn't part of the document.
  */
-static const char *continue_text(struct scanner *scanner, const char *line)
+static const char *continue_document(struct scanner *scanner, const char *line)
 {
 	const struct state before = scanner->state;
 	const size_t len = scanner->text.len;
@@ -294,12 +294,12 @@ static const char *continue_text(struct scanner *scanner, const char *line)
 
 	if (feed(scanner, &at)) {
 		if (scanner->state.depth == 0)
-			end_text(scanner);
+			end_document(scanner);
 		return at;
 	}
 	if ((!before.has_member && before.array_depth > 0) || before.in_string ||
 	    is_fragment(line)) {
-		end_text(scanner);
+		end_document(scanner);
 	} else {
 		scanner->state = before;
 		scanner->text.len = len;
@@ -307,12 +307,12 @@ static const char *continue_text(struct scanner *scanner, const char *line)
 	return NULL;
 }
 
-static void find_texts(struct scanner *scanner, const char *at)
+static void find_documents(struct scanner *scanner, const char *at)
 {
 	while (scanner->state.depth == 0 && (at = strpbrk(at, "{["))) {
 		scanner->first_line = scanner->line;
 		if (!feed(scanner, &at) || scanner->state.depth == 0)
-			end_text(scanner);
+			end_document(scanner);
 	}
 }
 
@@ -347,7 +347,8 @@ void lists_scan_json(const struct lists_lines *lines, const struct lists_sink *s
 
 	while (scanner.line < lines->count) {
 		const char *line = lines->items[scanner.line++];
-		const char *rest = scanner.state.depth > 0 ? continue_text(&scanner, line) : NULL;
+		const char *rest =
+		    scanner.state.depth > 0 ? continue_document(&scanner, line) : NULL;
 
 		if (!rest) {
 			sink->line(sink->context, line, scanner.line);
@@ -355,11 +356,11 @@ void lists_scan_json(const struct lists_lines *lines, const struct lists_sink *s
 				continue;
 			check_outside(&scanner, line);
 		}
-		find_texts(&scanner, rest ? rest : line);
+		find_documents(&scanner, rest ? rest : line);
 		if (scanner.state.depth > 0)
 			measure(&scanner, line);
 		deliver_part(&scanner);
 	}
-	end_text(&scanner);
+	end_document(&scanner);
 	bytes_done(&scanner.text);
 }

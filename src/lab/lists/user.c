@@ -122,7 +122,7 @@ static bool has_inconsistent_registration(const struct json *user)
 	return has_status(user, "mfa", inconsistent) || has_status(user, "quorum", inconsistent);
 }
 
-static bool lacks_members(const struct json *user)
+static bool has_missing_fields(const struct json *user)
 {
 	return !json_member(user, "locked") || !json_member(user, "mfa");
 }
@@ -130,7 +130,7 @@ static bool lacks_members(const struct json *user)
 static void note_user(struct lists *lists, const struct listed_cluster *cluster,
     const struct json *object, const char *what)
 {
-	if (lacks_members(object))
+	if (has_missing_fields(object))
 		lists_note(lists, cluster, what,
 		    "the 'user list' output is missing this user's 'locked' or 'mfa' field. By "
 		    "default, localhsm assumes that a user is not locked and doesn't use MFA");
@@ -155,7 +155,7 @@ void lists_parse_user(
 	    .is_partial = strcmp(json_text(object, "cluster-coverage"), inconsistent) == 0,
 	    .mfa_differs = has_status(object, "mfa", inconsistent),
 	    .quorum_differs = has_status(object, "quorum", inconsistent),
-	    .is_presumed = lacks_members(object),
+	    .is_presumed = has_missing_fields(object),
 	    .mfa = has_status(object, "mfa", "enabled"),
 	    .quorum = has_status(object, "quorum", "enabled")};
 	char what[LISTS_NAME_SIZE], kept[USERNAME_MAX + 1];

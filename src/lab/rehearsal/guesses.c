@@ -17,7 +17,7 @@
  * localhsm accepts some requests that AWS probably rejects. Where AWS's behavior is unconfirmed,
  * this table has a description for the report's list of assumptions. The other entries are NULL.
  */
-static const char *const doubts[LENIENCY_COUNT] = {
+static const char *const assumption_texts[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) NULL,
 #define DOUBTFUL(name, what, aws) what " " aws,
 #include "base/leniencies.def"
@@ -28,7 +28,7 @@ static const char *const doubts[LENIENCY_COUNT] = {
  * These hashes identify the warnings by their old text, so don't update them when a warning is
  * reworded.
  */
-static const uint32_t released[] = {
+static const uint32_t old_text_hashes[] = {
     [LENIENCY_DES3_IN_FIPS] = 0xd6864bce,
     [LENIENCY_NEW_HSM1] = 0x1eecca7f,
     [LENIENCY_QUORUM_TOKEN_WHILE_OFF] = 0x1bf4d07c,
@@ -85,12 +85,12 @@ static bool is_withdrawn(const char *line, size_t len)
 	return false;
 }
 
-static const struct leniency *find_released(const char *sentence, size_t len)
+static const struct leniency *find_by_old_text(const char *sentence, size_t len)
 {
 	const uint32_t hash = names_hash(sentence, len);
 
-	for (enum leniency_id id = 0; id < ARRAY_LENGTH(released); id++) {
-		if (released[id] == hash)
+	for (enum leniency_id id = 0; id < ARRAY_LENGTH(old_text_hashes); id++) {
+		if (old_text_hashes[id] == hash)
 			return leniency_of(id);
 	}
 	return NULL;
@@ -102,7 +102,7 @@ static const struct leniency *find_released(const char *sentence, size_t len)
  * warning isn't in that category, the result's 'text' is NULL.
  */
 
-static struct journal_line read_name(int id, bool of_leniencies)
+static struct journal_line warning_from_id(int id, bool of_leniencies)
 {
 	const struct leniency *leniency = NULL;
 	const char *text = NULL;
@@ -111,7 +111,7 @@ static struct journal_line read_name(int id, bool of_leniencies)
 		leniency = leniency_of((enum leniency_id)(id - GUESS_COUNT));
 		text = leniency->what;
 	} else if (!of_leniencies && id >= GUESS_COUNT) {
-		text = doubts[id - GUESS_COUNT];
+		text = assumption_texts[id - GUESS_COUNT];
 	} else if (!of_leniencies && !guess_is_standing((enum guess_id)id)) {
 		text = guess_text((enum guess_id)id);
 	}
@@ -123,14 +123,14 @@ static struct journal_line read_name(int id, bool of_leniencies)
  * Parses a stored warning that this version doesn't recognize by name. Either an older version
  * stored the warning's full text, or a newer version introduced the name.
  */
-static struct journal_line read_sentence(const char *text, size_t len, bool of_leniencies)
+static struct journal_line warning_from_text(const char *text, size_t len, bool of_leniencies)
 {
 	const size_t mark = strlen(GUESS_LENIENCY_MARK);
 
 	if (strncmp(text, GUESS_LENIENCY_MARK, mark) != 0)
 		return (struct journal_line){of_leniencies ? NULL : text, len, NULL};
-	return (struct journal_line){
-	    of_leniencies ? text + mark : NULL, len - mark, find_released(text + mark, len - mark)};
+	return (struct journal_line){of_leniencies ? text + mark : NULL, len - mark,
+	    find_by_old_text(text + mark, len - mark)};
 }
 
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line)
@@ -140,9 +140,9 @@ bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_lin
 		const int id = guess_find_line(*at, len);
 
 		if (id >= 0)
-			*line = read_name(id, of_leniencies);
+			*line = warning_from_id(id, of_leniencies);
 		else if (!is_withdrawn(*at, len))
-			*line = read_sentence(*at, len, of_leniencies);
+			*line = warning_from_text(*at, len, of_leniencies);
 		*at += len + ((*at)[len] == '\n');
 	}
 	return line->text != NULL;

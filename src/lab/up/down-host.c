@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static bool names_ca_file(const struct config *config, size_t cluster, const char *path)
+static bool has_ca_file(const struct config *config, size_t cluster, const char *path)
 {
 	struct file_id id;
 
@@ -32,7 +32,7 @@ static int draft_config(struct host_change *change, struct config *config,
 		rc = lab_identify(change->lab, config, i, id, err);
 		if (rc != 0 || strcmp(id, change->cluster_id) != 0)
 			continue;
-		if (names_ca_file(config, i, default_ca))
+		if (has_ca_file(config, i, default_ca))
 			change->used_default_ca = true;
 		is_changed = true;
 		rc = config_remove_cluster_at(config, i, err);
@@ -106,7 +106,7 @@ static bool needs_ca_file(const struct config *config, const char *path)
 	for (size_t i = 0; i < config_cluster_count(config); i++) {
 		if (config_server_count(config, i) > 0 &&
 		    strcmp(config_server(config, i, 0), CONFIG_PLACEHOLDER) != 0 &&
-		    names_ca_file(config, i, path))
+		    has_ca_file(config, i, path))
 			return true;
 	}
 	return false;

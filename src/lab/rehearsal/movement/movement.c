@@ -46,7 +46,8 @@ void movement_done(struct movement *movement)
  * Returns true if an in-place migration of the cluster was requested. This searches the recorded
  * requests, because the cluster's own record shows no sign of a migration after a rollback.
  */
-static bool was_asked_to_migrate(const struct note_row *notes, size_t count, const char *cluster_id)
+static bool has_migration_request(
+    const struct note_row *notes, size_t count, const char *cluster_id)
 {
 	for (size_t i = 0; i < count; i++) {
 		if (notes[i].kind == CHANGE_MODIFY_CLUSTER && notes[i].count > 0 &&
@@ -63,7 +64,7 @@ static void find_in_place(struct survey *survey, const struct note_row *notes, s
 
 		if (site->in_place == IN_PLACE_RUNNING ||
 		    (site->type == site->first_type &&
-			!was_asked_to_migrate(notes, count, site->id)))
+			!has_migration_request(notes, count, site->id)))
 			continue;
 		site->in_place =
 		    survey->facts[i].migrated_at != 0 ? IN_PLACE_DONE : IN_PLACE_ROLLED_BACK;

@@ -123,7 +123,7 @@ static void add_copy(struct survey *survey, const struct key_copy *key, const st
 	count_flow(survey->movement, &flow);
 }
 
-static bool went_in_place(const struct survey *survey, const struct key_copy *key)
+static bool was_migrated_in_place(const struct survey *survey, const struct key_copy *key)
 {
 	return site_of(survey, key)->in_place == IN_PLACE_DONE && key->is_present &&
 	       key->since <= survey->facts[key->site].migrated_at;
@@ -132,7 +132,7 @@ static bool went_in_place(const struct survey *survey, const struct key_copy *ke
 static void add_copies(
     struct survey *survey, const struct material *material, const struct key_copy *key)
 {
-	if (went_in_place(survey, key))
+	if (was_migrated_in_place(survey, key))
 		add_copy(survey, key, key, MOVED_IN_PLACE);
 	for (size_t site = 0; site < survey->movement->n_sites; site++) {
 		const struct key_copy *copy = *survey_link(survey, key->site, site)
@@ -250,7 +250,7 @@ static void add_imported_key(struct survey *survey, const struct key_copy *key)
 	count_flow(survey->movement, &flow);
 }
 
-static void judge_original(
+static void find_outcome_of_original(
     struct survey *survey, const struct material *material, const struct key_copy *key)
 {
 	const struct movement_site *site = site_of(survey, key);
@@ -274,7 +274,7 @@ static void judge_original(
 	}
 }
 
-static void judge(
+static void find_outcome(
     struct survey *survey, const struct material *material, const struct key_copy *copy)
 {
 	if (copy->is_present)
@@ -284,7 +284,7 @@ static void judge(
 	else if (copy->is_transport)
 		survey->movement->n_temporary++;
 	else if (copy->is_original)
-		judge_original(survey, material, copy);
+		find_outcome_of_original(survey, material, copy);
 }
 
 int survey_find_outcomes(struct survey *survey, struct error *err)
@@ -299,7 +299,7 @@ int survey_find_outcomes(struct survey *survey, struct error *err)
 		const struct material *material = &survey->materials[i];
 
 		for (size_t j = 0; j < material->count; j++)
-			judge(survey, material, &material->copies[j]);
+			find_outcome(survey, material, &material->copies[j]);
 	}
 	/*
 	 * Set the pointers only now, because the 'moved' array may be reallocated while it grows.

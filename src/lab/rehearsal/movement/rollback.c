@@ -11,7 +11,7 @@
  * Returns the time when a backup stops being usable, on the store_monotonic_now() clock. Returns 0
  * if the backup never expires.
  */
-static int64_t find_end(
+static int64_t backup_expiration(
     const struct cluster_row *cluster, const struct backup_row *backup, bool is_final)
 {
 	if (backup->state == BACKUP_PENDING_DELETION)
@@ -88,7 +88,7 @@ static int search_backups(
 
 	while (rc == 0 && count > 0 && rollback->n_in_backups < rollback->n_gone) {
 		const struct backup_row *backup = &rows[--count];
-		int64_t end = store_shown(store, find_end(cluster, backup, is_final));
+		int64_t end = store_shown(store, backup_expiration(cluster, backup, is_final));
 		size_t before = rollback->n_in_backups;
 
 		if (backup->partition == 0)

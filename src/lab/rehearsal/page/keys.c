@@ -235,7 +235,7 @@ void rehearsal_put_key_facts(struct page *page, const struct movement *movement)
 		put_protection_fact(page, movement);
 }
 
-static void say_remark(struct page *page, const struct movement_key *key)
+static void say_notes(struct page *page, const struct movement_key *key)
 {
 	page_say(page, "%s", key->note);
 	if (key->outcome == OUTCOME_DELETED && key->note[0] != '\0')
@@ -268,7 +268,7 @@ static void put_row(struct page *page, const struct movement_key *key)
 	page_quote(page, key->owner);
 	page_end_block(page, PAGE_CELL);
 	page_put(page, PAGE_CELL, "%s%s", key_type_name(key->type), classes[key->class]);
-	say_remark(page, key);
+	say_notes(page, key);
 	page_end_block(page, PAGE_CELL);
 }
 

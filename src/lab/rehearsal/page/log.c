@@ -15,8 +15,8 @@
 #define CHANGES_MAX 5
 /* Lists of commands or failures that exceed these limits are grouped by command name. */
 #define COMMANDS_MAX 100
-#define REFUSALS_MAX 20
-#define KIND_WORDS_MAX 3
+#define FAILURES_MAX 20
+#define NAME_WORDS_MAX 3
 
 /* Returns the length of a command line up to its first option. */
 static size_t path_length(const char *line)
@@ -105,7 +105,7 @@ static void put_change(
 }
 
 /* Writes the number of changes of each type, in order of first occurrence. */
-static void put_sums(
+static void put_change_counts(
     struct page *page, const struct journal_command *commands, size_t count, enum page_block block)
 {
 	const char *listed[32];
@@ -141,7 +141,7 @@ static void put_command(
 		page_end_block(page, PAGE_DETAIL);
 	}
 	if (command->n_changes > CHANGES_MAX && !rehearsal->options.shows_all) {
-		put_sums(page, command, 1, PAGE_DETAIL);
+		put_change_counts(page, command, 1, PAGE_DETAIL);
 		return;
 	}
 	for (size_t i = 0; i < command->n_changes; i++)
@@ -157,7 +157,7 @@ static void put_alike(struct page *page, const struct journal_command *commands,
 	    page, "This command was followed by %zu similar commands. Last command: ", count - 1);
 	put_line(page, &commands[count - 1]);
 	page_end_block(page, PAGE_DETAIL);
-	put_sums(page, commands, count, PAGE_DETAIL);
+	put_change_counts(page, commands, count, PAGE_DETAIL);
 }
 
 /* Returns the number of commands, starting at 'index', that are shown as one log entry. */
@@ -199,7 +199,7 @@ struct alike_commands {
 typedef bool same_fn(const struct journal_command *a, const struct journal_command *b);
 
 /* Returns the command line without leading global options, such as --endpoint-url URL. */
-static const char *kind_of(const struct journal_command *command)
+static const char *skip_global_options(const struct journal_command *command)
 {
 	const char *line = command->line;
 
@@ -220,11 +220,11 @@ static const char *kind_of(const struct journal_command *command)
  * Returns the length of the command name, which ends before the first option or non-alphabetic
  * argument.
  */
-static int kind_length(const char *line)
+static int command_name_length(const char *line)
 {
 	size_t len = 0, end = path_length(line);
 
-	for (unsigned words = 0; len < end && words < KIND_WORDS_MAX; words++) {
+	for (unsigned words = 0; len < end && words < NAME_WORDS_MAX; words++) {
 		size_t blank = words > 0, word = strcspn(line + len + blank, " ");
 
 		if (words > 0 && !isalpha((unsigned char)line[len + blank]))
@@ -234,18 +234,19 @@ static int kind_length(const char *line)
 	return (int)len;
 }
 
-static bool is_same_kind(const struct journal_command *a, const struct journal_command *b)
+static bool has_same_name(const struct journal_command *a, const struct journal_command *b)
 {
-	int len = kind_length(kind_of(a));
+	int len = command_name_length(skip_global_options(a));
 
 	return strcmp(a->program, b->program) == 0 &&
-	       strncmp(kind_of(a), kind_of(b), (size_t)len) == 0 && len == kind_length(kind_of(b));
+	       strncmp(skip_global_options(a), skip_global_options(b), (size_t)len) == 0 &&
+	       len == command_name_length(skip_global_options(b));
 }
 
-static bool is_same_refusal(const struct journal_command *a, const struct journal_command *b)
+static bool is_same_failure(const struct journal_command *a, const struct journal_command *b)
 {
 	return (a->status != 0) == (b->status != 0) && strcmp(a->refusal, b->refusal) == 0 &&
-	       (a->status == 0 || is_same_kind(a, b));
+	       (a->status == 0 || has_same_name(a, b));
 }
 
 /*
@@ -278,7 +279,8 @@ static void put_kind(struct page *page, const struct alike_commands *group)
 	struct bytes kind = BYTES_INIT;
 
 	bytes_append_format(&kind, "%s %.*s", group->first->program,
-	    kind_length(kind_of(group->first)), kind_of(group->first));
+	    command_name_length(skip_global_options(group->first)),
+	    skip_global_options(group->first));
 	page_quote(page, bytes_text(&kind));
 	page->block.failed = page->block.failed || bytes_failed(&kind);
 	bytes_done(&kind);
@@ -292,7 +294,7 @@ static void put_by_kind(struct page *page, const struct journal_report *report)
 {
 	static const char *const heads[] = {"Command", "Runs", "Failed", "Changes"};
 	size_t count = 0;
-	struct alike_commands *groups = make_groups(report, is_same_kind, &count);
+	struct alike_commands *groups = make_groups(report, has_same_name, &count);
 
 	page->block.failed = page->block.failed || !groups;
 	page_table(page, heads, ARRAY_LENGTH(heads));
@@ -371,7 +373,7 @@ static void put_library_output(struct page *page, const char *output)
 	bytes_done(&line);
 }
 
-static void put_refusal(struct page *page, const struct journal_command *command, size_t count)
+static void put_failure(struct page *page, const struct journal_command *command, size_t count)
 {
 	put_line(page, command);
 	page_end_block(page, PAGE_ITEM);
@@ -383,16 +385,16 @@ static void put_refusal(struct page *page, const struct journal_command *command
 		page_put(page, PAGE_DETAIL, "This error occurred %zu times.", count);
 }
 
-static void put_refusals_by_kind(struct page *page, const struct rehearsal *rehearsal)
+static void put_grouped_failures(struct page *page, const struct rehearsal *rehearsal)
 {
 	size_t count = 0, shown = 0, rest = rehearsal->n_failed;
-	struct alike_commands *groups = make_groups(&rehearsal->journal, is_same_refusal, &count);
+	struct alike_commands *groups = make_groups(&rehearsal->journal, is_same_failure, &count);
 
 	page->block.failed = page->block.failed || !groups;
-	for (size_t i = 0; groups && i < count && shown < REFUSALS_MAX; i++) {
+	for (size_t i = 0; groups && i < count && shown < FAILURES_MAX; i++) {
 		if (groups[i].n_failed == 0)
 			continue;
-		put_refusal(page, groups[i].first, groups[i].count);
+		put_failure(page, groups[i].first, groups[i].count);
 		rest -= groups[i].count;
 		shown++;
 	}
@@ -404,7 +406,7 @@ static void put_refusals_by_kind(struct page *page, const struct rehearsal *rehe
 	free(groups);
 }
 
-static void put_refusals(struct page *page, const struct rehearsal *rehearsal)
+static void put_failures(struct page *page, const struct rehearsal *rehearsal)
 {
 	const struct journal_report *report = &rehearsal->journal;
 
@@ -413,13 +415,13 @@ static void put_refusals(struct page *page, const struct rehearsal *rehearsal)
 	page_put(page, PAGE_HEADING, "%s",
 	    rehearsal->n_library_calls > 0 ? "Failed commands and library calls"
 					   : "Failed commands");
-	if (rehearsal->n_failed > REFUSALS_MAX && !rehearsal->options.shows_all) {
-		put_refusals_by_kind(page, rehearsal);
+	if (rehearsal->n_failed > FAILURES_MAX && !rehearsal->options.shows_all) {
+		put_grouped_failures(page, rehearsal);
 		return;
 	}
 	for (size_t i = 0; i < report->n_commands; i++) {
 		if (report->commands[i].status != 0)
-			put_refusal(page, &report->commands[i], 1);
+			put_failure(page, &report->commands[i], 1);
 	}
 }
 
@@ -439,7 +441,7 @@ static void put_others(struct page *page, const struct rehearsal *rehearsal)
 	    "service itself.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	if (report->n_others > CHANGES_MAX && !rehearsal->options.shows_all) {
-		put_sums(page, &all, 1, PAGE_ITEM);
+		put_change_counts(page, &all, 1, PAGE_ITEM);
 		return;
 	}
 	for (size_t i = 0; i < report->n_others; i++)
@@ -483,7 +485,7 @@ static void put_differences(struct page *page, const struct journal_report *repo
 
 void rehearsal_put_log(struct page *page, const struct rehearsal *rehearsal)
 {
-	put_refusals(page, rehearsal);
+	put_failures(page, rehearsal);
 	put_differences(page, &rehearsal->journal);
 	put_others(page, rehearsal);
 	put_commands(page, rehearsal);

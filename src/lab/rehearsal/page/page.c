@@ -127,7 +127,7 @@ static void put_log_gap(struct page *page, const struct log_gap *gap)
 	bytes_done(&text);
 }
 
-static void put_doubts(struct page *page, const struct rehearsal *rehearsal)
+static void put_uncertainty_facts(struct page *page, const struct rehearsal *rehearsal)
 {
 	const size_t leniencies = rehearsal->leniencies.count;
 
@@ -159,7 +159,7 @@ void rehearsal_write_page(
 	rehearsal_put_key_facts(&page, movement);
 	put_estimates(&page, rehearsal);
 	rehearsal_put_rollback(&page, movement, false);
-	put_doubts(&page, rehearsal);
+	put_uncertainty_facts(&page, rehearsal);
 	put_log_gap(&page, &rehearsal->gap);
 	page_break(&page);
 	rehearsal_put_flow(&page, movement, true);

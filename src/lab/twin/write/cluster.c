@@ -45,7 +45,7 @@ static bool has_subnet(const struct subnet_row *rows, size_t count, const char *
  * Chooses a /24 CIDR block that contains the address of an HSM in the Availability Zone, because
  * the real subnet's range is unknown.
  */
-static void guess_range(const struct listed_cluster *listed, const char *zone, char cidr[20])
+static void choose_cidr_block(const struct listed_cluster *listed, const char *zone, char cidr[20])
 {
 	const char *ip = "10.0.0.0", *end;
 
@@ -69,7 +69,7 @@ static int add_subnets(struct cluster_builder *builder, struct error *err)
 	for (size_t i = 0; rc == 0 && i < listed->n_subnets; i++) {
 		const struct subnet_view *subnet = &listed->subnets[i];
 
-		guess_range(listed, subnet->zone, cidr);
+		choose_cidr_block(listed, subnet->zone, cidr);
 		if (!has_subnet(rows, count, subnet->subnet_id))
 			rc = store_subnet_put(store, subnet->subnet_id, subnet->zone, cidr, err);
 		if (rc == 0)
