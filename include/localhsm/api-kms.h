@@ -23,8 +23,8 @@ struct secret;
 struct kms_import {
 	const char *spec, *usage; /* The KMS key's KeySpec and KeyUsage values. */
 	/*
-	 * The HSM key attributes, such as 'sign' or 'encrypt', that the KeyUsage value corresponds
-	 * to. Each bit represents one enum key_attribute value.
+	 * The HSM key attributes, such as 'sign' or 'decrypt', that correspond to the KeyUsage
+	 * value. Bit n represents the enum key_attribute value n.
 	 */
 	uint64_t attributes;
 	enum hash_function mac_hash; /* Hash function, if the key is an HMAC key. */

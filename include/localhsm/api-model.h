@@ -35,8 +35,8 @@ struct api_shape {
 	enum json_type type;
 	uint64_t min; /* Minimum numeric value, string length, or list size. */
 	/*
-	 * Maximum numeric value, string length, or list size. For a string or list, 0 means that
-	 * the length is checked by the operation's handler instead.
+	 * Maximum numeric value, string length, or list size. For a number, 0 means INT32_MAX. For
+	 * a string or list, 0 means that any length check is left to the operation's handler.
 	 */
 	uint64_t max;
 	/* NULL-terminated list of allowed values, or NULL to allow any value. */
@@ -86,8 +86,8 @@ void api_validate_text(struct validation *validation, const struct validated *su
  */
 size_t api_fields(const struct api_shape *structure, struct json_field fields[API_MEMBERS_MAX]);
 /*
- * Returns the type and constraints of the named field in a structure or map, or NULL if there is no
- * such field.
+ * Returns the type and constraints of the named field in a structure, or NULL if there is no such
+ * field. For a map or a list, returns the type and constraints of its elements.
  */
 const struct api_shape *api_member_shape(const struct api_shape *shape, const char *name);
 

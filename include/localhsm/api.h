@@ -76,12 +76,13 @@ struct api_caller {
  *
  * Calls are recorded in the simulated CloudTrail log, even if they are rejected. The following
  * calls aren't recorded:
- * - Calls to an unknown operation
+ * - Calls to an unknown operation or Region
  * - Calls that fail with a storage error
  * - Read-only calls, if the user has run 'localhsm set logs changes'
  *
  * The log record is written after the call, in a separate transaction. A failure to write the
- * record is ignored, because the call has already taken effect and the storage may be read-only.
+ * record only causes a warning, because the call has already taken effect and the storage may be
+ * read-only.
  *
  * Calling another Region doesn't change the Region of 'estate'. Each concurrent thread needs its
  * own handle from estate_open().

@@ -85,9 +85,9 @@ MUST_CHECK int cipher_begin(struct key_use *use, const struct cipher_parameters 
 void cipher_free(struct cipher *cipher); /* Accepts NULL. */
 
 /*
- * Processes a complete message, and appends the result to 'out'. The call can be repeated on the
- * same cipher. Returns ERR_DATA_LENGTH if the mechanism doesn't accept the length, and
- * ERR_DECRYPTION if the ciphertext is invalid.
+ * Processes a complete message, and appends the result to 'out'. To retry a decryption or to
+ * compute another MAC, call this function again on the same cipher. Returns ERR_DATA_LENGTH if the
+ * mechanism doesn't accept the length, and ERR_DECRYPTION if the ciphertext is invalid.
  */
 MUST_CHECK int cipher_whole(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err);

@@ -50,13 +50,12 @@ MUST_CHECK int client_connect(struct client *client, const char *cluster_id,
 
 /*
  * Prepares for the next HSM request by applying any simulated failures and delays that the user has
- * configured. Call this function before every HSM operation except login and logout. It has no
- * overhead if none are configured.
+ * configured. Call this function before every HSM operation except login and logout.
  *
- * Returns ERR_THROTTLED if the cluster is still throttled after the configured number of retries.
+ * Returns ERR_THROTTLED if the cluster is still throttled after the last retry.
  *
  * After the first call, the connection can also simulate lost responses. Any later request that
- * changes stored data can then fail with ERR_ANSWER_LOST.
+ * makes a persistent change can then fail with ERR_ANSWER_LOST.
  */
 MUST_CHECK int connection_request(struct connection *connection, struct error *err);
 
@@ -67,9 +66,9 @@ MUST_CHECK int connection_request(struct connection *connection, struct error *e
  */
 void client_revision(struct client *client, struct revision *revision);
 /*
- * Returns true if data that was cached at the database revision 'revision' is still valid. Set
- * 'resumes' if you have already made this check earlier in the same operation, because that can
- * save a round trip to the database server.
+ * Returns true if data that was cached at the database revision 'revision' is still valid. Always
+ * returns false if the client uses mutual TLS. Set 'resumes' if you have already made this check
+ * earlier in the same operation, because that can save a round trip to the database server.
  */
 bool client_is_current(struct client *client, bool resumes, const struct revision *revision);
 /*

@@ -503,7 +503,8 @@ MUST_CHECK int estate_find_key_store(struct estate *estate, const char *cluster_
 
 /*
  * Gets the simulated time that creating or deleting a CloudHSM Classic HSM takes, in microseconds.
- * Must be called inside a transaction.
+ * Also records the operation in the command history, so it must be called inside a write
+ * transaction.
  */
 MUST_CHECK int estate_classic_lag(
     struct estate *estate, bool is_deletion, int64_t *duration, struct error *err);

@@ -23,7 +23,8 @@ MUST_CHECK int hsm_connect(struct client *client, const char *address, const cha
 void hsm_disconnect(struct connection *connection); /* Accepts NULL. */
 
 /*
- * The following functions query one HSM. If the connection has several HSMs, they query the first.
+ * The following functions query one HSM. If the connection has several HSMs, they query the first
+ * one that the client is logged in to.
  */
 
 struct hsm_status {

@@ -86,7 +86,7 @@ MUST_CHECK int estate_journal_note_call(
 MUST_CHECK int estate_journal_add(
     struct estate *estate, const struct journal_entry *entry, struct error *err);
 
-/* Reading */
+/* The following declarations are for reading the command history. */
 
 /* One change that a command made to a user, a key, or another resource. */
 struct journal_change {

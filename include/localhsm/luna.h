@@ -286,7 +286,8 @@ MUST_CHECK int luna_partition_change_pin(struct store *store, uint64_t serial, e
     const struct secret *old_pin, const struct secret *new_pin, struct error *err);
 /*
  * Lets the security officer set the PIN of the Crypto Officer or the Crypto User. This unlocks the
- * role, and creates the Crypto User if necessary.
+ * role, and creates the Crypto User if necessary. Replacing an existing PIN requires the HSM policy
+ * LUNA_SO_RESETS_PIN.
  */
 MUST_CHECK int luna_partition_reset_pin(struct store *store, const struct luna_so *so,
     uint64_t serial, enum luna_role role, const struct secret *pin, struct error *err);

@@ -36,8 +36,9 @@ struct openssl_module {
 typedef void openssl_module_fn(void *context, const struct openssl_module *module);
 
 /*
- * Calls 'take' for each provider or engine in the configuration file, except OpenSSL's built-in
- * ones. Returns ERR_FILE_READ, with the line number, if the file can't be parsed.
+ * Calls 'take' for each engine in the configuration file, and for each provider that has an
+ * 'activate' setting. OpenSSL's built-in providers are skipped. Returns ERR_FILE_READ, with the
+ * line number, if the file can't be parsed.
  */
 MUST_CHECK int openssl_config_read(
     const char *path, openssl_module_fn *take, void *context, struct error *err);

@@ -13,8 +13,9 @@ struct host;
 
 /*
  * Gets the value of a simulator setting. 'name' can be "journal", "caller", "account-id", or any
- * name that estate_set() accepts. If 'estate' is NULL, gets the default value. Returns ERR_LAB if
- * the name is unknown.
+ * name that estate_set() accepts. For "caller", the value is only the resource part of the ARN,
+ * truncated if necessary. If 'estate' is NULL, gets the default value. Returns ERR_LAB if the name
+ * is unknown.
  */
 MUST_CHECK int estate_get_setting(
     struct estate *estate, const char *name, char value[SETTING_VALUE_SIZE], struct error *err);

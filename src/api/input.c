@@ -180,8 +180,8 @@ static int check_elements(const struct checker *checker, const struct api_shape 
 
 	for (const struct json *at = json_first(container); at && rc == 0; at = json_next(at)) {
 		/*
-		 * Build the element's path for validation errors. AWS includes the element's index
-		 * in the path only if the list has a maximum size.
+		 * Build the element's path for validation errors. The path includes the element's
+		 * index only if the list has a maximum size.
 		 */
 		number++;
 		if (shape->max > 0)

@@ -54,8 +54,8 @@ bool api_takes_secret(const struct api_operation *operation)
 }
 
 /*
- * Returns true if the operation's response might contain a secret. This applies to read-only
- * operations such as Decrypt, whose names don't start with Describe, Get, or List.
+ * Returns true if the operation's response might contain a secret. This is assumed for every
+ * read-only operation whose name doesn't start with Describe, Get, or List. An example is Decrypt.
  */
 static bool may_answer_secret(const struct api_operation *operation)
 {

@@ -57,7 +57,8 @@ struct trail_call {
 	const struct api_caller *caller;
 	const struct api_service *service;
 	/*
-	 * NULL if the operation name wasn't recognized. Only journal_add_call() allows NULL here.
+	 * The operation that was called, or NULL if its name wasn't recognized. Only
+	 * journal_add_call() accepts a NULL operation.
 	 */
 	const struct api_operation *operation;
 	const struct json *input;  /* The request, or NULL if it couldn't be parsed. */

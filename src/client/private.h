@@ -35,11 +35,13 @@ struct hsm_link {
 	struct partition partition;
 	/* session.role is ROLE_NONE if the client isn't logged in to this HSM. */
 	struct partition_session session;
-	bool login_tried; /* This HSM rejected the connection's credentials, so don't retry them. */
-	bool wants_factor; /* The login was rejected because it didn't include MFA. */
-	bool lacks_self;   /* The login was rejected because this HSM doesn't have the user. */
-	bool lacks_user; /* This HSM doesn't have the user that the last request tried to change. */
-	bool refused;    /* This HSM rejected the last request. */
+	/* True if this HSM rejected the credentials. They aren't sent to it again. */
+	bool login_tried;
+	bool wants_factor; /* True if this HSM rejected the login because MFA is required. */
+	bool lacks_self; /* True if this HSM rejected the login because it doesn't have the user. */
+	/* True if this HSM doesn't have the user that the last request tried to change. */
+	bool lacks_user;
+	bool refused; /* True if this HSM rejected the last request. */
 	/*
 	 * True if the client certificate expired after the connection was made. The connection
 	 * stays open because this HSM doesn't require a client certificate.
@@ -100,7 +102,7 @@ struct connection {
 	 * cluster later.
 	 */
 	struct secret password;
-	/* The login used MFA, so the client can't log in to new HSMs automatically. */
+	/* True if the login used MFA. The client then can't log in to new HSMs automatically. */
 	bool second_factor;
 	/*
 	 * True if the current request has already been delayed to simulate a slow HSM. Reset by
@@ -229,8 +231,8 @@ void connection_end_read(struct connection *connection);
 /* The advice to give the user when a request didn't reach every HSM. */
 enum remedy {
 	/*
-	 * The default. Advise running the command again if the change is persistent. Don't warn if
-	 * the change lasts only until logout.
+	 * The default. For a persistent change, the user is advised to run the command again. For a
+	 * change that lasts only until logout, there is no warning.
 	 */
 	REMEDY_BY_DURABILITY,
 	REMEDY_NONE, /* No warning is needed. */
@@ -273,13 +275,14 @@ struct fan_out {
 	enum error_code absent;
 	/*
 	 * The error that an HSM returns if it already has the requested change. This error is
-	 * ignored, so that users can repeat a request to update the HSMs that missed it.
+	 * ignored if another HSM accepts the request, so that users can repeat a request to update
+	 * the HSMs that missed it.
 	 */
 	enum error_code standing;
 	bool keep_partial;
 	/*
-	 * The request creates a key. With Client SDK 3, the key is kept only if at least
-	 * 'minimum_hsms' HSMs accept it.
+	 * True if the request creates a key. With Client SDK 3, the key is kept only if at least
+	 * connection->minimum_hsms HSMs accept it.
 	 */
 	bool makes_key;
 	/* If true, the request is always rolled back on every HSM when one HSM rejects it. */
@@ -419,8 +422,8 @@ MUST_CHECK int connection_begin_list(
 bool connection_has_lag(const struct connection *connection);
 /*
  * Returns true if the user has slowed down an HSM with 'localhsm fault' without specifying a delay.
- * A default delay then applies to every access, including cached reads. If several HSMs are slow,
- * only the slowest one is considered.
+ * A default delay then applies to every request, so callers must not use cached results. If several
+ * HSMs are slow, only the slowest one is considered.
  */
 bool connection_is_slow(const struct connection *connection);
 /*
@@ -465,8 +468,8 @@ MUST_CHECK int client_verifier(struct client *client, const struct secret *passw
  */
 MUST_CHECK int connection_login_joined(struct connection *connection, struct error *err);
 /*
- * Clears the client's login state without logging out of the HSMs. The HSMs close the sessions
- * after this process exits.
+ * Clears the client's login state without logging out of the HSMs. The HSMs close the abandoned
+ * sessions later, for example at the next login.
  */
 void connection_forget_login(struct connection *connection);
 
@@ -527,8 +530,9 @@ void absences_free(struct absences *absences);
 /* key/make.c */
 
 /*
- * Chooses a random key handle that no HSM is using. 'key' is the new key, and can be NULL. Must be
- * called inside a transaction.
+ * Chooses a random key handle that no reachable HSM is using. Must be called inside a transaction.
+ * During a fault-injection test ('localhsm drill'), most bits of the handle are derived from the
+ * label and class of 'key', unless 'key' is NULL.
  */
 MUST_CHECK int make_handle(
     struct connection *connection, const struct key_view *key, uint64_t *handle, struct error *err);

@@ -54,7 +54,11 @@ struct cipher {
 	struct bytes aad;
 	EVP_CIPHER_CTX *context; /* used only for block cipher mechanisms */
 	EVP_MAC_CTX *mac;
-	uint64_t input_len; /* number of message bytes processed so far */
+	/*
+	 * Number of message bytes processed so far. For a MAC, it is only a flag that is set after
+	 * the first message.
+	 */
+	uint64_t input_len;
 };
 
 static enum family family_of(const struct cipher *cipher)
@@ -462,7 +466,8 @@ int cipher_add(
 }
 
 /*
- * When decrypting with padding, the last block is held back, because it might contain the padding.
+ * Predicts the output length of cipher_add(). When OpenSSL decrypts with padding, it holds back the
+ * last block, because that block might contain the padding.
  */
 size_t cipher_add_length(const struct cipher *cipher, size_t len)
 {

@@ -1,14 +1,15 @@
 /*
  * A partition is the contents of one HSM or one backup: its users, keys, quorum tokens, and trust
- * anchors. This module enforces the rules of a single HSM. Only the functions that copy or merge
- * partitions deal with more than one HSM.
+ * anchors. This module enforces the rules of a single HSM. Only the functions that copy, compare,
+ * or merge partitions deal with more than one HSM.
  *
  * Call partition_open() or partition_create() first. Most other functions also take a struct
  * partition_session. To log that session in, call partition_login().
  *
- * Every call must run inside a database transaction. A function that fails can leave partial
- * writes, so the caller must roll back the transaction or a savepoint (see store_part_begin()).
- * Session keys are in process memory, and a rollback doesn't affect them.
+ * Unless its comment says otherwise, a function must be called inside a database transaction. A
+ * function that fails can leave partial writes, so the caller must roll back the transaction or a
+ * savepoint (see store_part_begin()). Session keys are in process memory, and a rollback doesn't
+ * affect them.
  *
  * Programs and libraries don't include this header. They use the client, which sends each request
  * to every HSM of a cluster.
@@ -105,8 +106,9 @@ MUST_CHECK int partition_check_keys(struct store *store, struct error *err);
 MUST_CHECK int partition_copy(struct store *store, int64_t from, enum hsm_type type,
     struct partition *partition, struct error *err);
 /*
- * Copies the token keys that 'to' is missing from another HSM in its cluster, as AWS does in the
- * background. Keys that both HSMs have are left unchanged. *copied receives the number of keys
+ * Copies the token keys that the HSM 'to' is missing from another HSM in its cluster, as AWS does
+ * in the background. A key is skipped if it has been deleted, or if 'to' is missing its owner or a
+ * shared user. Keys that both HSMs have are left unchanged. *copied receives the number of keys
  * copied.
  */
 MUST_CHECK int partition_synchronise(
@@ -689,8 +691,9 @@ MUST_CHECK int partition_inspect_key(
     const struct partition *partition, uint64_t handle, struct key_object *key, struct error *err);
 
 /*
- * The following functions predict whether a command would succeed, and return the error that it
- * would get. They don't check the caller's permissions or quorum approvals.
+ * The following functions help localhsm's own tools predict whether a command would succeed. They
+ * return the error that the command would get, but don't check the caller's permissions or quorum
+ * approvals.
  */
 
 /*

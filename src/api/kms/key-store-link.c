@@ -302,9 +302,9 @@ int key_store_connect(
 	if (link)
 		link_free(link);
 	/*
-	 * If the problem is with the cluster, return 0, because 'error' already reports it. If
-	 * localhsm itself failed (for example, in a database write), return the error code so that
-	 * the caller rolls back the kmsuser password change.
+	 * Return 0 if the cluster rejected the request or no connection could be made, because
+	 * 'error' already reports that. If a later step failed inside localhsm, such as a database
+	 * write, return its error code. The caller then rolls back the kmsuser password change.
 	 */
 	if (rc == 0 || !is_connected || !error_is_fault((enum error_code)rc))
 		return 0;

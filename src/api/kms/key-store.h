@@ -89,6 +89,7 @@ MUST_CHECK int key_store_login(
     struct estate *estate, const char *id, const struct kms_key *key, struct error *err);
 /*
  * Generates a non-extractable AES key in the cluster, and records its handle in 'key'. Raises
+ * CustomKeyStoreInvalidStateException if the key store is disconnected, and
  * KMSInvalidStateException if the cluster can't generate the key.
  */
 MUST_CHECK int key_store_make_key(

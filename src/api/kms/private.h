@@ -220,9 +220,9 @@ MUST_CHECK int kms_apply_declared_id(struct estate *estate, struct kms_key *key,
 /* Key policies (policy.c). */
 
 /*
- * Validates the request's Policy field, if present. This includes the lockout safety check, unless
- * the request sets BypassPolicyLockoutSafetyCheck. Only the Region, account, and ID fields of 'key'
- * need to be set.
+ * Validates the request's Policy field, if present. The policy must always be a JSON object. The
+ * other checks, such as the lockout safety check, can reject the policy only in strict mode. Only
+ * the Region, account, and ID fields of 'key' need to be set.
  */
 MUST_CHECK int kms_check_policy(
     struct estate *estate, const struct json *input, const struct kms_key *key, struct error *err);

@@ -69,8 +69,6 @@ void absences_free(struct absences *absences)
 	free(absences);
 }
 
-/* Searching */
-
 static bool has_hsm_in(const struct absences *absences, const char *cluster_id)
 {
 	for (size_t i = 0; i < absences->n_hsms; i++) {
@@ -121,8 +119,8 @@ static void list_hsms(struct connection *connection)
 }
 
 /*
- * Returns true if the HSM has a token key that matches the query. The search uses the current
- * username, but with the permissions of 'role'.
+ * Returns true if the HSM has a token key that matches the query, and describes that key in
+ * *found_key. The search runs under the logged-in user's name, but with the permissions of 'role'.
  */
 static bool find_matching_key(const struct failed_search *query, const struct searched_hsm *hsm,
     enum user_role role, struct found_key *found_key)
@@ -240,8 +238,6 @@ static void find_cause(const struct failed_search *query, char cause[CAUSE_SIZE]
 	if (cause[0] == '\0')
 		look_for_near_miss(query, cause);
 }
-
-/* Caching */
 
 /*
  * Adds data to a running hash. A weak hash is sufficient, because a collision can only cause a

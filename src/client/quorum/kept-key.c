@@ -64,9 +64,9 @@ void kept_key_find(const char *home, const struct user_row *user, struct secret 
 }
 
 /*
- * Loads the user's signing key from its local file. Leaves 'key' empty if the file doesn't match
- * the public key that is registered on the HSM, because signing with the wrong key would count as a
- * failed login.
+ * Loads the user's signing key from its local file. If 'only_mfa' is true, the key is loaded only
+ * if the user has MFA. Leaves 'key' empty if no file matches the public key that is registered on
+ * the HSM, because signing with the wrong key would count as a failed login.
  */
 static int find_key(struct connection *connection, const char *home, const char *username,
     bool only_mfa, struct secret *key, struct error *err)

@@ -46,7 +46,7 @@ int hsm_user_list(
 	return 0;
 }
 
-/* Finds the first user whose ID or name matches. */
+/* Finds the first user who has either the given ID or the given name. */
 static int find(struct connection *connection, uint64_t id, const char *name, struct hsm_user *user,
     struct error *err)
 {

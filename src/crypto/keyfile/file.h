@@ -20,11 +20,10 @@
 
 struct key_file {
 	const char *path; /* owned by the caller */
+	/* The keys, certificates, and other items in the file. Parameter blocks are omitted. */
 	struct key_file_piece {
 		enum piece piece;
 		struct secret der;
-		/* The keys, certificates, and other items in the file. Parameter blocks are
-		 * omitted. */
 	} * pieces;
 	size_t count;
 	enum wrapping wrapping;

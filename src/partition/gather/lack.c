@@ -55,8 +55,6 @@ static size_t find_last_updated(const struct survey *survey, const struct audit_
 	return best;
 }
 
-/* Users */
-
 static int compare_user(const struct survey *survey, size_t member, const struct user_row *own,
     const struct user_row *last, struct error *err)
 {
@@ -126,8 +124,6 @@ static int survey_users(const struct survey *survey, struct error *err)
 	return rc;
 }
 
-/* Keys */
-
 static int survey_key(const struct survey *survey, const struct merged_key *key,
     const struct audit_words *events, struct error *err)
 {
@@ -182,8 +178,6 @@ static int survey_keys(const struct survey *survey, struct error *err)
 	free(keys.keys);
 	return rc;
 }
-
-/* Comparing the policies and certificates of the HSMs */
 
 /*
  * Records that an HSM is missing an item, unless that is already recorded. Duplicates can occur

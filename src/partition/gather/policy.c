@@ -242,9 +242,10 @@ static int has_same_anchors(
 }
 
 /*
- * Merges the quorum values and mutual TLS settings of a cluster's HSMs. If trust anchors are
- * protected by a quorum, the version on the majority of HSMs wins instead of the newest one.
- * Otherwise, a single admin could change them through an HSM where the quorum was never enabled.
+ * Merges the quorum values and mutual TLS settings of a cluster's HSMs. If changing mutual TLS
+ * requires quorum approval, the result has the trust anchors that most HSMs have, and the first
+ * HSM's enforcement level. The newest changes aren't trusted in that case, because a single admin
+ * could have made them on an HSM where the quorum was never enabled.
  */
 int gather_policies(struct gathering *gathering, struct error *err)
 {

@@ -1,6 +1,6 @@
 /*
  * This header declares functions for the wrap and unwrap templates of a wrapping key. The wrap
- * template restricts which keys can be wrapped. The unwrap template sets the attributes of
+ * template restricts which keys can be wrapped. The unwrap template restricts the attributes of
  * unwrapped keys. Both are stored in the wrapping key in serialized form.
  */
 #ifndef LOCALHSM_PARTITION_KEY_CONDITIONS_H
@@ -27,8 +27,9 @@ MUST_CHECK int key_conditions_match(
 MUST_CHECK int key_conditions_read(
     const struct bytes *conditions, struct key_filter *filter, struct error *err);
 /*
- * Applies an unwrap template to a new key. Returns ERR_UNWRAP_TEMPLATE if the template conflicts
- * with the key's type or with an attribute in 'given'.
+ * Applies an unwrap template to a new key. The template sets each Boolean attribute that the user
+ * didn't specify in 'given'. Returns ERR_UNWRAP_TEMPLATE if the resulting key doesn't match the
+ * template.
  */
 MUST_CHECK int key_conditions_apply(const struct bytes *conditions,
     const struct attribute_list *given, struct key_object *key, struct error *err);

@@ -12,8 +12,8 @@
 #include <inttypes.h>
 
 /*
- * Each logged-in client reserves slots for session keys on the HSM in batches, called blocks. A
- * block is 1/16 of the HSM's free key slots, but no more than 64 slots. A client can keep at most
+ * While logging is reduced, each login reserves slots for session keys in batches, called blocks. A
+ * block is 1/16 of the HSM's free key slots, but no more than 64 slots. A login can keep at most
  * one block of unused slots.
  */
 #define BLOCK_MAX 64

@@ -222,9 +222,10 @@ int partition_held_spend(struct partition *partition, const struct partition_ses
 }
 
 /*
- * The quorum value for the 'quorum' service can't be lower than the value for the 'user' service.
- * Otherwise, a smaller group of admins could lower the number of approvals that user management
- * requires.
+ * Sets a quorum value for Client SDK 3. While the 'quorum' service has a lower value than the
+ * 'user' service, the only allowed change is to raise the 'quorum' value to at least the 'user'
+ * value. A lower 'quorum' value lets a smaller group of admins weaken the quorum for user
+ * management.
  */
 int partition_held_set_value(struct partition *partition, const struct partition_session *session,
     enum quorum_service service, unsigned value, const struct quorum_approval *approval,

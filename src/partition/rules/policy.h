@@ -25,7 +25,11 @@ enum policy_item {
 	POLICY_ED25519,
 	POLICY_ML_DSA,
 	POLICY_DSA,
-	POLICY_DES3_SDK3, /* Generating a 3DES key with Client SDK 3. */
+	/*
+	 * Generating a 3DES key with Client SDK 3. In FIPS mode, this item also governs 3DES
+	 * encryption.
+	 */
+	POLICY_DES3_SDK3,
 	/* Mechanisms for wrapping and unwrapping keys */
 	POLICY_WRAP_AES_GCM,
 	POLICY_WRAP_AES_NO_PAD,
