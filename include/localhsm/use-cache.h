@@ -33,7 +33,7 @@ struct use_cache {
 		struct key_use *use; /* NULL if the slot is free. */
 		const struct connection *connection;
 		struct key_wanted wanted;
-	} places[USE_CACHE_MAX];
+	} slots[USE_CACHE_MAX];
 	size_t next;
 };
 

@@ -57,7 +57,7 @@ bool api_takes_secret(const struct api_operation *operation)
  * Returns true if the operation's response might contain a secret. This is assumed for every
  * read-only operation whose name doesn't start with Describe, Get, or List. An example is Decrypt.
  */
-static bool may_answer_secret(const struct api_operation *operation)
+static bool may_return_secret(const struct api_operation *operation)
 {
 	static const char *const lookups[] = {"Describe", "Get", "List"};
 
@@ -70,7 +70,7 @@ static bool may_answer_secret(const struct api_operation *operation)
 
 bool api_is_private(const struct api_operation *operation)
 {
-	return api_takes_secret(operation) || may_answer_secret(operation);
+	return api_takes_secret(operation) || may_return_secret(operation);
 }
 
 const struct api_operation *api_operation_find(const struct api_service *service, const char *name)

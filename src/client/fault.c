@@ -85,7 +85,7 @@ int connection_request(struct connection *connection, struct error *err)
 		       : connection_delay(connection, connection_chosen_delay(connection), err);
 }
 
-static int lose_answer(struct connection *connection, struct error *err)
+static int drop_response(struct connection *connection, struct error *err)
 {
 	struct error failure = ERROR_INIT;
 
@@ -115,7 +115,7 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 		    failure.text);
 	else if (!is_lost)
 		return 0;
-	return lose_answer(connection, err);
+	return drop_response(connection, err);
 }
 
 void connection_count_refusal(struct connection *connection)
@@ -159,7 +159,7 @@ static int send_with_fault(struct connection *connection, struct fan_out *fan_ou
 	connection->trial_change = NULL;
 	connection->seen = (struct store_mark){.is_filled = false};
 	connection->missed_hsm = change->fault == TRIAL_UNREACHABLE;
-	return rc == 0 && change->fault == TRIAL_LOST_ANSWER ? lose_answer(connection, err) : rc;
+	return rc == 0 && change->fault == TRIAL_LOST_ANSWER ? drop_response(connection, err) : rc;
 }
 
 int connection_send_in_trial(

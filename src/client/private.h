@@ -50,7 +50,7 @@ struct hsm_link {
 };
 
 /* The reasons why a login or a change can fail to reach an HSM. */
-enum miss { MISS_AWAY, MISS_JOINING, MISS_SECOND_FACTOR, MISS_LOGIN, MISS_USER, MISS_REFUSED };
+enum miss { MISS_AWAY, MISS_JOINING, MISS_MFA, MISS_LOGIN, MISS_USER, MISS_REFUSED };
 struct absent_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	enum miss miss;

@@ -14,7 +14,7 @@
 static const char *const reasons[] = {
     [MISS_AWAY] = "cannot be reached",
     [MISS_JOINING] = "is still joining the cluster",
-    [MISS_SECOND_FACTOR] = "requires a new MFA login",
+    [MISS_MFA] = "requires a new MFA login",
     [MISS_LOGIN] = "refused the login",
     [MISS_USER] = "does not have the user",
     [MISS_REFUSED] = "refused the change",
@@ -63,8 +63,8 @@ static void add_missed_links(
 		else if (change && link->refused)
 			add_missed_hsm(report, link->hsm.hsm_id, MISS_REFUSED);
 		else if (connection->role != ROLE_NONE && link->session.role == ROLE_NONE)
-			add_missed_hsm(report, link->hsm.hsm_id,
-			    link->wants_factor ? MISS_SECOND_FACTOR : MISS_LOGIN);
+			add_missed_hsm(
+			    report, link->hsm.hsm_id, link->wants_factor ? MISS_MFA : MISS_LOGIN);
 	}
 }
 
@@ -83,9 +83,8 @@ static void advise_steps(
 {
 	bool again = remedy == REMEDY_AGAIN || remedy == REMEDY_APPROVE_AGAIN;
 	bool needs_wait = misses & (BIT(MISS_AWAY) | BIT(MISS_JOINING));
-	bool uses_mfa = connection->second_factor || (misses & BIT(MISS_SECOND_FACTOR));
-	bool needs_login =
-	    misses & (BIT(MISS_SECOND_FACTOR) | BIT(MISS_LOGIN)) || (needs_wait && uses_mfa);
+	bool uses_mfa = connection->second_factor || (misses & BIT(MISS_MFA));
+	bool needs_login = misses & (BIT(MISS_MFA) | BIT(MISS_LOGIN)) || (needs_wait && uses_mfa);
 
 	if (!needs_login && !again) {
 		bytes_append_text(text, " Later commands log in to those HSMs automatically.");

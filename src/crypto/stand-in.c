@@ -55,7 +55,7 @@ static OSSL_PARAM *make_numbers(BN_CTX *context, int bits, uint64_t exponent)
 
 EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent)
 {
-	EVP_PKEY_CTX *maker = EVP_PKEY_CTX_new_from_name(NULL, "RSA", NULL);
+	EVP_PKEY_CTX *key_context = EVP_PKEY_CTX_new_from_name(NULL, "RSA", NULL);
 	BN_CTX *context = BN_CTX_new();
 	OSSL_PARAM *params = NULL;
 	EVP_PKEY *key = NULL;
@@ -65,10 +65,10 @@ EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent)
 		params = make_numbers(context, bits, exponent);
 		BN_CTX_end(context);
 	}
-	if (params && maker && EVP_PKEY_fromdata_init(maker) == 1)
-		EVP_PKEY_fromdata(maker, &key, EVP_PKEY_KEYPAIR, params);
+	if (params && key_context && EVP_PKEY_fromdata_init(key_context) == 1)
+		EVP_PKEY_fromdata(key_context, &key, EVP_PKEY_KEYPAIR, params);
 	OSSL_PARAM_free(params);
 	BN_CTX_free(context);
-	EVP_PKEY_CTX_free(maker);
+	EVP_PKEY_CTX_free(key_context);
 	return key;
 }

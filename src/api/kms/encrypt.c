@@ -149,8 +149,8 @@ static int decrypt_rsa(struct estate *estate, const struct json *input,
  * Looks up the KMS key specified in a decryption request, and sets *number to the key's database
  * row ID. The caller uses the row ID to check that this key encrypted the ciphertext.
  */
-static int find_named(struct estate *estate, const char *name, const struct step_fields *fields,
-    const struct secret *blob, int64_t *number, struct error *err)
+static int find_requested_key(struct estate *estate, const char *name,
+    const struct step_fields *fields, const struct secret *blob, int64_t *number, struct error *err)
 {
 	struct kms_key named;
 	int rc = kms_find_key(estate, name, KMS_BY_ANY_NAME, &named, err);
@@ -181,7 +181,7 @@ static int decrypt_symmetric(struct estate *estate, const struct json *input,
 	if (rc != 0)
 		return rc;
 	if (name)
-		rc = find_named(estate, name, fields, blob, &named, err);
+		rc = find_requested_key(estate, name, fields, blob, &named, err);
 	if (rc == 0 && !kms_is_blob(blob))
 		rc = kms_refuse_ciphertext(err);
 	if (rc == 0)

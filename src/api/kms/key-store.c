@@ -216,7 +216,7 @@ static int create_store(
 
 static const struct api_member id_members[] = {{"CustomKeyStoreId", &kms_store_id, true}};
 
-static int write_store(struct estate *estate, struct key_store *row, struct error *err)
+static int save_store(struct estate *estate, struct key_store *row, struct error *err)
 {
 	int rc = store_begin(estate_store(estate), STORE_FLUSH, err);
 
@@ -246,7 +246,7 @@ static int connect_row(
 	*tried_login = true;
 	rc = key_store_connect(estate, row, row->error, err);
 	row->state = row->error[0] == '\0' ? KEY_STORE_CONNECTED : KEY_STORE_FAILED;
-	return rc == 0 ? write_store(estate, row, err) : rc;
+	return rc == 0 ? save_store(estate, row, err) : rc;
 }
 
 static int connect_store(struct estate *estate, const struct json *input,
@@ -277,7 +277,7 @@ static int disconnect_row(
 		rc = key_store_end_logins(estate, row, err);
 	row->state = KEY_STORE_DISCONNECTED;
 	row->error[0] = '\0';
-	return rc == 0 ? write_store(estate, row, err) : rc;
+	return rc == 0 ? save_store(estate, row, err) : rc;
 }
 
 static int disconnect_store(struct estate *estate, const struct json *input,

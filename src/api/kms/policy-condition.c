@@ -80,7 +80,7 @@ static bool skip(const char **text, const char *prefix)
 }
 
 /* Returns true if 'text' is the operator 'name', optionally followed by "IfExists". */
-static bool is_named(const char *text, const char *name, bool *if_exists)
+static bool names_operator(const char *text, const char *name, bool *if_exists)
 {
 	if (!name || !skip(&text, name))
 		return false;
@@ -95,9 +95,9 @@ static bool read_operator(const char *name, struct test *test)
 
 	for (size_t i = 0; i < ARRAY_LENGTH(operators); i++) {
 		bool if_exists = false;
-		bool is_negated = is_named(name, operators[i].negation, &if_exists);
+		bool is_negated = names_operator(name, operators[i].negation, &if_exists);
 
-		if (is_negated || is_named(name, operators[i].name, &if_exists)) {
+		if (is_negated || names_operator(name, operators[i].name, &if_exists)) {
 			*test = (struct test){operators[i].comparison, is_negated,
 			    if_exists || for_all || (is_negated && !for_any)};
 			return true;

@@ -35,7 +35,7 @@ static int refuse_fault(void *context, const struct json_fault *fault)
 	    fault->name);
 }
 
-static bool is_named(const char *resource, const char *kind)
+static bool has_resource_type(const char *resource, const char *kind)
 {
 	return strncmp(resource, kind, strlen(kind)) == 0 && resource[strlen(kind)] != '\0';
 }
@@ -50,11 +50,11 @@ static bool is_identity(const char *text, const char *region)
 	    strcmp(arn.partition, region_partition(region)) != 0 || !account_is_valid(arn.account))
 		return false;
 	if (strcmp(arn.service, "sts") == 0)
-		return is_named(arn.resource, "assumed-role/") ||
-		       is_named(arn.resource, "federated-user/");
+		return has_resource_type(arn.resource, "assumed-role/") ||
+		       has_resource_type(arn.resource, "federated-user/");
 	return strcmp(arn.service, "iam") == 0 &&
-	       (strcmp(arn.resource, "root") == 0 || is_named(arn.resource, "user/") ||
-		   is_named(arn.resource, "role/"));
+	       (strcmp(arn.resource, "root") == 0 || has_resource_type(arn.resource, "user/") ||
+		   has_resource_type(arn.resource, "role/"));
 }
 
 static bool is_principal(const char *kind, const char *text, const struct policy_request *request)

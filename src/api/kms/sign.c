@@ -62,7 +62,7 @@ static int read_parameters(const struct json *input, const struct kms_key *key,
 	    .hash = algorithms[i].hash,
 	    .mgf = algorithms[i].hash,
 	    .salt_length = digest_length(algorithms[i].hash)};
-	if (is_mu != (is_mu && parameters->mechanism == SIGN_ML_DSA))
+	if (is_mu && parameters->mechanism != SIGN_ML_DSA)
 		return refuse_type(type, name, err);
 	if (is_mu)
 		parameters->data_type = SIGN_DATA_EXTERNAL_MU;

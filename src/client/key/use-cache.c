@@ -17,13 +17,13 @@ static bool is_same(const struct key_wanted *a, const struct key_wanted *b)
 int use_cache_open(struct use_cache *cache, struct connection *connection,
     const struct key_wanted *wanted, struct key_use **use, struct error *err)
 {
-	struct cached_use *place;
+	struct cached_use *slot;
 	bool differs = false;
 	int rc;
 
-	for (place = cache->places; place < cache->places + USE_CACHE_MAX && place->use; place++) {
-		if (place->connection == connection && is_same(&place->wanted, wanted)) {
-			*use = key_use_share(place->use);
+	for (slot = cache->slots; slot < cache->slots + USE_CACHE_MAX && slot->use; slot++) {
+		if (slot->connection == connection && is_same(&slot->wanted, wanted)) {
+			*use = key_use_share(slot->use);
 			return 0;
 		}
 	}
@@ -34,18 +34,18 @@ int use_cache_open(struct use_cache *cache, struct connection *connection,
 	 */
 	if (rc != 0 || differs)
 		return rc;
-	place = &cache->places[cache->next];
+	slot = &cache->slots[cache->next];
 	cache->next = (cache->next + 1) % USE_CACHE_MAX;
-	key_use_free(place->use);
-	*place = (struct cached_use){key_use_share(*use), connection, *wanted};
+	key_use_free(slot->use);
+	*slot = (struct cached_use){key_use_share(*use), connection, *wanted};
 	return 0;
 }
 
 void use_cache_clear(struct use_cache *cache)
 {
 	for (size_t i = 0; i < USE_CACHE_MAX; i++) {
-		key_use_free(cache->places[i].use);
-		cache->places[i].use = NULL;
+		key_use_free(cache->slots[i].use);
+		cache->slots[i].use = NULL;
 	}
 	cache->next = 0;
 }

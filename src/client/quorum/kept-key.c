@@ -85,20 +85,20 @@ static int find_key(struct connection *connection, const char *home, const char 
 	return rc;
 }
 
-/* Writes "<path>.<number>" to 'earlier', and returns true if that file exists. */
-static bool has_earlier(const char *path, unsigned number, char earlier[PATH_MAX])
+/* Writes "<path>.<number>" to 'copy_path', and returns true if that file exists. */
+static bool has_numbered_copy(const char *path, unsigned number, char copy_path[PATH_MAX])
 {
-	const int length = snprintf(earlier, PATH_MAX, "%s.%u", path, number);
+	const int length = snprintf(copy_path, PATH_MAX, "%s.%u", path, number);
 
-	return length < PATH_MAX && access(earlier, F_OK) == 0;
+	return length < PATH_MAX && access(copy_path, F_OK) == 0;
 }
 
-static unsigned count_earlier(const char *path)
+static unsigned count_numbered_copies(const char *path)
 {
-	char earlier[PATH_MAX];
+	char copy_path[PATH_MAX];
 	unsigned count = 0;
 
-	while (has_earlier(path, count + 1, earlier))
+	while (has_numbered_copy(path, count + 1, copy_path))
 		count++;
 	return count;
 }
@@ -107,17 +107,17 @@ static unsigned count_earlier(const char *path)
  * Keeps a numbered copy of a signing key file before the new key 'pem' overwrites it. The user
  * might need the old key again after restoring a snapshot or a backup.
  */
-static int save_earlier(
+static int save_numbered_copy(
     const char *path, const struct secret *pem, const struct file_owner *owner, struct error *err)
 {
 	struct secret old = SECRET_INIT;
-	char earlier[PATH_MAX];
+	char copy_path[PATH_MAX];
 	int rc = access(path, F_OK) == 0 ? file_read_secret(path, PEM_MAX, &old, err) : 0;
 
 	if (rc == 0 && old.len > 0 &&
 	    (old.len != pem->len || memcmp(old.data, pem->data, old.len) != 0)) {
-		(void)has_earlier(path, count_earlier(path) + 1, earlier);
-		rc = file_write(earlier, old.data, old.len, 0600, owner, err);
+		(void)has_numbered_copy(path, count_numbered_copies(path) + 1, copy_path);
+		rc = file_write(copy_path, old.data, old.len, 0600, owner, err);
 	}
 	secret_done(&old);
 	return rc;
@@ -137,7 +137,7 @@ int kept_key_write(const char *home, const char *cluster_id, const char *usernam
 		rc = bytes_failed(&path) ? error_raise(err, ERR_MEMORY)
 					 : crypto_private_to_pem(key, &pem, err);
 	if (rc == 0)
-		rc = save_earlier(bytes_text(&path), &pem, owner, err);
+		rc = save_numbered_copy(bytes_text(&path), &pem, owner, err);
 	if (rc == 0)
 		rc = file_write(bytes_text(&path), pem.data, pem.len, 0600, owner, err);
 	secret_done(&pem);
@@ -162,7 +162,7 @@ void kept_keys_remove(const char *home, const char *cluster_id, const char *user
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		const char *file = files.gl_pathv[i];
 
-		if (has_earlier(file, count_earlier(file), path))
+		if (has_numbered_copy(file, count_numbered_copies(file), path))
 			(void)rename(path, file);
 		else
 			(void)unlink(file);

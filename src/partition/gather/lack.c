@@ -205,13 +205,13 @@ static int add_numbered(const struct survey *survey, size_t member, enum lack_ki
 }
 
 /* The trust anchors and certificates of one HSM. */
-struct holdings {
+struct hsm_certificates {
 	struct anchor_row *anchors;
 	struct certificate *certificates;
 	size_t n_anchors, n_certificates;
 };
 
-static bool has_certificate(const struct holdings *own, const struct certificate *wanted)
+static bool has_certificate(const struct hsm_certificates *own, const struct certificate *wanted)
 {
 	for (size_t i = 0; i < own->n_certificates; i++) {
 		if (own->certificates[i].reference == wanted->reference)
@@ -220,8 +220,8 @@ static bool has_certificate(const struct holdings *own, const struct certificate
 	return false;
 }
 
-static int compare_holdings(const struct survey *survey, size_t member, const struct holdings *own,
-    const struct holdings *other, struct error *err)
+static int compare_certificates(const struct survey *survey, size_t member,
+    const struct hsm_certificates *own, const struct hsm_certificates *other, struct error *err)
 {
 	int rc = 0;
 
@@ -255,7 +255,8 @@ static int compare_policies(const struct survey *survey, size_t member,
 	return rc;
 }
 
-static int read_holdings(const struct partition *member, struct holdings *own, struct error *err)
+static int read_certificates(
+    const struct partition *member, struct hsm_certificates *own, struct error *err)
 {
 	int rc =
 	    store_anchor_list(member->store, member->row.id, &own->anchors, &own->n_anchors, err);
@@ -267,16 +268,16 @@ static int read_holdings(const struct partition *member, struct holdings *own, s
 
 static int survey_policies(const struct survey *survey, struct error *err)
 {
-	struct holdings all[CLUSTER_HSMS_MAX] = {{.n_anchors = 0}};
+	struct hsm_certificates all[CLUSTER_HSMS_MAX] = {{.n_anchors = 0}};
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < survey->count; i++)
-		rc = read_holdings(&survey->members[i], &all[i], err);
+		rc = read_certificates(&survey->members[i], &all[i], err);
 	for (size_t i = 0; i < survey->count; i++) {
 		for (size_t j = 0; rc == 0 && j < survey->count; j++) {
 			rc = compare_policies(survey, i, &survey->members[j].row, err);
 			if (rc == 0 && i != j)
-				rc = compare_holdings(survey, i, &all[i], &all[j], err);
+				rc = compare_certificates(survey, i, &all[i], &all[j], err);
 		}
 	}
 	for (size_t i = 0; i < survey->count; i++) {

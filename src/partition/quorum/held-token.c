@@ -162,18 +162,18 @@ int partition_held_approve(struct partition *partition, const struct partition_s
 }
 
 /*
- * Sets *is_good if the token has enough approvals for this service and key. Uses the current quorum
- * value, which might have changed since the token was generated.
+ * Sets *is_approved if the token has enough approvals for this service and key. Uses the current
+ * quorum value, which might have changed since the token was generated.
  */
-static int approves(const struct partition *partition, const struct held_token_row *row,
-    enum quorum_service service, uint64_t handle, bool *is_good, struct error *err)
+static int check_approved(const struct partition *partition, const struct held_token_row *row,
+    enum quorum_service service, uint64_t handle, bool *is_approved, struct error *err)
 {
 	unsigned required = 0;
 	int rc = 0;
 
 	if (row->token.service == service && row->token.handle == handle)
 		rc = partition_token_required(partition, &row->token, &required, err);
-	*is_good = rc == 0 && required >= QUORUM_MIN && row->approvers.count >= required;
+	*is_approved = rc == 0 && required >= QUORUM_MIN && row->approvers.count >= required;
 	return rc;
 }
 
@@ -183,13 +183,14 @@ int partition_held_choose(const struct partition *partition,
 {
 	struct held_token_row *rows = NULL;
 	size_t count = 0;
-	bool is_good = false;
+	bool is_approved = false;
 	int rc = store_held_token_list(partition->store, partition->row.id, &rows, &count, err);
 
-	for (size_t i = 0; rc == 0 && !is_good && i < count; i++) {
+	for (size_t i = 0; rc == 0 && !is_approved && i < count; i++) {
 		if (is_own(session, &rows[i]))
-			rc = approves(partition, &rows[i], service, handle, &is_good, err);
-		if (is_good)
+			rc =
+			    check_approved(partition, &rows[i], service, handle, &is_approved, err);
+		if (is_approved)
 			bytes_append(records, rows[i].token.record, TOKEN_RECORD_LEN);
 	}
 	free(rows);
@@ -201,12 +202,12 @@ int partition_held_check(const struct partition *partition, const struct partiti
     struct error *err)
 {
 	struct held_token_row row = {0};
-	bool is_good = false;
-	int rc = find(partition, session, approval, &row, &is_good, err);
+	bool is_approved = false;
+	int rc = find(partition, session, approval, &row, &is_approved, err);
 
-	if (rc == 0 && is_good)
-		rc = approves(partition, &row, service, handle, &is_good, err);
-	if (rc != 0 || is_good)
+	if (rc == 0 && is_approved)
+		rc = check_approved(partition, &row, service, handle, &is_approved, err);
+	if (rc != 0 || is_approved)
 		return rc;
 	return error_raise(err, service < QUORUM_VALUES ? ERR_QUORUM_REQUIRED : ERR_QUORUM_FAILED);
 }
