@@ -17,7 +17,8 @@ bool crypto_ecdsa_halves(
 {
 	unsigned char halves[2 * ORDER_MAX];
 	ECDSA_SIG *pair = d2i_ECDSA_SIG(NULL, &der, (long)len);
-	bool ok = pair && width <= ORDER_MAX &&
+	/* Compare the lengths, because the parser ignores trailing bytes and accepts some BER. */
+	bool ok = pair && i2d_ECDSA_SIG(pair, NULL) == (long)len && width <= ORDER_MAX &&
 		  BN_bn2binpad(ECDSA_SIG_get0_r(pair), halves, (int)width) == (int)width &&
 		  BN_bn2binpad(ECDSA_SIG_get0_s(pair), halves + width, (int)width) == (int)width;
 

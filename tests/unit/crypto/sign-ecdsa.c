@@ -123,6 +123,30 @@ START_TEST(ecdsa_numbers_are_refused)
 }
 END_TEST
 
+#define INTEGERS "022100" R "022100" S
+
+static const struct {
+	const char *der;
+	int rc;
+} encodings[] = {
+    {"3046" INTEGERS, 0},
+    {"3046" INTEGERS "00", ERR_SIGNATURE},
+    {"308146" INTEGERS, ERR_SIGNATURE},
+};
+
+START_TEST(only_exact_der_is_decoded)
+{
+	struct bytes der = BYTES_INIT, halves = BYTES_INIT;
+	struct error err = ERROR_INIT;
+
+	append_hex(&der, encodings[_i].der);
+	ck_assert_int_eq(
+	    crypto_ecdsa_from_der(der.data, der.len, 32, &halves, &err), encodings[_i].rc);
+	bytes_done(&der);
+	bytes_done(&halves);
+}
+END_TEST
+
 static const struct {
 	enum key_curve curve;
 	size_t signature_len;
@@ -195,6 +219,7 @@ int main(void)
 	tcase_set_timeout(tests, 60);
 	tcase_add_loop_test(tests, ecdsa_known_answers, 0, ARRAY_LENGTH(ecdsa_vectors));
 	tcase_add_loop_test(tests, ecdsa_numbers_are_refused, 0, ARRAY_LENGTH(no_ecdsa_signatures));
+	tcase_add_loop_test(tests, only_exact_der_is_decoded, 0, ARRAY_LENGTH(encodings));
 	tcase_add_loop_test(tests, ecdsa_round_trips, 0, ARRAY_LENGTH(curves));
 	tcase_add_test(tests, many_keys_in_turn);
 	suite_add_tcase(suite, tests);
