@@ -173,7 +173,7 @@ class CertificateStorageTest(ApplyTest):
         result = self.pkcs11_tool("--write-object", "certificate.der", "--type", "cert", check=False)
         return result.status == 0
 
-    def test_option_controls_the_library(self):
+    def test_option_enables_and_disables_certificate_storage(self):
         self.generate_ec("ec.pem")
         self.estate.shell("openssl req -new -x509 -key ec.pem -subj /CN=test -outform DER -out certificate.der")
         enabled, disabled = (cluster(fields={"certificate-storage": value}) for value in (True, False))

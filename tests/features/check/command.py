@@ -66,7 +66,7 @@ class CommandTest(lab.LabTest):
             terminal.wait()
             return terminal.raw.decode()
 
-    def test_the_status_follows_the_worst_finding_in_every_format(self):
+    def test_exit_status_depends_on_fail_on_in_every_format(self):
         for threshold, status in ("never", 0), ("critical", 0), ("warning", 1), ("advice", 1):
             for form in ("json", *FORMATS):
                 self.assertEqual(self.check("--fail-on", threshold, "--output", form).status, status, (threshold, form))
@@ -80,7 +80,7 @@ class CommandTest(lab.LabTest):
         self.assertEqual(result.data["ignored"], [{**each, "reason": "known"} for each in findings])
         self.assertEqual(result.data["counts"], {"critical": 0, "warning": 0, "advice": 0, "ignored": len(findings)})
 
-    def test_text_groups_keys_and_ends_with_the_verdict(self):
+    def test_text_groups_keys_and_ends_with_the_result(self):
         text, verdict = self.check("--output", "text").stdout, self.check().data["verdict"]
         self.assertLess(text.index("(one-admin, 1 finding)"), text.index(f"({RULE}, 10 findings)"))
         self.assertIn("and 7 more", text)
@@ -94,19 +94,19 @@ class CommandTest(lab.LabTest):
         self.assertIn("\x1b[33mPassed with 1 warning", self.on_terminal())
         self.assertRegex(self.check("--output", "html").stdout, r'"verdict warning">\s*<p><strong>Passed with 1 warn')
 
-    def test_html_sets_the_parts_of_a_finding_apart(self):
+    def test_html_separates_problem_fix_and_command(self):
         finding, = (each for each in self.check().data["findings"] if each["rule"] == "one-admin")
         problem, fix, command = re.search(
             r"(?s)one-admin.*?<dt>Problem</dt><dd>(.*?)</dd>\s*<dt>Fix</dt><dd>(.*?)</dd>\s*"
             r"<dt>Command</dt><dd><code>(.*?)</code>", self.check("--output", "html").stdout).groups()
         self.assertEqual((f"{problem} {fix}", command), (finding["message"], finding["command"]))
 
-    def test_only_a_terminal_gets_colour(self):
+    def test_color_is_used_only_on_a_terminal(self):
         self.assertIn("\x1b[33mwarning\x1b[m", self.on_terminal())
         self.assertNotIn("\x1b[33m", self.on_terminal(NO_COLOR="1"))
         self.assertNotIn("\x1b", self.check("--output", "text").stdout)
 
-    def test_documents_have_all_subjects_and_what_was_left_out(self):
+    def test_reports_list_resources_ignored_findings_and_skipped_rules(self):
         entries = f"{RULE} orders exported on purpose\nlocked-user carol has left\n"
         data = self.check(ignore=entries).data
         for form in FORMATS:
@@ -119,7 +119,7 @@ class CommandTest(lab.LabTest):
                          ["not-checked"] * len(data["not-checked"]) + ["limit"] * len(data["limits"]) +
                          ["stale-ignore"])
 
-    def test_labels_stay_text(self):
+    def test_labels_are_escaped_in_every_format(self):
         # Use each label twice to trigger the duplicate-label rule, whose message quotes the label.
         self.save(ODD_LABELS * 2)
         self.assertEqual([each["label"] for each in self.check().data["findings"] if each["rule"] == RULE],
@@ -136,7 +136,7 @@ class CommandTest(lab.LabTest):
         prose = re.sub(r"(?<!`)(`+)(?!`).*?(?<!`)\1(?!`)|</?(details|summary)>|(?m:^> \*\*.*)", "", markdown)
         self.assertNotRegex(prose, r"[<*\[`@]|http:")
 
-    def test_an_entry_names_a_key_in_many_ways(self):
+    def test_ignore_entry_matches_a_key_by_label_or_reference(self):
         for subject, label in (("orders", "orders"), (reference(0), "orders"), ("0X40000", "orders"),
                                ("262144", "orders"), (f'"{reference(0)} (orders)"', "orders"), ("bob's", "bob's"),
                                ("'old export'", "old export"), (f'{CLUSTER}/"old export"', "old export"),
@@ -144,29 +144,29 @@ class CommandTest(lab.LabTest):
             with self.subTest(subject=subject):
                 self.assertEqual(self.ignored(f"{RULE} {subject} it's fine"), [(CLUSTER, label, "it's fine")])
 
-    def test_the_most_specific_entry_gives_the_reason_and_all_count_as_used(self):
+    def test_most_specific_ignore_entry_supplies_the_reason(self):
         reasons = self.ignored(f"{RULE} orders one\n{RULE} * all\n{RULE} * all\n")
         self.assertEqual([reason for _, _, reason in reasons], ["one"] + ["all"] * 9)
 
-    def test_an_entry_can_name_the_highest_severity_that_it_accepts(self):
+    def test_ignore_entry_can_set_a_maximum_severity(self):
         for severity, count in (":advice", 0), (":warning", 1), (":critical", 1), ("", 1):
             data = self.check(ignore=f"one-admin{severity} * why").data
             self.assertEqual((len(data["ignored"]), data["unused-ignores"]), (count, []))
 
-    def test_an_entry_for_one_cluster(self):
+    def test_ignore_entry_can_be_limited_to_one_cluster(self):
         self.save(["orders"], NEW_CLUSTER)
         entry = f"{RULE} {NEW_CLUSTER}/orders why\n"
         self.assertEqual(self.ignored(entry), [(NEW_CLUSTER, "orders", "why")])
         self.assertEqual(self.ignored(entry + f"one-hsm {NEW_CLUSTER} why", "--cluster-id", CLUSTER), [])
 
-    def test_entries_that_match_nothing_are_reported_and_do_not_fail(self):
+    def test_unused_ignore_entries_are_reported_but_do_not_fail(self):
         result = self.check(ignore=f"{RULE} order part of a label\n\ninconsistent-password alice not in lists\n")
         self.assertEqual((result.status, result.data["ignored"]), (0, []))
         self.assertEqual(result.data["unused-ignores"], [
             {"rule": RULE, "subject": "order", "reason": "part of a label", "line": 1, "stale": True},
             {"rule": "inconsistent-password", "subject": "alice", "reason": "not in lists", "line": 3, "stale": False}])
 
-    def test_the_file_as_editors_save_it(self):
+    def test_ignore_file_encodings_and_line_endings(self):
         text = f"# accepted\n\n  {RULE}\tgröße\u00a0 # why not  \n"
         for encoding, newline in ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n"), ("utf-8", "\r"):
             with self.subTest(encoding=encoding):
@@ -174,7 +174,7 @@ class CommandTest(lab.LabTest):
                                  [(CLUSTER, "größe", "why not")])
         self.assertEqual(self.ignored(""), [])
 
-    def test_a_bad_entry_is_refused_with_its_line(self):
+    def test_invalid_ignore_entry_is_rejected_with_its_line_number(self):
         for entry, words in ((b"one-admn * why", "Did you mean 'one-admin'"), (b"xyzzy * why", "man localhsm-check"),
                              (b"one-admin:bad * why", "Unknown severity 'bad'"),
                              (b"one-admin", "missing a resource name"), (b"one-admin * ", "missing your reason"),
@@ -184,7 +184,7 @@ class CommandTest(lab.LabTest):
                 self.assertRefused(self.check(ignore=b"# first\r\n\r\n" + entry), re.compile(", line 3: .*" + words))
         self.assertRefused(self.check(ignore=b"one-admin * a\0b"), re.compile("NUL byte"))
 
-    def test_no_cluster_does_not_pass(self):
+    def test_check_does_not_pass_without_clusters(self):
         self.assertEqual(self.estate.run("localhsm", "check").status, 1)
         self.assertFalse(os.path.exists(self.estate.database()))
         self.estate.lab_command("set", "password-cost", "fast")
@@ -194,7 +194,7 @@ class CommandTest(lab.LabTest):
         result = self.estate.run("localhsm", "check", "--fail-on", "never")
         self.assertEqual((result.status, result.data["passed"]), (0, False))
 
-    def test_the_journal_gets_no_entry(self):
+    def test_check_is_not_recorded_in_the_journal(self):
         estate = self.lab.estate("rehearsed")
         before = estate.lab_command("report", "--output", "json").data["commands"]
         estate.lab_command("check")

@@ -209,7 +209,7 @@ class Rules(Case):
                     self.listed("hsm-fault")
                 self.repair(self.finds("hsm-fault", severity, hsm))
 
-    def test_no_command_brings_back_an_hsm_that_has_locked_a_user(self):
+    def test_no_repair_reconnects_an_hsm_that_has_a_locked_user(self):
         *others, hsm = hsms(self.on("three"))
         with Away(self.estate, *others):
             lock(self.estate, "dave")
@@ -257,7 +257,7 @@ class Rules(Case):
         self.assertNotIn("command", self.finds("admins-locked", "critical", says="backup"))
         self.listed("admins-locked")
 
-    def test_a_list_that_is_cut_off_does_not_count_as_whole(self):
+    def test_truncated_inventory_file_is_treated_as_incomplete(self):
         self.on("bare")
         people = [PEOPLE[0], lists.user("app_user", "internal(APPLIANCE_USER)"), PEOPLE[1], lists.user("zed", "admin")]
         files = lists.collected(lists.CLUSTER, people, many_keys(1), HsmType="hsm2m.medium")
@@ -279,7 +279,7 @@ class Rules(Case):
         self.do("admin", create("carol"))
         self.assertEqual(len(hsms(self.estate)), 2)
 
-    def test_admins_locked_on_an_hsm_that_alone_has_something(self):
+    def test_admins_locked_on_an_hsm_with_the_only_copy_of_a_key(self):
         first, *others = hsms(self.on("three"))
         self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
         with Away(self.estate, *others):
@@ -330,7 +330,7 @@ class Rules(Case):
         self.do("admin", SET_QUORUM.format("user", 2))
         self.quiet("quorum-unmet")
 
-    def test_quorum_unmet_for_good(self):
+    def test_quorum_unmet_permanently(self):
         away = hsms(self.on("three"))[2]
         self.do("admin", SET_QUORUM.format("user", 3), SET_QUORUM.format("quorum", 3))
         delete = "user delete --username officer{} --role admin"
@@ -343,7 +343,7 @@ class Rules(Case):
         self.approved("admin", delete.format(1), "user", "admin officer1")
         self.waits("quorum-unmet", "critical", "user", says="backup")
 
-    def test_quorum_unmet_is_in_doubt_if_lists_show_an_approver_as_inconsistent(self):
+    def test_quorum_unmet_warns_if_inventory_has_inconsistent_approver(self):
         self.do_away("three", create("officer3"))
         self.estate.shell("for half in key pub; do cp admin.$half officer3.$half; done")
         with Away(self.estate, hsms(self.estate)[-1]):
@@ -355,7 +355,7 @@ class Rules(Case):
         self.assertEqual([each["severity"] for each in self.of("quorum-unmet", report=report)], ["warning"])
         self.assertIn("quorum-unmet", [each.get("rule") for each in report["limits"]])
 
-    def test_quorum_unmet_and_a_new_password(self):
+    def test_quorum_unmet_when_an_approver_is_locked_and_unregistered(self):
         self.on("three")
         self.do("admin", SET_QUORUM.format("cluster", 3), new_password("officer2") + " --deregister-quorum true")
         lock(self.estate, "officer2")
@@ -379,7 +379,7 @@ class Rules(Case):
             self.repair(self.finds("locked-approver", "warning", subject, says="but AWS might not"),
                         "user", "admin officer1 officer2")
 
-    def test_no_repair_removes_a_registration_that_a_quorum_needs(self):
+    def test_no_repair_removes_a_signing_key_that_a_quorum_needs(self):
         self.on("three")
         with recipes.Registering(self.estate) as users:
             users.mfa("officer2", "admin")
@@ -493,7 +493,7 @@ class Rules(Case):
         self.quiet("mtls-client-expiry")
         self.finds("mtls-client", "critical")
 
-    def test_mtls_client_hides_a_lock(self):
+    def test_mtls_client_reports_a_user_locked_on_a_rejecting_hsm(self):
         other, hsm = hsms(self.on("mtls"))
         with Away(self.estate, other):
             lock(self.estate, "alice")
@@ -553,7 +553,7 @@ class Rules(Case):
         for label in "changed", "deleted", "new":
             self.repair(self.finds("inconsistent-key", "warning", label))
 
-    def test_inconsistent_key_of_which_each_hsm_missed_a_change(self):
+    def test_inconsistent_key_when_each_hsm_missed_a_different_change(self):
         self.on("hsm2m").run("configure-cli", "--disable-key-availability-check", check=True)
         self.do("alice", f"{AES} key")
         for away, name in zip(hsms(self.estate), ("encrypt", "derive")):
@@ -609,7 +609,7 @@ class Rules(Case):
         self.listed("two-hsms")
         self.repair(self.finds("two-hsms", "advice", says="If one HSM fails, clients can't use any keys"))
 
-    def test_no_hsm_is_offered_beyond_a_quota(self):
+    def test_no_repair_exceeds_an_hsm_quota(self):
         for quota in "quota-hsms", "quota-hsms-per-cluster":
             self.on("hsm2m")
             self.localhsm(f"set {quota} --number 2")
@@ -617,7 +617,7 @@ class Rules(Case):
             self.localhsm(f"set {quota} --number 3")
             self.repair(self.finds("two-hsms", "advice"))
 
-    def test_two_findings_do_not_both_claim_the_last_free_hsm(self):
+    def test_combined_repairs_stay_within_the_hsm_quota(self):
         self.on("single")
         for quota, commands in (2, 1), (6, 2):
             self.localhsm(f"set quota-hsms --number {quota}")
@@ -686,7 +686,7 @@ class Rules(Case):
         self.localhsm(f"cloudhsmv2 create-hsm --cluster-id {self.cluster} --availability-zone {self.estate.zone()}")
         self.quiet("backup-age")
 
-    def test_backup_age_by_the_date_of_the_lists(self):
+    def test_backup_age_is_measured_from_the_inventory_date(self):
         self.on("none")
         for day, count in (("03", 0), ("04", 1)):
             backup = {"BackupId": "backup-abcdefghijk", "ClusterId": lists.CLUSTER, "BackupState": "READY",
@@ -798,7 +798,7 @@ class Rules(Case):
         self.do("alice", f"{AES} fixed --attributes modifiable=false")
         self.assertNotIn("command", self.finds("extractable-key", "advice", "fixed"))
 
-    def test_no_command_breaks_an_export(self):
+    def test_no_repair_prevents_wrapping_with_an_existing_key(self):
         self.on("hsm2m")
         self.make_trusted_key()
         self.do("alice", f"{AES} data")
@@ -823,7 +823,7 @@ class Rules(Case):
                 self.turn_off(label, attribute)
             self.quiet("wrap-and-decrypt")
 
-    def test_wrap_and_decrypt_by_the_halves_of_a_pair(self):
+    def test_wrap_and_decrypt_with_a_key_pair(self):
         self.on("keys")
         self.quiet("wrap-and-decrypt")
         self.do("alice", "key set-attribute --filter attr.label=unwrapping --name decrypt --value true")
@@ -876,7 +876,7 @@ class Rules(Case):
         self.turn_off("kek", "unwrap")
         self.quiet("trusted-unwrap")
 
-    def test_a_key_that_may_unwrap_without_a_template_stays_modifiable(self):
+    def test_trusted_key_has_no_repair_without_an_unwrap_template(self):
         self.on("hsm2m")
         self.do("alice", f"{AES} kek --attributes extractable=false unwrap=true")
         self.do("admin", trust("kek"))
@@ -1131,8 +1131,8 @@ class Rules(Case):
         self.assertNotIn("twin", result.stdout)
 
 
-class Whole(Case):
-    def test_a_cluster_that_follows_the_advice_of_aws(self):
+class Scenarios(Case):
+    def test_cluster_that_follows_aws_best_practices_has_no_warnings(self):
         self.on("three")
         self.make_key_store()
         self.do("alice", f"{AES} data --attributes wrap-with-trusted=true encrypt=true decrypt=true",
@@ -1156,7 +1156,7 @@ class Whole(Case):
         self.assertLessEqual(set(rules), unchecked(report), report["not-checked"])
         return report
 
-    def test_partial_lists(self):
+    def test_partial_inventory(self):
         self.on("three")
         self.do("alice", f"{AES} own")
         self.do("bob", f"{AES} hidden")
@@ -1189,7 +1189,7 @@ class Whole(Case):
             report = self.assertPartial(own, "one-hsm", "one-zone", "old-hsm-type", "backup-retention", "key-store")
             self.assertEqual({each["cluster-id"] for each in report["findings"]}, {"cluster-unknown"})
 
-    def test_a_list_that_is_read_in_parts(self):
+    def test_large_key_list_that_is_complete_truncated_or_repeated(self):
         self.on("none")
         files = lists.collected(lists.CLUSTER, PEOPLE, many_keys(200))
         name = f"{lists.CLUSTER}/keys.json"
@@ -1200,7 +1200,7 @@ class Whole(Case):
             self.assertEqual((len(self.of("extractable-key", report=report)), None in unchecked(report)),
                              (count, has_gap), report["not-checked"][-3:])
 
-    def test_commands_fit_the_client_of_this_host(self):
+    def test_repair_commands_match_the_client_configuration_and_mfa(self):
         self.on("hsm2m")
         lock(self.estate, "alice")
         self.estate.run("configure-cli", "-a", describe(self.estate)["Hsms"][0]["EniIp"], check=True)
@@ -1219,7 +1219,7 @@ class Whole(Case):
         warning, = (each for each in self.estate.run("localhsm", "doctor").data["checks"] if line in each["message"])
         self.assertTrue(warning["command"].endswith("cloudhsm-cli interactive"), warning)
 
-    def test_no_command_turns_a_check_off_on_a_host_that_must_join(self):
+    def test_no_repair_disables_availability_check_on_unconfigured_host(self):
         self.on("hsm2m")
         self.do("alice", f"{AES} old")
         self.estate.lab_command("fault", "set", "--hsm-id", hsms(self.estate)[1], "--kind", "lost-write")
@@ -1227,7 +1227,7 @@ class Whole(Case):
         os.remove(self.estate.config_path())
         self.waits("inconsistent-key", "warning", says="no other clusters configured")
 
-    def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
+    def test_client_sdk_3_inventory_shows_the_users_of_each_hsm(self):
         away = hsms(self.on("sdk3"))[1]
         self.estate.run("configure", "-m", check=True)
         with Away(self.estate, away):
@@ -1242,7 +1242,7 @@ class Whole(Case):
             for report in (check(self.estate), check(self.estate, "--lists", "lists")))
         self.assertEqual((listed, len(own)), (own, 5))
 
-    def test_a_command_from_lists_of_client_sdk_3_names_its_client(self):
+    def test_repair_for_client_sdk_3_inventory_requires_client_sdk_5(self):
         self.on("sdk3")
         lock(self.estate, "bob")
         os.mkdir(self.estate.path("lists"))
@@ -1250,7 +1250,7 @@ class Whole(Case):
         finding, = self.of("locked-user", report=check(self.estate, "--lists", "lists"))
         self.assertIn("requires a Client SDK 5", finding["message"])
 
-    def test_lists_of_client_sdk_3(self):
+    def test_client_sdk_3_inventory(self):
         self.on("sdk3")
         self.do("alice", f"{AES} own")
         own = facts(check(self.estate))

@@ -188,7 +188,7 @@ class Walk(lab.LabTest):
         else:
             self.assertEqual(cluster["health"], "ok")
 
-    def test_walk(self):
+    def test_diagnostic_tools_agree_after_random_changes(self):
         chance, agreed = random.Random(lab.SEED), set()
         for step in range(STEPS):
             if step % LIFE == 0:

@@ -268,14 +268,14 @@ def try_seeds(made, seeds):
 
 
 class Worlds(lab.LabTest):
-    def test_sound_worlds_can_do_everything(self):
+    def test_all_operations_work_on_healthy_clusters(self):
         for name in SOUND_WORLDS:
             trial = Trial(self.lab, name, [])
             truth, own, _ = trial.judge(State(trial.estate), "estate", False)
             self.assertEqual((owed(trial.known) - truth.can, own["counts"]["critical"]), (set(), 0), name)
             self.assertIn(("export", "alice", "for-escrow"), truth.can)
 
-    def test_a_repair_that_breaks_an_export_counts_as_harm(self):
+    def test_oracle_detects_a_repair_that_breaks_key_export(self):
         trial = Trial(self.lab, "pair", [])
         before = find_truth(State(trial.estate), trial.known, False)
         finding = {"rule": "extractable-key", "run-as": "alice", "command": "cloudhsm-cli key set-attribute "
@@ -284,13 +284,13 @@ class Worlds(lab.LabTest):
         after = find_truth(State(trial.estate), trial.known, False)
         self.assertEqual(harm(trial.known, before, after), {("export", "alice", "for-escrow")})
 
-    def test_seeds(self):
+    def test_check_agrees_with_the_oracle_on_generated_clusters(self):
         rounds = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "0"))
         counts = try_seeds(self.lab, range(lab.SEED, lab.SEED + rounds) if rounds else SEEDS)
         self.assertEqual(counts["failed"], 0)
         self.assertGreater(min(counts["broken"], counts["made whole"]), 0)
 
-    def test_a_check_without_a_rule_fails_and_the_world_is_shrunk(self):
+    def test_oracle_detects_a_missed_problem_and_minimizes_the_case(self):
         mishaps, ignore = [("keep_briefly", 0), ("lock_admin", 0)], "admins-locked * to blind the check"
         trial = Trial(self.lab, "solo", mishaps, ignore).run()
         self.assertIn(("false pass", "estate", ("service", "user")), trial.faults)

@@ -71,10 +71,10 @@ class DatesTest(lab.LabTest):
             self.ask(line)
         self.assertEqual({line: self.dates(line) for line in shown}, shown)
 
-    def test_in_a_new_estate(self):
+    def test_dates_are_correct_and_stable_in_a_new_estate(self):
         self.check_dates()
 
-    def test_after_clocks_were_set_back(self):
+    def test_dates_are_correct_and_stable_after_the_clock_is_set_back(self):
         self.ask("clock advance --by 3h", env=self.wrong_clock(3600))
         self.ask("clock reset")
         self.check_dates()

@@ -23,7 +23,7 @@ class Ipv6Test(LabTest):
         self.estate.run("configure-cli", "-a", address, "--hsm-ca-cert", "customerCA.crt", check=True)
         return self.estate.cli("user", "list").status == 0
 
-    def test_every_spelling(self):
+    def test_dual_stack_cluster_accepts_every_ipv6_notation(self):
         cluster = self.api("create-cluster", "--hsm-type", "hsm2m.medium", "--mode", "FIPS", "--network-type",
                            "DUALSTACK", "--subnet-ids", "subnet-0000000000000001a")["Cluster"]["ClusterId"]
         hsm = self.api("create-hsm", "--cluster-id", cluster, "--availability-zone", "us-east-1a")["Hsm"]
@@ -38,7 +38,7 @@ class Ipv6Test(LabTest):
         self.estate.run("configure-cli", "add-cluster", "--cluster-id", self.cluster, check=True)
         self.assertEqual(cluster, self.estate.config()["clusters"][0]["cluster"]["cluster_id"])
 
-    def test_a_cluster_with_ipv4_only(self):
+    def test_ipv4_cluster_is_unreachable_over_ipv6(self):
         self.initialize(self.cluster)
         address = self.api("describe-clusters")["Clusters"][0]["Hsms"][0]["EniIp"]
         self.assertTrue(self.connects(address))

@@ -38,7 +38,7 @@ def create(name, role=USER_ROLE):
     return "user", "create", "--username", name, "--role", role, "--password", PASSWORD
 
 
-class Lacking(LabTest):
+class MissedChangeTest(LabTest):
     def lose(self, hsm):
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "unreachable")
 
@@ -46,7 +46,7 @@ class Lacking(LabTest):
         self.estate.lab_command("fault", "clear")
 
 
-class WarningTest(Lacking):
+class WarningTest(MissedChangeTest):
     def setUp(self):
         self.estate = self.lab.estate(LACKING)
         self.first, self.second = hsm_ids(self.estate)
@@ -70,7 +70,7 @@ class WarningTest(Lacking):
         for part in parts:
             self.assertIn(part, text)
 
-    def test_a_change_names_the_hsm_that_it_did_not_reach_until_it_is_repeated(self):
+    def test_change_warns_about_an_unreachable_hsm_and_can_be_repeated(self):
         self.lose(self.second)
         result = self.estate.cli(*create("carol"), as_user=ADMIN, check=True)
         self.expect(result.stderr, CHANGED, f"{self.second} cannot be reached", "run the command again")
@@ -82,7 +82,7 @@ class WarningTest(Lacking):
         self.assertEqual(self.estate.cli(*create("carol"), as_user=ADMIN, check=True).stderr, "")
         self.assertEqual(self.estate.cli(*AES, "one", as_user=ALICE, check=True).stderr, "")
 
-    def test_a_session_is_told_once_that_its_keys_get_there(self):
+    def test_session_warns_once_that_new_keys_will_be_synchronized(self):
         line = " ".join((*AES, "one"))
         with Member(self.estate, "alice", USER_ROLE) as alice:
             alice.enter()
@@ -93,7 +93,7 @@ class WarningTest(Lacking):
                 self.find()
                 self.assertEqual(alice.watch(line)[1], "")
 
-    def test_a_login_names_the_hsm_that_refused_it(self):
+    def test_login_warns_about_the_hsm_that_rejected_it(self):
         self.lose(self.second)
         self.estate.ask(*create("carol"), as_user=ADMIN)
         self.find()
@@ -106,7 +106,7 @@ class WarningTest(Lacking):
                                  "--password", PASSWORD, as_user=ADMIN, check=True)
         self.expect(result.stderr, CHANGED, f"{self.second} does not have the user", "'user create'")
 
-    def test_a_second_factor_does_not_come_to_hsms_that_join_or_come_back(self):
+    def test_mfa_login_does_not_extend_to_new_or_reconnected_hsms(self):
         self.estate.ask(*create("officer", "admin"), as_user=ADMIN)
         with Member(self.estate, "officer") as officer:
             officer.enter().change_mfa(officer.pair)
@@ -132,7 +132,7 @@ class WarningTest(Lacking):
         users = self.estate.ask("user", "list")["users"]
         self.assertEqual({user["cluster-coverage"] for user in users}, {"full"})
 
-    def test_quorum_values_that_an_hsm_lacks_are_told(self):
+    def test_quorum_value_missing_from_an_hsm_causes_a_warning(self):
         third = self.join()
         value = ("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value")
         with Member(self.estate, "admin") as admin:
@@ -149,7 +149,7 @@ class WarningTest(Lacking):
         self.expect(listed.stderr, "Warning: The HSMs have different quorum values", f"required on {third}.")
         self.assertEqual(listed.data["user"], 2)
 
-    def test_what_was_approved_takes_a_new_token_to_be_repeated(self):
+    def test_repeating_an_approved_change_requires_a_new_token(self):
         signing.members(self.estate, "admin", "officer")
         with Member(self.estate, "admin") as admin:
             admin.enter().data("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2")
@@ -169,7 +169,7 @@ class WarningTest(Lacking):
         users = self.estate.ask("user", "list")["users"]
         self.assertEqual({user["cluster-coverage"] for user in users}, {"full"})
 
-    def test_a_deleted_key_can_be_deleted_where_it_is_left(self):
+    def test_partially_deleted_key_can_be_deleted_from_the_last_hsm(self):
         self.estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", self.estate.clusters["source"],
                                 "--availability-zone", self.estate.zone())
         self.estate.run("configure-cli", "--enable-key-availability-check", check=True)
@@ -184,7 +184,7 @@ class WarningTest(Lacking):
         self.assertEqual(self.estate.cli(*delete, as_user=ALICE, check=True).stderr, "")
         self.assertEqual(self.estate.ask("key", "list", as_user=ALICE)["matched_keys"], [])
 
-    def test_a_share_that_an_hsm_lacks_is_repaired_by_the_same_command(self):
+    def test_missed_share_or_unshare_is_repaired_by_repeating_it(self):
         self.estate.ask(*AES, "lent", as_user=ALICE)
         for command in "share", "unshare":
             words = ("key", command, "--filter", "attr.label=lent", "--username", "bob", "--role", USER_ROLE)
@@ -197,7 +197,7 @@ class WarningTest(Lacking):
             self.assertEqual(key["key-info"]["cluster-coverage"], "full")
 
 
-class MigrationTest(Lacking):
+class MigrationTest(MissedChangeTest):
     def change_type(self, hsm_type):
         self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", self.estate.clusters["source"],
                                 "--hsm-type", hsm_type)
@@ -214,7 +214,7 @@ class MigrationTest(Lacking):
         users = self.estate.ask("user", "list")["users"]
         self.assertEqual({user["cluster-coverage"] for user in users}, {"full"})
 
-    def test_nobody_is_lost_on_either_way(self):
+    def test_type_change_and_rollback_keep_inconsistent_users_and_keys(self):
         self.estate = self.lab.estate(OLD)
         first, second = hsm_ids(self.estate)
         for lost, name in (first, "alice"), (second, "bob"):

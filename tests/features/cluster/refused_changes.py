@@ -54,8 +54,8 @@ class ThreeHsmsTest(signing.SharedLab):
         self.assertEqual(self.items(), [])
 
 
-class RefusalTest(ThreeHsmsTest):
-    def test_the_fault_leaves_the_change_on_the_others_in_both_modes(self):
+class RejectionTest(ThreeHsmsTest):
+    def test_other_hsms_keep_a_change_that_a_faulty_hsm_rejects(self):
         for hsm, strict in zip(self.hsms, ("off", "on", "off")):
             with self.subTest(hsm=hsm, strict=strict):
                 self.estate.restore()
@@ -69,20 +69,20 @@ class RefusalTest(ThreeHsmsTest):
                 self.estate.ask(*CREATE_BOB, as_user=ADMIN)
                 self.assertEqual(self.items(), [])
 
-    def test_a_new_key_stays_and_is_copied_later(self):
+    def test_key_rejected_by_one_hsm_is_kept_and_synchronized_later(self):
         with self.fault(self.hsms[0], "refuses"):
             self.assertRefused(self.alice(*AES, "new"), FAILED)
             self.assertEqual(self.alice(*AES, "short-lived", "--session").status, 0)
         self.assertEqual([item["label"] for item in self.items()], ["new"])
         self.follow_status()
 
-    def test_a_refusal_of_the_other_hsms_comes_first(self):
+    def test_error_from_healthy_hsms_takes_precedence_over_the_fault(self):
         with self.fault(self.hsms[0], "refuses"):
             self.assertRefused(self.estate.cli("user", "delete", "--username", "alice", "--role", "crypto-user",
                                                as_user=ADMIN), "User owns keys")
         self.assertEqual(self.items(), [])
 
-    def test_a_request_that_all_refuse_by_their_rules_does_not_meet_the_fault(self):
+    def test_request_that_is_invalid_on_all_hsms_does_not_trigger_fault(self):
         delete_bob = ("user", "delete", "--username", "bob", "--role", "crypto-user")
         unknown = self.estate.cli(*delete_bob, as_user=ADMIN).data
         self.estate.lab_command("fault", "set", "--hsm-id", self.hsms[1], "--kind", "refuses", "--requests", "2")
@@ -93,12 +93,12 @@ class RefusalTest(ThreeHsmsTest):
             self.assertEqual([item["missing-on"] for item in self.items()], [[self.hsms[1]]])
         self.estate.ask(*CREATE_BOB, as_user=ADMIN)
 
-    def test_nothing_changes_if_all_refuse(self):
+    def test_nothing_changes_if_all_hsms_reject_the_request(self):
         self.estate.lab_command("fault", "set", "--kind", "refuses", "--requests", "1")
         self.assertRefused(self.estate.cli(*CREATE_BOB, as_user=ADMIN), "The operation failed on 3 of 3 connections")
         self.estate.ask(*CREATE_BOB, as_user=ADMIN)
 
-    def test_only_strict_mode_keeps_what_an_hsm_refuses_by_its_rules(self):
+    def test_only_strict_mode_keeps_a_change_that_some_hsms_forbid(self):
         with self.fault(self.hsms[1]):
             self.alice(*setting("destroyable", "false"))
         for strict, missing in ("off", []), ("on", [self.hsms[1]]):
@@ -107,7 +107,7 @@ class RefusalTest(ThreeHsmsTest):
             self.assertEqual([item["missing-on"] for item in self.items()], [missing])
         self.follow_status()
 
-    def test_the_fault_keeps_the_change_although_another_hsm_refuses_by_its_rules(self):
+    def test_fault_keeps_a_partial_change_that_another_hsm_forbids(self):
         with self.fault(self.hsms[1]):
             self.alice(*setting("destroyable", "false"))
         with self.fault(self.hsms[0], "refuses"):
@@ -120,14 +120,14 @@ class RefusalTest(ThreeHsmsTest):
         signing.write_json(path, {"clusters": [{"name": "blue", "admin-password": PASSWORD, "users": users}]})
         return self.estate.lab_command("apply", path).data
 
-    def test_apply_does_not_meet_the_fault(self):
+    def test_apply_does_not_trigger_the_fault(self):
         blue = ("--cluster-id", self.apply()["clusters"][0]["cluster-id"])
         self.estate.lab_command("fault", "set", *blue, "--kind", "refuses", "--requests", "1")
         self.assertEqual(self.apply("carol")["created"], 1)
         self.assertRefused(self.estate.cli(*CREATE_BOB, *blue, as_user=ADMIN),
                            "The operation failed on 2 of 2 connections")
 
-    def test_a_token_that_one_hsm_refuses_stays_on_none(self):
+    def test_token_rejected_by_one_hsm_is_not_stored_on_any(self):
         self.estate.lab_command("set", "strict", "on")
         generate = ("quorum", "token-sign", "generate", "--service", "user", "--token", self.estate.path("token"))
         signing.members(self.estate, "admin", "second")
@@ -143,7 +143,7 @@ class RefusalTest(ThreeHsmsTest):
 
 
 class RepairTest(ThreeHsmsTest):
-    def test_an_attribute_that_cannot_go_back_takes_its_final_value(self):
+    def test_repair_sets_an_irreversible_attribute_to_its_final_value(self):
         for name in "extractable", "modifiable":
             with self.subTest(name):
                 self.estate.restore()
@@ -157,7 +157,7 @@ class RepairTest(ThreeHsmsTest):
                     self.alice(*setting("encrypt", "false"))
                 self.follow_status()
 
-    def test_the_only_admin_repairs_a_password_that_one_hsm_refused(self):
+    def test_sole_admin_can_repair_a_password_that_one_hsm_rejected(self):
         change = ("user", "change-password", "--username", "admin", "--role", "admin", "--password", "Another1!")
         with self.fault(self.hsms[1], "refuses"):
             self.assertRefused(self.estate.cli(*CREATE_BOB, as_user=ADMIN), FAILED)
@@ -172,7 +172,7 @@ class RepairTest(ThreeHsmsTest):
         bob, = self.items()
         self.assertIn("user create", bob["command"])
 
-    def test_hsms_are_replaced_where_the_key_cannot_change(self):
+    def test_status_advises_replacing_the_hsm_for_an_unmodifiable_key(self):
         with self.fault(self.hsms[0]):
             self.alice(*setting("encrypt", "true"))
             self.alice(*setting("modifiable", "false"))
@@ -194,12 +194,12 @@ class RepairTest(ThreeHsmsTest):
         self.assertEqual(self.estate.lab_command("status").data["clusters"][0]["health"], "ok")
 
 
-class UseTest(ThreeHsmsTest):
+class KeyUsageTest(ThreeHsmsTest):
     # With 80 calls, the chance that one of the three HSMs receives none is less than 1 in 10^13.
     CALLS = 80
     WRAP = "key wrap aes-no-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek"
 
-    def test_a_key_on_which_they_disagree_works_now_and_then(self):
+    def test_inconsistent_key_works_intermittently(self):
         for hsm in self.hsms:
             with self.subTest(hsm=hsm):
                 self.estate.restore()
@@ -209,7 +209,7 @@ class UseTest(ThreeHsmsTest):
                 self.assertEqual({answer["error_code"] for answer in answers}, {0, 1})
                 self.assertIn(f"This request goes to {hsm}", self.estate.log())
 
-    def test_each_audit_log_has_some_of_the_wraps(self):
+    def test_wrap_requests_are_spread_over_all_hsms(self):
         self.estate.session(lab.LOGIN_ALICE, *[self.WRAP] * self.CALLS)
         wraps = [json.dumps(self.estate.lab_command("audit-log", "--hsm-id", hsm).data).count("CN_WRAP_KEY")
                  for hsm in self.hsms]

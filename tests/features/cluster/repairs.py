@@ -73,7 +73,7 @@ class RepairTest(ClonesTest):
         self.replicate("key", *KEY)
         self.assertEqual(self.differences(), [])
 
-    def test_attributes(self):
+    def test_inconsistent_attributes_can_be_repaired(self):
         values = {"label": "new", "id": "0x01", "extractable": "false", "sign": "false"}
         changes = [("set-attribute", *KEY, "--name", name, "--value", value) for name, value in values.items()]
         with self.without_hsm():
@@ -87,14 +87,14 @@ class RepairTest(ClonesTest):
         self.check_repair(("set-attribute", "--filter", "attr.label=k", "--name", "label", "--value", "new"),
                           *changes[1:])
 
-    def test_modifiable(self):
+    def test_inconsistent_modifiable_attribute_can_be_repaired(self):
         words = ("set-attribute", *KEY, "--name", "modifiable", "--value", "false")
         with self.without_hsm(2):
             self.key(*words)
         self.check_repair(words)
         self.assertRefused(self.key(*words, check=False))
 
-    def test_shares_that_arrive_in_another_order(self):
+    def test_shares_applied_in_different_orders_can_be_repaired(self):
         share, unshare = ("share", *KEY, *user("u1")), ("unshare", *KEY, *user("u0"))
         self.key("share", *KEY, *user("u0"))
         with self.without_hsm():
@@ -114,7 +114,7 @@ class RepairTest(ClonesTest):
                         as_user=ADMIN)
         return self.replicate("user", *user("carol")).stderr
 
-    def test_replication_that_one_hsm_refuses(self):
+    def test_replication_rejected_by_one_hsm_can_be_repeated(self):
         self.estate.make_users("carol", cluster=self.source)
         hsm = self.estate.lab_command("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={self.route[-1]}",
                                       "--query", "Clusters[0].Hsms[0].HsmId").answer
@@ -127,14 +127,14 @@ class RepairTest(ClonesTest):
             self.replicate(noun, *words)
         self.assertEqual(self.differences(), [])
 
-    def test_user(self):
+    def test_inconsistent_user_can_be_repaired(self):
         self.assertEqual(self.repair_user(PASSWORD), "")
         self.assertNotIn("carol", json.dumps(self.differences()))
 
-    def test_user_with_another_password(self):
+    def test_replicating_a_user_with_different_passwords_warns(self):
         self.assertIn("might have different passwords for user carol", self.repair_user("An0ther-one"))
 
-    def test_tokens_are_counted_on_the_hsm_with_the_fewest(self):
+    def test_minimum_token_count_is_the_lowest_count_of_any_hsm(self):
         generate = "quorum token-sign generate --service key-usage --filter attr.label=k --token token"
         with lab.LiveSession(self.estate, "--cluster-id", self.source) as session:
             session.must(lab.LOGIN_ALICE)
@@ -149,10 +149,10 @@ class RepairTest(ClonesTest):
 class ShareLimitTest(ClonesTest):
     REFUSAL = "Key is shared with the maximum number of users"
 
-    def test_new_key(self):
+    def test_new_key_with_too_many_shared_users_is_rejected(self):
         self.assertRefused(self.key(*AES, "many", "--share-crypto-users", *USERS, check=False), self.REFUSAL)
 
-    def test_compare_makes_room_first(self):
+    def test_compare_suggests_unshare_before_share_at_the_limit(self):
         for name in USERS[1:]:
             self.key("share", *KEY, *user(name))
         self.assertRefused(self.key("share", *KEY, *user("u0"), check=False), self.REFUSAL)
@@ -169,7 +169,7 @@ class ShareLimitTest(ClonesTest):
                       "shared-with": sharees}]}]}))
         return self.estate.run("localhsm", "apply", "estate.json")
 
-    def test_apply(self):
+    def test_apply_enforces_the_limit_on_shared_users(self):
         self.estate.lab_command("set", "quota-hsms", "--number", "7")
         self.assertRegex(str(self.apply(USERS)), "shared-with.*7")
         made = self.apply(USERS[:7])

@@ -48,7 +48,7 @@ class Subnets(LabTest):
 
 
 class SubnetTest(Subnets):
-    def test_new_ids_take_the_free_zones_and_keep_them(self):
+    def test_new_subnets_are_permanently_assigned_to_unused_zones(self):
         self.assertEqual(self.zones(NEW[0], "subnet-1234abcd"), {"a": NEW[0], "b": "subnet-1234abcd"})
         self.assertEqual(self.zones("subnet-1234abcd"), {"b": "subnet-1234abcd"})
         self.assertEqual(self.zones(NEW[1], "subnet-1234abcd", STANDARD_A),
@@ -69,17 +69,17 @@ class SubnetTest(Subnets):
         # The API's limit of 10 subnets applies to the length of the list, including duplicates.
         self.assertInvalid(self.create(*[NEW[0]] * 11), "Member must have length less than or equal to 10")
 
-    def test_each_length_of_the_api_model(self):
+    def test_subnet_id_with_ten_digits_is_accepted(self):
         self.assertEqual(self.zones("subnet-0123456789"), {"a": "subnet-0123456789"})
 
-    def test_ids_that_are_no_subnets_here(self):
+    def test_malformed_ids_and_subnets_of_other_regions_are_rejected(self):
         self.zones(NEW[0])
         self.assertMissing(self.create(NEW[0], "--region", "eu-west-1"), NEW[0])
         # This ID belongs to a built-in subnet of another Region, which hasn't been used yet.
         self.assertMissing(self.create("subnet-0000000000000031a"), "subnet-0000000000000031a")
         self.assertInvalid(self.create("subnet-private1"), "subnetIds")
 
-    def test_hsms_and_backups(self):
+    def test_restored_cluster_can_have_hsms_in_new_subnets(self):
         made = self.create(*NEW[:2], "--source-backup-id", self.estate.newest_backup()).answer["Cluster"]
 
         def add(zone, *words):
@@ -93,7 +93,7 @@ class SubnetTest(Subnets):
         self.estate.lab_command("join")
         self.assertEqual(len(self.estate.ask("cluster", "hsm-info", "--cluster-id", made["ClusterId"])["hsms"]), 2)
 
-    def test_up_keeps_to_the_standard_subnets(self):
+    def test_up_uses_the_built_in_subnets(self):
         self.zones(*NEW[:4])
         hsms = self.estate.up("second", "--hsms", "3")["hsms"]
         self.assertEqual(sorted(hsm["availability-zone"][-1] for hsm in hsms), list("abc"))
@@ -122,7 +122,7 @@ class DeclaredTest(Subnets):
     def place_of(self, cluster_id):
         return self.place(self.call("describe-clusters", "--filters", f"clusterIds={cluster_id}").answer["Clusters"][0])
 
-    def test_new_clusters_have_the_vpc_the_zones_and_the_group(self):
+    def test_new_clusters_use_the_declared_vpc_zones_and_security_group(self):
         self.estate.lab_command("set", "strict", "on")
         made = self.create(NEW[0], NEW[2]).answer["Cluster"]
         self.assertEqual(self.place(made), (VPC, GROUP, {"us-east-1b": NEW[2], "us-east-1f": NEW[0]}))
@@ -133,7 +133,7 @@ class DeclaredTest(Subnets):
         found = self.call("describe-clusters", "--filters", f"vpcIds={VPC}", "--query", "Clusters[].ClusterId")
         self.assertEqual(found.answer, [made["ClusterId"], up])
 
-    def test_a_twin_takes_only_what_its_lists_lack(self):
+    def test_twin_uses_declared_network_only_if_inventory_has_none(self):
         self.estate.lab_command("set", "strict", "on")
         for name, members, place in (
                 ("cluster-bareaaaaaaa", {}, (VPC, GROUP, self.CHOSEN)),
@@ -145,7 +145,7 @@ class DeclaredTest(Subnets):
             self.estate.lab_command("twin", name, "--password", PASSWORD)
             self.assertEqual(self.place_of(name), place)
 
-    def test_a_second_run_changes_nothing_and_a_later_one_adds(self):
+    def test_apply_is_idempotent_and_can_extend_a_network(self):
         first = self.create(NEW[0]).answer["Cluster"]["ClusterId"]
         self.assertEqual(self.actions(network(VPC, self.ZONES, GROUP)), ["unchanged"] * 4)
         self.assertEqual(self.actions(network(VPC, {NEW[3]: "us-east-1c"})), ["created"])
@@ -154,7 +154,7 @@ class DeclaredTest(Subnets):
         self.assertEqual(self.create(NEW[0]).answer["Cluster"]["SecurityGroup"], OTHER_GROUP)
         self.assertEqual(self.place_of(first)[1], GROUP)
 
-    def test_strict_mode_refuses_other_subnets_of_that_region(self):
+    def test_strict_mode_rejects_undeclared_subnets_in_the_same_region(self):
         self.assertEqual(self.place(self.create(NEW[3], NEW[0]).answer["Cluster"])[:2], (VPC, GROUP))
         self.estate.lab_command("set", "strict", "on")
         for subnet in (STANDARD_A, NEW[3], NEW[4]):
@@ -181,13 +181,13 @@ class DeclaredTest(Subnets):
                                "--mode", "NON_FIPS", "--output", "json", *words)
         return plan.data["destination"]["rehearsal-subnet-ids"]
 
-    def test_a_plan_names_the_subnets_of_the_destination(self):
+    def test_plan_uses_the_declared_subnets_of_the_destination_region(self):
         source = self.call("describe-clusters").answer["Clusters"][0]["ClusterId"]
         self.assertEqual(self.planned(source), NEW[:2])
         self.actions(network(OTHER_VPC, {NEW[3]: "eu-west-1c"}))
         self.assertEqual(self.planned(source, "--region", "eu-west-1"), [NEW[3]])
 
-    def test_what_contradicts_the_estate_is_refused_whole(self):
+    def test_conflicting_declaration_is_rejected_without_changes(self):
         self.zones(NEW[3])
         fresh = network("vpc-99999999", {NEW[6]: "us-east-1a"})
         for wrong, said in (
@@ -207,13 +207,13 @@ class DeclaredTest(Subnets):
         self.assertIn("kms.key-stores[0].cluster: a key store needs HSMs in 2 Availability Zones", refused.data)
         self.assertEqual(self.actions(fresh), ["created"])
 
-    def test_a_snapshot_keeps_them(self):
+    def test_snapshot_keeps_declared_networks(self):
         self.estate.lab_command("snapshot", "save", "lab.snapshot")
         snapshot, self.estate = self.estate.path("lab.snapshot"), self.lab.estate("none")
         self.estate.lab_command("snapshot", "load", "--replace", snapshot)
         self.assertEqual(self.place(self.create(NEW[0]).answer["Cluster"]), (VPC, GROUP, {"us-east-1f": NEW[0]}))
 
-    def test_the_example(self):
+    def test_example_network_file_can_be_applied(self):
         cluster = self.estate.lab_command("apply", DECLARED_NETWORK).data["clusters"][0]["cluster-id"]
         self.assertEqual(self.place_of(cluster)[:2], ("vpc-0a1b2c3d4e5f60718", "sg-0f1e2d3c4b5a69788"))
 

@@ -138,7 +138,7 @@ class DoctorTest(LabTest):
         self.type(command)
         self.assertNotIn(finding, self.doctor())
 
-    def test_each_cause_is_named_and_its_command_repairs_it(self):
+    def test_each_problem_is_diagnosed_and_its_repair_works(self):
         for name, (recipe, damage, check, cause, client) in BROKEN.items():
             with self.subTest(name):
                 self.start(recipe)
@@ -148,7 +148,7 @@ class DoctorTest(LabTest):
                 self.assertEqual(self.findings(), [])
                 self.type(client)
 
-    def test_credentials_that_cannot_work(self):
+    def test_unusable_credentials_are_diagnosed(self):
         self.start()
         self.type("lock crypto-user bob")
         usual = self.env
@@ -168,7 +168,7 @@ class DoctorTest(LabTest):
                     self.repair("credentials", cause)
                 self.assertEqual(self.findings(), [])
 
-    def test_a_preset_login_has_no_second_factor(self):
+    def test_environment_credentials_of_an_mfa_user_are_diagnosed(self):
         self.start("mfa")
         self.env.update(CLOUDHSM_ROLE="crypto-user", CLOUDHSM_PIN=f"alice:{PASSWORD}")
         self.assertNotEqual(self.type("cloudhsm-cli key list", check=False).status, 0)
@@ -179,7 +179,7 @@ class DoctorTest(LabTest):
         self.type(f"localhsm up; export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:{PASSWORD}'")
         self.assertEqual(self.findings(), [])
 
-    def test_a_password_that_one_hsm_has_missed(self):
+    def test_password_change_missed_by_one_hsm_is_diagnosed(self):
         self.start()
         self.type('localhsm fault set --kind unreachable --hsm-id "$HSM2";'
                   "as_admin user change-password --username admin --role admin --password New-passw0rd;"
@@ -190,7 +190,7 @@ class DoctorTest(LabTest):
         self.assertEqual(locked["check"], "users")
         self.assertRegex(locked["command"], f"delete-hsm .*{self.env['HSM2']}")
 
-    def test_each_program_of_a_command_is_found_without_the_path(self):
+    def test_repair_uses_full_paths_if_programs_are_not_on_path(self):
         self.start()
         self.type('export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN="alice:$LOCALHSM_ADMIN_PASSWORD";'
                   "cloudhsm-cli key generate-symmetric aes --label old --key-length-bytes 32;"
@@ -200,7 +200,7 @@ class DoctorTest(LabTest):
         command, = {each["command"] for each in checks if "key delete" in each.get("command", "")}
         self.assertEqual(command.count("/configure-cli --"), 3, command)
 
-    def test_it_agrees_with_status_and_sums_up(self):
+    def test_doctor_agrees_with_status_and_summarizes_findings(self):
         self.start()
         self.type("for name in a b c d; do as_admin user create --username $name --role crypto-user --password "
                   '"$LOCALHSM_ADMIN_PASSWORD"; lock crypto-user $name; done')
@@ -223,7 +223,7 @@ class DoctorTest(LabTest):
                   'delete_hsm "$HSM1"')
         self.assertEqual([finding["check"] for finding in self.findings()], ["pkcs11"])
 
-    def test_a_bare_cluster_is_led_to_its_first_login(self):
+    def test_repairs_initialize_and_activate_a_new_cluster(self):
         self.start("bare")
         self.type('localhsm cloudhsmv2 create-hsm --cluster-id "$ID" --availability-zone us-east-1a;'
                   'configure-cli --cluster-id "$ID" --disable-key-availability-check')
@@ -232,7 +232,7 @@ class DoctorTest(LabTest):
         self.assertEqual(self.findings(), [])
         self.type(LOGIN)
 
-    def test_a_new_hsm_goes_into_a_free_zone(self):
+    def test_repair_adds_an_hsm_in_an_unused_availability_zone(self):
         for gone in "$HSM1", "$HSM2":
             self.start()
             self.type(f"delete_hsm {gone}")
@@ -240,7 +240,7 @@ class DoctorTest(LabTest):
             hsms = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"]
             self.assertEqual(len({hsm["AvailabilityZone"] for hsm in hsms}), 2)
 
-    def test_one_of_two_clusters(self):
+    def test_wrong_ca_for_one_of_two_clusters_is_repaired(self):
         self.start()
         self.type('localhsm up; cp "$CFG" "${CFG/-cli.cfg/-pkcs11.cfg}"')
         self.assertEqual(self.findings(), [])
@@ -250,7 +250,7 @@ class DoctorTest(LabTest):
         self.assertEqual(self.findings(), [])
         self.type(LIBRARY.format("pkcs11") + ' --cluster-id "$ID"')
 
-    def test_strict_mode_lends_no_configuration(self):
+    def test_strict_mode_warns_about_an_unconfigured_library(self):
         self.start()
         self.type('rm "$CFG"; configure-cli --cluster-id "$ID"; localhsm set strict on')
         self.repair("pkcs11", "strict mode", "warning")
@@ -263,7 +263,7 @@ class DoctorTest(LabTest):
             self.repair("cli", f"the certificate of cluster {self.env['ID']}, not a CA", result)
             self.type(f"localhsm set strict on; {KEY}")
 
-    def test_a_library_has_its_own_expiring_certificate(self):
+    def test_expiring_client_certificate_of_a_library_is_reported(self):
         self.start("mtls")
         self.type("openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=app -keyout app.key |"
                   "openssl x509 -req -CA root.crt -CAkey root.key -days 5 -out app.crt"
@@ -282,7 +282,7 @@ class DoctorTest(LabTest):
         self.assertIn("needs libmicrohttpd", finding["message"])
         self.assertRegex(finding["command"], "install libmicrohttpd")
 
-    def test_warnings_leave_the_status_at_0(self):
+    def test_warnings_do_not_change_the_exit_status(self):
         self.start()
         self.type("lock crypto-user bob; configure-cli --log-file \"$CFG/log\"; mkdir aws;"
                   "touch aws/cloudhsm-cli; chmod +x aws/cloudhsm-cli;"
@@ -297,7 +297,7 @@ class DoctorTest(LabTest):
                              ("aws-profile", "profile work")):
             self.repair(check, cause, "warning")
 
-    def test_the_provider_of_a_configuration(self):
+    def test_openssl_provider_configuration_is_repaired(self):
         self.start()
         modules = pathlib.Path(self.lab.prefix, "lib", "ossl-modules")
         modules.mkdir(parents=True)
@@ -314,7 +314,7 @@ class DoctorTest(LabTest):
         self.type("unset OPENSSL_CONF OPENSSL_MODULES")
         self.assertIn(f"module = {modules}/cloudhsm.so", str(self.doctor()))
 
-    def test_a_stopped_writer_is_named(self):
+    def test_stopped_process_that_holds_the_lock_is_reported(self):
         self.start()
         script = "import fcntl, os, sys; f = open(sys.argv[1]); fcntl.flock(f, fcntl.LOCK_EX); os.kill(os.getpid(), 19)"
         with subprocess.Popen([sys.executable, "-c", script, f"{self.estate.home}/estate.lock"]) as holder:
@@ -326,7 +326,7 @@ class DoctorTest(LabTest):
                 holder.kill()
         self.type(KEY)
 
-    def test_a_process_with_a_removed_file_is_named(self):
+    def test_process_with_a_deleted_database_file_is_reported(self):
         self.start()
         with lab.LiveSession(self.estate) as session:
             session.must(lab.LOGIN_ALICE)
@@ -339,7 +339,7 @@ class DoctorTest(LabTest):
         self.assertEqual(self.findings(), [])
         self.assertEqual(self.estate.ask("key", "list", as_user=lab.ALICE)["total_key_count"], 1)
 
-    def test_rights(self):
+    def test_file_permission_problems_are_repaired(self):
         for name, damage, check, command in (
                 ("read-only", 'chmod -R a-w "$LOCALHSM_HOME"', "rights", "chmod"),
                 ("configuration", 'chmod 0 "$CFG"', "cli", "chmod"),
@@ -352,7 +352,7 @@ class DoctorTest(LabTest):
                 self.assertEqual((finding["check"], finding["command"].split()[0]), (check, command))
                 self.unprivileged(f"{finding['command']} && localhsm doctor && {KEY}")
 
-    def test_a_file_that_sudo_has_left(self):
+    def test_database_owned_by_root_is_repaired_with_chown(self):
         if os.geteuid() != 0:
             self.skipTest("only root can give files away")
         self.start()
@@ -376,7 +376,7 @@ class DoctorTest(LabTest):
         return subprocess.run(["bash", "-c", line], env=self.estate.environment(), cwd=self.estate.work, user=NOBODY,
                               check=True, capture_output=True, encoding="utf-8").stdout
 
-    def test_it_changes_nothing_and_tries_no_login(self):
+    def test_doctor_changes_nothing_and_attempts_no_login(self):
         self.start("hsm1")
         self.type('configure -a "$(jq -r ".clusters[0].cluster.servers[0].hostname" "$CFG")";'
                   'rm -r "$LOCALHSM_CLIENT/run";'
@@ -390,14 +390,14 @@ class DoctorTest(LabTest):
         self.assertEqual(self.findings(), [])
         self.assertEqual(state(), before)
 
-    def test_it_makes_no_estate(self):
+    def test_doctor_does_not_create_an_estate(self):
         estate = self.lab.estate("none")
         result = estate.run("localhsm", "doctor", "--output", "table")
         self.assertEqual(result.status, 1)
         self.assertRegex(result.stdout, r"(?m)^broken +estate +There is no estate at .*\n +localhsm up\nskipped +cli ")
         self.assertEqual(os.listdir(estate.dir), ["work"])
 
-    def test_each_message_of_the_page_exists(self):
+    def test_messages_in_troubleshooting_guide_exist_in_the_source(self):
         texts = [advice.read("include/base/errors.def"), advice.read("src/config/client-log.c")]
         messages = re.findall(r"(?m)^\| `([^`]+)` \|.*\|.*\|$", (ROOT / "docs/troubleshooting.md").read_text())
         self.assertGreater(len(messages), 15)

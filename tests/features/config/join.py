@@ -78,13 +78,13 @@ class JoinTest(LabTest):
         self.assertIn('"disable_key_availability_check": true', self.config.read_text())
         self.assertEqual((self.host / "etc/customerCA.crt").read_text(), "mine")
 
-    def test_a_working_configuration_stays(self):
+    def test_working_configuration_is_unchanged(self):
         self.there("configure-cli", "-a", "10.0.1.4", "--hsm-ca-cert", f"{self.estate.client}/etc/customerCA.crt")
         before = self.files()
         self.assertFalse(self.join().data["changed"])
         self.assertEqual(self.files(), before)
 
-    def test_foreign_configurations(self):
+    def test_unknown_or_invalid_configuration_is_not_overwritten(self):
         self.there("configure-cli", "-a", "172.16.0.9")
         self.assertKept(r"refers to a cluster \(172.16.0.9\) that is not in this simulated account")
         self.edit(lambda cluster: cluster.update(servers=[]))
@@ -95,12 +95,12 @@ class JoinTest(LabTest):
         self.assertIn("is not valid", self.join(check=False).stderr)
         self.assertEqual(self.config.read_text(), "not JSON")
 
-    def test_the_real_sdk(self):
+    def test_real_client_sdk_installation_is_not_modified(self):
         (self.host / "bin").mkdir(parents=True)
         (self.host / "bin/configure-pkcs11").touch()
         self.assertKept("contains a real AWS Client SDK installation")
 
-    def test_an_estate_that_was_made_again(self):
+    def test_join_updates_the_configuration_for_a_recreated_estate(self):
         self.join()
         self.there("configure-pkcs11", "--log-level", "warn")
         shutil.rmtree(self.estate.home)
@@ -113,7 +113,7 @@ class JoinTest(LabTest):
         self.use()
         self.assertIn(new, (self.host / "etc/cloudhsm-pkcs11.cfg").read_text())
 
-    def test_a_failure_leaves_nothing(self):
+    def test_failed_join_leaves_no_files_behind(self):
         other = self.estate.up("other")["cluster-id"]
         os.makedirs(self.host / f"etc/customerCA-{other}.crt")
         self.assertEqual(self.join(check=False).status, 1)

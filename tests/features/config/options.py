@@ -47,7 +47,7 @@ def options_without_effect(line):
 
 
 class OptionTest(LabTest):
-    def test_each_option_is_in_one_list(self):
+    def test_every_option_is_classified_as_effective_or_ignored(self):
         """Reads the options from the source code, because --help hides some of them."""
         text = sources(COMMANDS / "configure", COMMANDS / "sdk3" / "configure")
         declared = {"--" + name for name in re.findall(r'\.name = "([a-z-]+)"', text)}
@@ -60,7 +60,7 @@ class OptionTest(LabTest):
         text = sources(root / "libraries", root / "src" / "client") + (root / "src/config/client-log.c").read_text()
         self.assertEqual([], [name for name in EFFECTS.values() if name.startswith("config_") and name not in text])
 
-    def test_no_effect_is_said(self):
+    def test_ignored_options_cause_a_warning_and_are_noted_in_help(self):
         estate = self.lab.estate("sdk3")
         estate.shell("openssl req -x509 -newkey ed25519 -nodes -keyout k.pem -out c.pem -subj /CN=client")
         for programs, line in NO_EFFECT:

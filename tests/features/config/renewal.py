@@ -84,7 +84,7 @@ class RenewalTest(LabTest):
         self.estate.up("new")
         self.assertRenewed()
 
-    def test_living_cluster_keeps_its_files(self):
+    def test_configuration_of_an_existing_cluster_is_kept(self):
         before = self.cluster_of("pkcs11")
         self.estate.run("configure-cli", "remove-cluster", "--cluster-id", before["cluster_id"], check=True)
         new = self.estate.up("new")["cluster-id"]
@@ -93,13 +93,13 @@ class RenewalTest(LabTest):
             self.estate.run("configure-pkcs11", "--cluster-id", cluster_id, check=True)
             self.estate.ask("user", "list", env={"CLOUDHSM_CONFIG_FILENAME": str(self.etc / "cloudhsm-pkcs11.cfg")})
 
-    def test_configure_cli_leaves_a_cluster_that_is_gone(self):
+    def test_configure_cli_replaces_a_cluster_that_no_longer_exists(self):
         loaded = self.estate.lab_command("snapshot", "load", "--replace", "saved")
         self.assertIn("wasn't changed", loaded.stderr)
         self.estate.run("configure-cli", "--cluster-id", self.estate.clusters["saved"], check=True)
         self.estate.ask("user", "list")
 
-    def test_files_of_the_user_stay(self):
+    def test_files_edited_by_the_user_are_not_overwritten(self):
         for edit in ("openssl req -x509 -newkey ed25519 -nodes -keyout ca.key -subj /CN=ours -out customerCA.crt",
                      "echo a note >>customerCA.crt", "mv customerCA.crt ours; ln -s ours customerCA.crt"):
             with self.subTest(edit=edit):

@@ -79,7 +79,7 @@ class VolumeTest(LabTest):
         used = self.container(MEMBER, "hsm", f"{USE} >&2; localhsm join", mode="ro", LOCALHSM_HOME=home)
         self.assertFalse(used.data["changed"])
 
-    def test_numbers_of_groups(self):
+    def test_numeric_group_ids(self):
         for group in ("54321", "+54321"):
             self.container(OWNER, "data", f"localhsm set access --owner-only; localhsm set access --group {group}")
             self.assertEqual(os.stat(f"{self.root}/engine/volume/estate/estate.key").st_mode & 0o777, 0o660)
@@ -107,7 +107,7 @@ class VolumeTest(LabTest):
             time.sleep(0.2)
         self.fail("it did not happen")
 
-    def test_the_compose_file(self):
+    def test_documented_compose_file_works(self):
         self.estate.write("estate.json", re.search(r"(?s)<<'END'\n(.*?)END", PAGE)[1])
         os.chmod(self.estate.path("estate.json"), 0o644)
         user, script, variables = service("hsm")
@@ -119,7 +119,7 @@ class VolumeTest(LabTest):
         self.assertTrue(joined["data"]["changed"])
         self.assertEqual(made["data"]["key"]["attributes"]["label"], "data")
 
-    def test_health(self):
+    def test_health_check_script(self):
         self.container(OWNER, "data", "health-check")
         early = self.container(OWNER, "data", "health-check; localhsm serve --port 4599", check=False)
         self.assertIn("4599", early.stderr)

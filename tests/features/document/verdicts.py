@@ -55,7 +55,7 @@ class VerdictTest(LabTest):
         self.assertEqual((tests["one-admin"][0], tests["extractable-key"][0]), ("skipped", "system-out"))
         self.assertIn("We are few", tests["one-admin"][1])
 
-    def test_check_of_lists_and_of_nothing(self):
+    def test_check_with_an_inventory_and_without_clusters(self):
         estate = self.lab.estate("listed")
         tests, data = self.junit(estate, "check", "--lists", "lists", "--fail-on", "never")
         self.assertEqual(self.having(tests, "skipped") & {row.get("rule") for row in data["not-checked"]},

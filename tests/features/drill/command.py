@@ -36,7 +36,7 @@ class CommandTest(DrillCase):
         self.assertEqual([pid for pid in pids if is_running(pid)], [])
         self.assertEqual(os.listdir(self.env["TMPDIR"]), [])
 
-    def test_the_estate_the_client_host_and_the_directory_stay_as_they_are(self):
+    def test_estate_client_host_and_working_directory_are_unchanged(self):
         self.estate.write("state", "old\n")
         for target, name in (self.estate.path("state"), "link"), (".", "here"), (self.estate.path("new"), "dangling"):
             os.symlink(target, self.estate.path(name))
@@ -47,11 +47,11 @@ class CommandTest(DrillCase):
         self.assertEqual(pathlib.Path(self.estate.path("state")).read_text(), "old\n")
         self.assertFalse(os.path.exists(self.estate.path("new")))
 
-    def test_the_second_run_finds_the_files_of_the_first(self):
+    def test_rerun_sees_the_files_of_the_failed_run(self):
         trial, = self.drill("[ ! -e began ] || exit 7; touch began; carol", *ONE_TRIAL).values()
         self.assertEqual((trial["verdict"], [run["status"] for run in trial["runs"]]), ("stuck", [1, 7]))
 
-    def test_paths_in_the_command_lead_into_the_copy_or_out_of_it(self):
+    def test_paths_in_arguments_resolve_correctly_in_the_private_copy(self):
         os.mkdir(self.estate.path("inner"))
         self.estate.write("outer.sh", 'cd /; touch "$1" "${2#*=}"')
         for machine in MACHINES.values():
@@ -60,31 +60,31 @@ class CommandTest(DrillCase):
                             cwd=self.estate.path("inner"), check=True)
         self.assertEqual(os.listdir(self.estate.path("inner")), [])
 
-    def test_it_begins_with_a_file_or_with_nothing(self):
+    def test_drill_can_start_from_a_snapshot_or_an_empty_estate(self):
         self.estate.lab_command("snapshot", "save", "start")
         self.estate.lab_command("destroy", "--yes")
         self.drill("carol", "--snapshot", "start", *ONE_TRIAL)
         self.drill("localhsm kms create-key", "--only", "CreateKey:1:throttled")
         self.assertFalse(os.path.exists(self.estate.database()))
 
-    def test_a_trial_that_hangs_is_ended_with_all_its_processes(self):
+    def test_hung_trial_is_killed_with_all_its_processes(self):
         trial, = self.drill("""carol && exit
             setsid sleep 500 & echo $! $$ >>"$OUTSIDE/pids"; trap '' TERM; wait""", "--timeout", "4", *ONE_TRIAL,
                             env=self.env, status=1).values()
         self.assertEqual((trial["verdict"], trial["runs"][0]["timed-out"]), ("stuck", True))
         self.assertCleanedUp()
 
-    def test_a_script_that_waits_for_the_copy_of_a_key_gets_it(self):
+    def test_clock_advances_while_a_script_waits_for_key_sync(self):
         trial, = self.drill("""aes new; until [ "$(keys new)" = '["full"]' ]; do sleep 0.2; done""", "--timeout", "200",
                             "--only", "key-generate:1:lost-write").values()
         self.assertEqual((trial["verdict"], trial["runs"][0]["clock-advanced"]), ("same", True))
 
-    def test_a_killed_command_goes_no_further_in_a_process_group_of_its_own(self):
+    def test_kill_fault_also_stops_other_process_groups(self):
         trial, = self.drill('''export -f carol admin; timeout 200 bash -c 'carol; echo went on' ''', "--only",
                             "user-create:1:killed").values()
         self.assertNotIn("went on", trial["runs"][0]["output"])
 
-    def test_a_finding_offers_the_probe_only_for_guesses_that_it_reaches(self):
+    def test_probe_is_suggested_only_for_guesses_that_it_covers(self):
         listed = (ROOT / "src/lab/drill/output/findings.c").read_text()
         reached = (ROOT / "tests/features/parity/reached.txt").read_text().split()
         for name, guess in guess_list.GUESSES.items():
@@ -106,7 +106,7 @@ class CommandTest(DrillCase):
         self.assertEqual(self.interrupt(signal.SIGINT), -signal.SIGINT)
         self.assertCleanedUp()
 
-    def test_after_a_kill_the_trials_end_and_the_next_drill_removes_the_files(self):
+    def test_after_sigkill_trials_stop_and_the_next_drill_cleans_up(self):
         self.interrupt(signal.SIGKILL)
         for _ in range(1200):
             self.drill("", env=self.env, status=1)
@@ -115,7 +115,7 @@ class CommandTest(DrillCase):
             time.sleep(0.1)
         self.assertCleanedUp()
 
-    def test_a_command_that_fails_without_a_fault(self):
+    def test_command_that_fails_without_a_fault_is_rejected(self):
         result = self.run_drill(r"printf 'no \033[31mluck\n'; exit 3")
         self.assertRefused(result)
         self.assertRegex(result.data, "exit status 3 .* last message was .*luck")
@@ -123,38 +123,38 @@ class CommandTest(DrillCase):
         self.assertIn("luck", result.stderr)
         self.assertNotIn("\033", result.stderr)
 
-    def test_strict_mode_is_named_if_the_command_works_without_it(self):
+    def test_error_mentions_strict_mode_if_the_command_works_without_it(self):
         result = self.run_drill("localhsm kms create-key --tags 'TagKey=a!,TagValue=b'")
         self.assertRefused(result)
         self.assertIn("succeeds when strict mode is off", result.data)
 
-    def test_a_command_that_works_only_once(self):
+    def test_command_that_works_only_once_is_rejected(self):
         self.assertIn("but the second run failed", self.run_drill('mkdir "$OUTSIDE/once"', env=self.env).data)
 
-    def test_a_command_that_ends_differently_each_time(self):
+    def test_nondeterministic_command_is_rejected(self):
         result = self.run_drill('aes key-$$; mkdir "$OUTSIDE/first" || aes key-again', env=self.env)
         self.assertRefused(result)
         self.assertIn("produced different results", result.data)
         self.assertIn("key-", result.stderr)
 
-    def test_a_command_with_an_estate_of_its_own_is_not_passed(self):
+    def test_command_that_uses_its_own_estate_is_rejected(self):
         self.assertIn("account that the drill provides",
                       self.run_drill("LOCALHSM_HOME=$(mktemp -d) localhsm kms create-key").data)
 
-    def test_an_example_that_makes_its_own_cluster_and_admin(self):
+    def test_script_can_create_its_own_cluster_and_admin(self):
         result = self.estate.run("localhsm", "drill", "--only", "user-create:1:throttled", "--", "bash",
                                  str(ROOT / "scripts/runbooks/sdk3-sync-key.sh"),
                                  env={"LOCALHSM_HOME": str(self.outside / "none"), "MALLOC_PERTURB_": "165"})
         self.assertEqual(result.answer["error_code"], 0, str(result))
         self.assertTrue(result.data["trials"][0]["fault-met"])
 
-    def test_only_takes_several_names_and_each_must_exist(self):
+    def test_only_option_accepts_several_trials_and_rejects_unknown_ones(self):
         names = ["user-create:1:throttled", "login:1:unreachable"]
         self.assertEqual(sorted(self.drill("carol", "--only", ",".join(names))), sorted(names))
         self.assertIn("no trial named 'login:2:throttled'",
                       self.run_drill("carol", "--only", names[0] + ",login:2:throttled").data)
 
-    def test_a_large_directory_is_refused(self):
+    def test_directory_larger_than_max_copy_is_rejected(self):
         self.estate.write("large", "x" * 2_000_000)
         self.assertIn("larger than 1 MB", self.run_drill("", "--max-copy", "1").data)
         self.drill("", "--max-copy", "3", status=1)

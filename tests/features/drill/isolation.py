@@ -92,7 +92,7 @@ class IsolationCase(DrillCase):
 
 
 class EstateTest(IsolationCase):
-    def test_children_with_an_environment_of_their_own_work_in_the_trial_and_meet_its_fault(self):
+    def test_children_with_a_cleared_environment_use_the_trial_estate(self):
         for name, machine in MACHINES.items():
             with self.subTest(name):
                 data = self.passes(machine, f"""
@@ -109,25 +109,25 @@ class EstateTest(IsolationCase):
                 self.assertEqual(data["protection"], "mount-namespace" if name in WITH_MOUNTS else "redirection")
                 self.assertIn("are shared", data["not-protected"])
 
-    def test_the_paths_of_the_users_estate_and_client_lead_to_the_trials(self):
+    def test_original_estate_and_client_paths_resolve_to_private_copies(self):
         for machine in WITH_MOUNTS.values():
             self.passes(machine, f"""LOCALHSM_HOME={self.estate.home} LOCALHSM_CLIENT={self.estate.client} carol
                 touch {self.estate.home}/new {self.estate.client}/etc/new; [ -e "$LOCALHSM_CLIENT/etc/new" ]""")
 
-    def test_without_mounts_they_are_refused(self):
+    def test_without_mounts_original_estate_and_client_are_blocked(self):
         for machine in WITHOUT_MOUNTS.values():
             for name, path in ("LOCALHSM_HOME", self.estate.home), ("LOCALHSM_CLIENT", self.estate.client):
                 result = self.start(machine, f"bare {name}={path} $ADMIN cloudhsm-cli user list", "drill")
                 self.assertIn(f"must not use {path}", result.stderr)
 
-    def test_a_refusal_that_the_script_ignores_stops_the_drill(self):
+    def test_blocked_access_stops_the_drill_even_if_the_script_ignores_it(self):
         for machine in one_of(WITHOUT_MOUNTS):
             result = self.start(machine, f"bare LOCALHSM_HOME={self.estate.home} {THROUGH_LIBRARY} || :; carol",
                                 "drill")
             self.assertRefused(result)
             self.assertIn("blocked the attempt, but the command ignored the error", result.data)
 
-    def test_any_other_estate_is_refused_too(self):
+    def test_access_to_any_other_estate_is_blocked(self):
         for machine in one_of(WITH_MOUNTS):
             result = self.start(machine, f"ln -s {self.user} out; bare LOCALHSM_HOME=out/other localhsm kms create-key",
                                 "drill")
@@ -135,14 +135,14 @@ class EstateTest(IsolationCase):
             self.assertEqual(os.listdir(self.user), [".local"])
 
     @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
-    def test_a_process_of_another_user_is_refused(self):
+    def test_process_of_another_user_is_rejected(self):
         os.chmod(self.lab.dir, 0o755)
         result = self.start(["env"], 'bare HOME="$HOME" setpriv --reuid=1234 cloudhsm-cli user list', "drill")
         self.assertIn("cannot find the temporary estate", result.stderr)
 
     @sharing.local_only("a trial opens no shared estate")
     @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
-    def test_a_description_beside_an_estate_counts_only_in_a_trial_and_from_their_owner(self):
+    def test_sandbox_file_is_trusted_only_in_a_trial_and_from_its_owner(self):
         """If localhsm trusted this planted sandbox file, it would block access to the simulated account."""
         planted = pathlib.Path(self.estate.dir, ".localhsm-sandbox")
         planted.write_text(f"estate={self.estate.home}\0")
@@ -166,7 +166,7 @@ class EstateTest(IsolationCase):
                                      cwd=self.estate.dir, env=self.env, check=True)
             self.assertEqual((result.data["trials"][0]["verdict"], self.estate.tables()), ("recovered", before))
 
-    def test_a_run_with_a_temporary_estate_hides_the_users_but_not_the_directory(self):
+    def test_run_fresh_hides_the_estate_but_not_the_working_directory(self):
         for name, machine in MACHINES.items():
             with self.subTest(name):
                 result = self.start(machine, f"""
@@ -182,14 +182,14 @@ class EstateTest(IsolationCase):
 
 
 class DirectoryTest(IsolationCase):
-    def test_every_path_to_it_leads_into_the_copy(self):
+    def test_every_path_to_the_working_directory_resolves_to_the_copy(self):
         os.symlink(self.estate.work, self.user + "/link")
         for machine in WITH_MOUNTS.values():
             self.passes(machine, f"""touch {self.estate.work}/a "$HOME/link/b" ../work/c; rm a b c
                 [ "$PWD" = {self.estate.work} ]; carol""")
             self.assertEqual(os.listdir(self.estate.work), ["script.sh"])
 
-    def test_without_mounts_variables_lead_into_the_copy(self):
+    def test_without_mounts_paths_in_variables_are_redirected_to_the_copy(self):
         os.symlink(self.estate.work, self.user + "/link")
         self.env |= {"OUT": self.estate.work + "/", "LINKED": self.user + "/link/b", "UP": "../work/c",
                      "LIST": f"/nowhere:{self.estate.path('d')}"}
@@ -197,7 +197,7 @@ class DirectoryTest(IsolationCase):
             self.passes(machine, 'touch "${OUT}a" "$LINKED" "$UP" "${LIST#/nowhere:}"; rm a b c d; carol')
             self.assertEqual(os.listdir(self.estate.work), ["script.sh"])
 
-    def test_without_landlock_the_first_run_that_changes_a_real_file_is_the_last(self):
+    def test_without_landlock_changing_a_real_file_stops_the_drill(self):
         for machine in one_of(WITHOUT_MOUNTS):
             for verb, change, path in (("created", "touch", self.estate.path("state")),
                                        ("modified", "echo more >>", self.estate.path("state")),
@@ -222,7 +222,7 @@ class DirectoryTest(IsolationCase):
             self.assertIn(self.user + "/new", limit["reason"])
         self.assertEqual(os.listdir(self.user), [".local"])
 
-    def test_a_script_can_create_files_in_a_public_directory_above_its_own(self):
+    def test_script_can_create_files_in_a_world_writable_parent_directory(self):
         self.addCleanup(os.chmod, self.lab.dir, os.stat(self.lab.dir).st_mode)
         os.chmod(self.lab.dir, 0o1777)
         for machine in one_of(WITHOUT_MOUNTS):
@@ -263,7 +263,7 @@ class DirectoryTest(IsolationCase):
                                  **more)
         self.assertEqual(result.data["trials"][0]["verdict"], "recovered")
 
-    def test_a_script_behind_a_wrapper_gets_a_private_directory(self):
+    def test_script_started_by_a_wrapper_gets_a_private_directory(self):
         script = pathlib.Path(self.shared_file("wrapped"), "job.sh")
         script.parent.mkdir()
         script.write_text("#!/bin/bash\n" + PRELUDE + 'touch "$(dirname "$0")/state" && carol')
@@ -285,7 +285,7 @@ class DirectoryTest(IsolationCase):
         for machine in one_of(WITH_MOUNTS):
             self.drill_elsewhere(machine, "bash", "job.sh", cwd=directory)
 
-    def test_a_link_to_a_file_in_the_home_directory_leads_to_the_copy(self):
+    def test_symlink_into_the_home_directory_resolves_to_the_copy(self):
         password = pathlib.Path(self.user, "password")
         password.write_text("old\n")
         os.symlink(password, self.estate.path("absolute"))
@@ -322,12 +322,12 @@ class DirectoryTest(IsolationCase):
             self.assertRefused(result)
             self.assertIn(f"permissions of {password} were changed", result.data)
 
-    def test_every_changed_file_is_named(self):
+    def test_error_lists_every_changed_file(self):
         for machine in one_of(WITHOUT_MOUNTS):
             result = self.start([*machine, *WITHOUT_LANDLOCK], f"touch {self.user}/a {self.user}/b; carol", "drill")
             self.assertIn(f"{self.user}/a was created; {self.user}/b was created", result.data)
 
-    def test_unreadable_files_and_read_only_directories_are_no_obstacle(self):
+    def test_drill_handles_unreadable_files_and_read_only_directories(self):
         pathlib.Path(self.estate.path("secret")).touch(0)
         os.mkdir(self.estate.path("lost+found"), 0)
         self.env["TMPDIR"] = self.shared_file("tmp")
@@ -336,7 +336,7 @@ class DirectoryTest(IsolationCase):
             self.passes(machine, "carol; mkdir -p a/b; touch a/b/key; chmod 0 a/b; chmod 500 a")
             self.assertEqual(os.listdir(self.env["TMPDIR"]), [])
 
-    def test_a_socket_that_the_private_copy_lacks_is_suggested_as_the_cause(self):
+    def test_unix_socket_missing_from_the_copy_is_suggested_as_the_cause(self):
         connect = "import socket, sys; socket.socket(socket.AF_UNIX).connect(sys.argv[1])"
         with socket.socket(socket.AF_UNIX) as agent:
             agent.bind(self.estate.path("agent"))
@@ -345,7 +345,7 @@ class DirectoryTest(IsolationCase):
                 result = self.start(machine, f"{sys.executable} -ISc '{connect}' agent; carol", "drill")
                 self.assertIn("check whether it uses a Unix socket", result.data)
 
-    def test_a_rename_that_the_mounts_prevent_is_explained(self):
+    def test_hard_link_across_mounts_fails_with_an_explanation(self):
         outside = self.shared_file("renamed")
         for machine in one_of(WITH_MOUNTS):
             result = self.start(machine, f"touch {outside}; ln {outside} linked; carol", "drill")
@@ -380,7 +380,7 @@ except OSError:
                 self.assertIn("changed your own simulated AWS account",
                               self.estate.run(*machine, *WITHOUT_LANDLOCK, *drill, env=self.env).data)
 
-    def test_the_drills_own_output_is_no_change(self):
+    def test_redirected_drill_output_is_not_reported_as_a_file_change(self):
         for machine in one_of(WITHOUT_MOUNTS):
             # Simulate the drill writing to its redirected output files while the first run is in progress.
             self.estate.write("script.sh", PRELUDE + f"cd {self.estate.work}; echo >>errors; echo >>report; carol")
@@ -390,7 +390,7 @@ except OSError:
 
 
 class ClientTest(IsolationCase):
-    def test_each_program_has_the_users_settings_and_its_changes_stay_in_the_trial(self):
+    def test_each_client_gets_a_private_copy_of_its_configuration(self):
         self.estate.run("configure-pkcs11", "--cluster-id", self.estate.clusters["source"], "--log-level", "trace",
                         check=True)
         self.estate.run("configure-cli", "--disable-key-availability-check", "--log-file", "cli.log", check=True)
@@ -405,17 +405,17 @@ class ClientTest(IsolationCase):
                 env {THROUGH_LIBRARY}; ls "$LOCALHSM_CLIENT"/run/cloudhsm-pkcs11.log*""")
             self.assertEqual((linked.read_bytes(), os.listdir(self.estate.work)), (before, ["script.sh"]))
 
-    def test_a_password_that_an_earlier_login_has_hashed_lets_no_other_in(self):
+    def test_password_hash_cache_does_not_accept_a_wrong_password(self):
         self.passes(["env"], """alice key list; alice key list; ls -d "$LOCALHSM_TRIAL"/../hash-*
             for _ in 1 2; do env $ALICE-not cloudhsm-cli key list && exit 1; done
             carol""")
 
-    def test_a_cluster_that_only_another_host_has_stays_unknown(self):
+    def test_cluster_configured_only_on_another_host_is_not_added(self):
         self.estate.lab_command("up", "--admin-password", PASSWORD, env={"LOCALHSM_CLIENT": self.user + "/other"})
         self.estate.lab_command("set", "strict", "on")
         self.passes(["env"], "carol")
 
-    def test_a_library_borrows_as_it_does_for_the_user_and_a_named_file_stays(self):
+    def test_library_config_fallback_and_config_filename_work_in_a_trial(self):
         config = self.estate.config()
         pathlib.Path(self.estate.config_path()).write_text(json.dumps({name: config[name]
                                                                        for name in ("clusters", "logging")}))
@@ -424,7 +424,7 @@ class ClientTest(IsolationCase):
         for machine in one_of(WITHOUT_MOUNTS):
             self.passes(machine, f'[ -f "$CLOUDHSM_CONFIG_FILENAME" ]; carol; env {THROUGH_LIBRARY}')
 
-    def test_the_client_host_of_the_prefix(self):
+    def test_configuration_under_the_installation_prefix_is_protected(self):
         etc = pathlib.Path(self.lab.prefix, "etc")
         self.addCleanup(shutil.rmtree, etc)
         shutil.move(self.estate.client + "/etc", etc)
@@ -437,7 +437,7 @@ class ClientTest(IsolationCase):
 
 
 class InputTest(IsolationCase):
-    def test_every_run_gets_all_of_it(self):
+    def test_every_run_receives_all_standard_input(self):
         text = "".join(f"line {number}\n" for number in range(30000))
         self.estate.write("expected", text)
         data = self.passes(["env"], "cmp - expected; carol", stdin=text)
@@ -449,7 +449,7 @@ class InputTest(IsolationCase):
                               timeout=120, check=True)
         return json.loads(done.stdout)["data"]
 
-    def test_a_session_reads_a_file_or_a_socket(self):
+    def test_interactive_session_reads_input_from_a_file_or_a_socket(self):
         lines = (f"login --username admin --role admin --password {PASSWORD}\n"
                  f"user create --username carol --role crypto-user --password {PASSWORD}\n")
         ours, theirs = socket.socketpair()
@@ -459,7 +459,7 @@ class InputTest(IsolationCase):
             for stdin in file, theirs:
                 self.assertTrue(self.drill_with(stdin, "cloudhsm-cli", "interactive")["trials"][0]["fault-met"])
 
-    def test_input_that_no_run_reads_is_not_waited_for_and_stays_where_it_is(self):
+    def test_unread_input_is_neither_awaited_nor_consumed(self):
         reader, writer = os.pipe()
         self.addCleanup(os.close, reader)
         self.addCleanup(os.close, writer)
@@ -477,11 +477,11 @@ class LimitTest(IsolationCase):
         result = self.start(["env"], f"carol || {{ {after_failure}; }}", "drill", *ONE_TRIAL, timeout=280)
         return result.data["trials"][0]["runs"][0]["timed-out"]
 
-    def test_a_long_sleep_before_a_retry_is_no_hang(self):
+    def test_long_sleep_before_a_retry_does_not_time_out(self):
         sleep = f"{sys.executable} -ISc 'import select; select.select([], [], [], 20)'"
         self.assertFalse(self.timed_out(f"setsid --wait {sleep}; carol"))
 
-    def test_sleeping_again_and_again_is_one(self):
+    def test_endless_sleep_loop_times_out(self):
         self.assertTrue(self.timed_out("sleep 1h & while sleep 1; do :; done"))
 
 

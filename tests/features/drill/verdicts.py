@@ -21,7 +21,7 @@ jq -e '.data.users[] | select(.username == "carol")."cluster-coverage" == "full"
 
 
 class KnownFaultsTest(DrillCase):
-    def test_a_retry_that_doubles_a_key(self):
+    def test_retry_that_duplicates_a_key_is_detected(self):
         trials = self.drill("aes new || aes new", status=1)
         self.assertVerdicts(trials, {f"key-generate:1:{fault}": "silent"
                                      for fault in ("refuses", "lost-answer", "killed")})
@@ -29,7 +29,7 @@ class KnownFaultsTest(DrillCase):
         self.assertIn("key generate-symmetric aes --key-length-bytes 32 --label new", trial["command"])
         self.assertEqual([difference["kind"] for difference in trial["differences"]], ["doubled"])
 
-    def test_faults_with_one_cause_are_one_finding_with_advice(self):
+    def test_trials_with_the_same_cause_are_grouped_into_one_finding(self):
         findings = self.run_drill("aes new").data["findings"]
         self.assertEqual({finding["cause"]: finding["trials"] for finding in findings}, {
             "doubled": [f"key-generate:1:{fault}" for fault in ("refuses", "lost-answer", "killed")],
@@ -37,7 +37,7 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual([finding["depends-on-guess"] for finding in findings], [False, True])
         self.assertEqual([len(finding["example"].splitlines()) for finding in findings], [2, 2])
 
-    def test_a_successful_trial_must_fill_the_files_that_the_baseline_fills(self):
+    def test_missing_or_empty_output_files_are_detected(self):
         self.estate.write("input", "unchanged")
         data = self.run_drill(f"""echo $$ >log-$$; : >empty; {WRAP} | jq -r '.data.wrapped_key_data? // empty' >wrapped
             if [ -s wrapped ]; then mkdir out; echo $$ >out/done; else rm input; fi""",
@@ -51,7 +51,7 @@ class KnownFaultsTest(DrillCase):
         trial = self.trial(f"echo >>{runs}; carol >report-$(($(wc -l <{runs}) > 2))", "user-create:1:throttled")
         self.assertEqual(trial["verdict"], "recovered")
 
-    def test_a_cluster_has_the_name_that_it_alone_had_at_the_start(self):
+    def test_cluster_is_identified_by_its_initial_name_if_unique(self):
         source = self.estate.clusters["source"]
         tag = "localhsm cloudhsmv2 tag-resource --resource-id {} --tag-list Key=Name,Value={}".format
         script = f"aes new || {{ {tag(source, 'green')}; aes new; }}"
@@ -68,25 +68,25 @@ class KnownFaultsTest(DrillCase):
         self.estate.run(*tag(other, "blue").split(), check=True)
         self.assertEqual(subjects(), [f'the key "new" (owner alice) in {source}'])
 
-    def test_a_move_that_deletes_the_source_after_a_failed_unwrap(self):
+    def test_deleting_the_source_after_a_failed_unwrap_loses_the_key(self):
         for name in "key-unwrap:1:throttled", "key-wrap:1:throttled":
             trial = self.trial(f"{UNWRAP}\n{DELETE}", name, status=1)
             self.assertEqual(trial["verdict"], "lost")
             self.assertIn("data", json.dumps(trial["differences"][0]))
 
-    def test_a_move_that_trusts_the_exit_status(self):
+    def test_relying_on_the_exit_status_can_lose_a_key(self):
         script = f"{UNWRAP} && {DELETE}"
         self.assertEqual(self.trial(script, "key-unwrap:1:throttled")["verdict"], "recovered")
         trial = self.trial(script, "key-unwrap:1:throttled+CLI_EXIT_STATUS", status=1)
         self.assertEqual((trial["verdict"], trial["guess"]), ("lost", "CLI_EXIT_STATUS"))
 
-    def test_a_failed_list_is_tried_where_the_key_is_there(self):
+    def test_list_failure_is_injected_after_the_key_exists(self):
         trials = self.drill("alice key list | grep -q '\"new\"' || aes new", status=1)
         self.assertVerdicts(trials, {})
         for name in "key-list:1:throttled+rerun", "login:1:unreachable+rerun":
             self.assertEqual([found["kind"] for found in trials[name]["differences"]], ["doubled"])
 
-    def test_a_second_run_at_once_meets_an_hsm_that_is_still_joining(self):
+    def test_immediate_rerun_is_tested_while_an_hsm_is_still_joining(self):
         self.estate.lab_command("set", "lag", "realistic")
         script = f"""set -e
             states=$(localhsm cloudhsmv2 describe-clusters --output text --query 'Clusters[].Hsms[].State')
@@ -96,13 +96,13 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual((finding["cause"], finding["trials"]),
                          ("lag", ["CreateHsm:1:lost-answer+at-once", "CreateHsm:1:killed+at-once"]))
 
-    def test_two_failures_do_not_excuse_harm(self):
+    def test_stuck_trial_fails_the_drill_if_it_causes_damage(self):
         trial = self.trial("aes root && carol", "user-create:1:killed", status=1)
         self.assertEqual((trial["verdict"], trial["harmed"]), ("stuck", True))
         trial = self.trial("carol && aes root", "user-create:1:killed")
         self.assertEqual((trial["verdict"], trial["harmed"]), ("stuck", False))
 
-    def test_an_admin_needs_a_password_that_the_script_has_kept(self):
+    def test_unsaved_admin_password_is_reported_as_a_lockout(self):
         change = """CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$({} <pw) \\
             cloudhsm-cli user change-password --username admin --role admin --password $new"""
         plain, hidden, draw = change.format("cat"), change.format("base64 -d"), "new=$(openssl rand -hex 8)"
@@ -122,7 +122,7 @@ class KnownFaultsTest(DrillCase):
                                          "bash", "-c", script).data["trials"]
                 self.assertEqual("locked-out" in [found["kind"] for found in trial["differences"]], is_locked_out)
 
-    def test_what_a_clean_run_hides_or_locks_excuses_nothing_else(self):
+    def test_lockouts_in_the_baseline_do_not_hide_other_lockouts(self):
         self.estate.make_users("bob")
         other = self.estate.up("other")["cluster-id"]
         self.estate.run("bash", "-c", "yes -- login --username admin --role admin --password Wrong-pass | "
@@ -150,20 +150,20 @@ class KnownFaultsTest(DrillCase):
                  "lost")):
             self.assertEqual(self.trial(script, name, status=int(verdict == "lost"))["verdict"], verdict, script)
 
-    def test_it_says_when_no_second_run_met_an_unfinished_hsm(self):
+    def test_report_notes_that_reruns_were_not_tested_with_lag(self):
         script = (f"localhsm cloudhsmv2 create-hsm --cluster-id {self.estate.clusters['source']} "
                   f"--availability-zone {self.estate.zone()}")
         limit, = self.run_drill(script, "--only", "CreateHsm:1:killed").data["limits"]
         self.assertIn("set lag realistic", limit["reason"])
 
-    def test_a_refused_login_from_which_the_script_recovers_is_no_finding(self):
+    def test_rejected_login_is_not_a_finding_if_the_script_recovers(self):
         script = f"""change() {{ CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$1 \\
                 cloudhsm-cli user change-password --username admin --role admin --password $(cat next); }}
             [ -s next ] || openssl rand -hex 8 >next
             change '{PASSWORD}' || change $(cat next)"""
         self.assertEqual(self.trial(script, "user-change-password:1:killed")["verdict"], "recovered")
 
-    def test_names_with_the_time_or_a_random_part_are_allowed_for(self):
+    def test_labels_with_timestamps_or_random_parts_are_tolerated(self):
         script = """aes "signer-$(date +%F-%T)" && aes "$(openssl rand -hex 4).wrap" && aes fixed-1"""
         data = self.run_drill(script, "--only", "key-generate:1:throttled").data
         self.assertEqual((data["passed"], data["varying-names"]), (True, ["<varies>.wrap", "signer-<varies>"]))
@@ -171,19 +171,19 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual([(found["kind"], found["subject"].split('"')[1]) for found in trial["differences"]],
                          [("doubled", "signer-<varies>")])
 
-    def test_a_name_that_changes_after_the_first_clean_runs_is_allowed_for(self):
+    def test_label_that_changes_after_the_baseline_runs_is_tolerated(self):
         runs = self.shared_file("runs")
         trial = self.trial(f"echo >>{runs}; aes day-$(($(wc -l <{runs}) > 2))", "key-generate:1:throttled")
         self.assertEqual(trial["verdict"], "recovered")
 
-    def test_no_pass_without_a_fault(self):
+    def test_drill_fails_if_no_fault_was_triggered(self):
         self.assertEqual(self.drill("", status=1), {})
         runs = self.shared_file("only-twice")
         trials = self.drill(f"echo >>{runs}; [ $(wc -l <{runs}) -le 2 ] && carol", status=1)
         self.assertEqual({trial["fault-met"] for trial in trials.values()}, {False})
         self.assertIn("user-list:1:unreachable", self.drill("cloudhsm-cli user list"))
 
-    def test_a_script_that_greps_for_a_guessed_text(self):
+    def test_dependence_on_a_guessed_error_message_is_detected(self):
         script = "alice key delete --filter attr.label=none | grep -q 'matched 0 keys'"
         trials = self.drill(script)
         self.assertEqual({trial["verdict"] for name, trial in trials.items() if name.startswith("guess:")},
@@ -191,7 +191,7 @@ class KnownFaultsTest(DrillCase):
         self.drill(script, "--fail-on", "stuck", status=1)
         self.assertVerdicts(self.drill('[ "$(keys none)" = [] ]', "--fail-on", "stuck"), {})
 
-    def test_a_user_who_is_made_without_a_look_at_the_coverage(self):
+    def test_creating_a_user_without_checking_coverage_is_detected(self):
         trials = self.drill("carol", status=1)
         self.assertVerdicts(trials, {"user-create:1:unreachable": "silent", "user-create:1:lost-write": "silent",
                                      "user-create:1:lost-answer": "stuck", "user-create:1:killed": "stuck"})
@@ -199,7 +199,7 @@ class KnownFaultsTest(DrillCase):
                          ["recovered", "recovered"])
         self.assertVerdicts(self.drill(f"carol; {IS_FULL} | grep -q true", "--fail-on", "stuck"), {})
 
-    def test_only_repeats_a_finding_ten_times_out_of_ten(self):
+    def test_only_option_reproduces_a_finding_reliably(self):
         # The wrap command succeeds only on the HSM that missed the attribute change.
         script = f"""alice key set-attribute --filter attr.label=data --name extractable --value false
             {WRAP} && aes leak; :"""
@@ -208,7 +208,7 @@ class KnownFaultsTest(DrillCase):
             self.assertEqual(sorted(difference["kind"] for difference in trial["differences"]),
                              ["inconsistent", "left-over"])
 
-    def test_the_first_key_of_a_list_is_the_same_in_each_drill(self):
+    def test_key_list_order_is_the_same_in_every_drill(self):
         script = """for label in a b c d; do aes $label; done
             first=$(alice key list | jq -r '[.data.matched_keys[].attributes.label | select(length == 1)][0]')
             alice key delete --filter attr.label=$first"""
@@ -216,20 +216,20 @@ class KnownFaultsTest(DrillCase):
                     for trial in self.drill(script, "--only", "key-delete:1:refuses", "--fail-on", "lost").values()}
         self.assertEqual(len(commands), 1, commands)
 
-    def test_what_expires_meanwhile_is_not_blamed_on_the_command(self):
+    def test_scheduled_key_deletion_is_not_blamed_on_the_command(self):
         key = self.estate.lab_command("kms", "create-key").answer["KeyMetadata"]["KeyId"]
         self.estate.lab_command("kms", "schedule-key-deletion", "--key-id", key, "--pending-window-in-days", "7")
         self.estate.lab_command("clock", "advance", "--by", "159h")
         self.assertVerdicts(self.drill("carol", "--only", "user-create:1:throttled"), {})
 
-    def test_the_fault_goes_to_an_hsm_that_answers(self):
+    def test_fault_is_injected_into_a_reachable_hsm(self):
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][-1]["hsm-id"]
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "unreachable")
         self.drill("carol", "--only", "user-create:1:lost-write", status=1)
 
 
 class ClientsTest(DrillCase):
-    def test_each_line_of_a_session_is_a_change_and_the_default_is_a_sample(self):
+    def test_interactive_commands_are_sampled_unless_all_is_specified(self):
         lines = [f"login --username alice --role crypto-user --password {PASSWORD}"]
         lines += [f"key generate-symmetric aes --key-length-bytes 16 --label {label}"
                   for label in ("k1", "brief --session", "k2", "k3", "k4")]
@@ -243,7 +243,7 @@ class ClientsTest(DrillCase):
         self.assertNotIn(PASSWORD, json.dumps(trials))
         self.assertEqual(sum(name.endswith("killed") for name in self.drill(script, "--all", status=1)), 4)
 
-    def test_a_refused_request_does_not_take_the_fault_of_the_next(self):
+    def test_rejected_request_does_not_consume_the_next_fault(self):
         trials = self.drill(f"admin user create --username alice --role admin --password {PASSWORD}; carol", "--only",
                             "user-create:2:lost-write", status=1)
         self.assertIn("carol", trials["user-create:2:lost-write"]["command"])
@@ -256,7 +256,7 @@ class ClientsTest(DrillCase):
             self.assertEqual(trial["verdict"], verdict)
             self.assertIn(text, trial["runs"][0]["output"])
 
-    def test_reads_fail_in_json_and_in_cbor(self):
+    def test_faults_are_injected_into_json_and_cbor_read_requests(self):
         self.estate.write("app.py", """import http.client, os, sys
 cbor = {"smithy-protocol": "rpc-v2-cbor", "Content-Type": "application/cbor"}
 plain = {"X-Amz-Target": "TrentService.ListKeys", "Content-Type": "application/x-amz-json-1.1"}
@@ -275,7 +275,7 @@ for path, body, headers in ("/", b"{}", plain), ("/service/TrentService/operatio
             "ListKeys:1:unreachable": "closed;200 False;", "ListKeys:1:throttled": "400 True;200 False;",
             "ListKeys:2:unreachable": "200 False;closed;", "ListKeys:2:throttled": "200 False;400 True;"})
 
-    def test_reads_of_client_sdk_3_fail(self):
+    def test_faults_are_injected_into_client_sdk_3_read_commands(self):
         estate = self.lab.estate("sdk3")
         trials = estate.run("localhsm", "drill", "--", "key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s",
                             "alice", "-p", PASSWORD, "findKey").data["trials"]
@@ -283,7 +283,7 @@ for path, body, headers in ("/", b"{}", plain), ("/service/TrentService/operatio
             f"{kind}:1:{fault}": "recovered"
             for kind in ("login", "key-list") for fault in ("unreachable", "throttled")})
 
-    def test_calls_get_no_faults_of_one_hsm(self):
+    def test_api_calls_get_no_single_hsm_faults(self):
         trials = self.drill("localhsm cloudhsmv2 create-hsm --availability-zone us-east-1a --cluster-id "
                             + self.estate.clusters["source"], status=1)
         self.assertEqual({name: trial["verdict"] for name, trial in trials.items() if name.count(":") == 2}, {

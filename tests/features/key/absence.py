@@ -26,30 +26,30 @@ class AbsenceTest(LabTest):
         return [hsm["HsmId"] for hsm in self.estate.lab_command("cloudhsmv2", "describe-clusters").answer[
             "Clusters"][0]["Hsms"]]
 
-    def test_another_owner(self):
+    def test_hint_names_the_owner_of_an_unshared_key(self):
         for line in ("key delete --filter attr.label=hidden",
                      f"key set-attribute --filter key-reference={self.reference} --name wrap --value true",
                      "key generate-file --encoding pem --path out --filter attr.label=hidden attr.key-length-bytes=16",
                      "key wrap aes-zero-pad --payload-filter attr.label=hidden --wrapping-filter attr.label=hidden"):
             self.assertIn(f"Key {self.reference} {UNSHARED}", self.hint(line), line)
 
-    def test_no_cause_is_made_up(self):
+    def test_no_cause_is_reported_if_no_key_matches(self):
         for words in "attr.label=nowhere", "attr.label=hidden attr.key-length-bytes=32":
             self.assertNotIn("belongs to", self.hint(f"key delete --filter {words}"))
         self.assertNotIn("No key was found", self.estate.log())
 
-    def test_a_list_logs_the_cause_once(self):
+    def test_key_list_logs_the_cause_once(self):
         search = "key list --filter attr.label=hidden"
         answers = self.estate.session(LOGIN_ALICE, search, search, f"{AES} more", search).answers
         self.assertEqual(answers[1]["data"], {"matched_keys": [], "total_key_count": 0, "returned_key_count": 0})
         self.assertEqual(self.estate.log().count(UNSHARED), 1)
 
-    def test_a_list_has_a_hint_on_a_terminal(self):
+    def test_key_list_shows_a_hint_on_a_terminal(self):
         shown = self.estate.run(sys.executable, "-c", "import pty, sys; pty.spawn(sys.argv[1:])", "cloudhsm-cli",
                                 "key", "list", "--filter", "attr.label=hidden", env=ALICE).stdout
         self.assertIn(UNSHARED, " ".join(shown.split()))
 
-    def test_key_mgmt_util(self):
+    def test_key_mgmt_util_shows_a_hint_on_a_terminal(self):
         estate = self.lab.estate("sdk3")
         reference = estate.ask(*AES.split(), "hidden", as_user=BOB)["key"]["key-reference"]
         for line in "findKey -l hidden", f"getKeyInfo -k {int(reference, 16)}":
@@ -57,7 +57,7 @@ class AbsenceTest(LabTest):
                                *f"singlecmd loginHSM -u CU -s alice -p {lab.PASSWORD} {line}".split()).stdout
             self.assertIn(UNSHARED, " ".join(shown.split()), line)
 
-    def test_another_cluster(self):
+    def test_hint_names_the_cluster_that_has_the_key(self):
         source = self.estate.clusters["source"]
         self.estate.up("destination")
         other = self.estate.clusters["destination"]
@@ -65,7 +65,7 @@ class AbsenceTest(LabTest):
         self.assertIn(f"is in another cluster, {source}, where it belongs to bob. This connection is to {other}.",
                       self.hint(f"key delete --filter attr.label=hidden --cluster-id {other}"))
 
-    def test_too_few_hsms(self):
+    def test_hint_names_the_unreachable_hsm_that_has_the_key(self):
         first, second = self.hsms()
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.lab_command("fault", "set", "--hsm-id", second, "--kind", "lost-write")
@@ -76,7 +76,7 @@ class AbsenceTest(LabTest):
         self.assertIn(f"(alone) is on too few HSMs. It exists on {first}, but the client cannot reach that HSM",
                       self.hint("key delete --filter attr.label=alone"))
 
-    def test_a_key_that_one_hsm_has_missed(self):
+    def test_hint_names_the_only_hsm_that_has_the_key(self):
         first, second = self.hsms()
         self.estate.lab_command("fault", "set", "--hsm-id", second, "--kind", "lost-write")
         self.estate.ask(*AES.split(), "alone", as_user=ALICE)

@@ -15,7 +15,7 @@ WRAP = ("key", "wrap", "aes-zero-pad", "--payload-filter", "attr.label=data", "-
 KEY = ("--filter", "attr.label=rsa-priv")
 
 
-class SeenTest(LabTest):
+class CacheInvalidationTest(LabTest):
     def setUp(self):
         self.estate = self.lab.estate("keys")
 
@@ -37,12 +37,12 @@ class SeenTest(LabTest):
         answer = session.answer(*words)
         self.assertEqual((answer["error_code"], answer["data"]), (1, text))
 
-    def test_a_deleted_key(self):
+    def test_session_sees_a_deleted_key(self):
         alice = self.used()
         self.estate.ask("key", "delete", *KEY, as_user=ALICE)
         self.refused(alice, not_single(0), *SIGN)
 
-    def test_a_key_that_was_made_anew(self):
+    def test_session_sees_a_recreated_key(self):
         alice = self.used()
         before = alice.data(*SIGN)
         self.estate.ask("key", "delete", *KEY, as_user=ALICE)
@@ -53,7 +53,7 @@ class SeenTest(LabTest):
         self.assertNotEqual(after["signature"], before["signature"])
         self.assertNotEqual(after["key-reference"], before["key-reference"])
 
-    def test_a_key_that_is_shared_no_more(self):
+    def test_session_sees_an_unshared_key(self):
         share = (*KEY, "--username", "bob", "--role", "crypto-user")
         self.estate.ask("key", "share", *share, as_user=ALICE)
         bob = self.enter(LOGIN_BOB)
@@ -62,12 +62,12 @@ class SeenTest(LabTest):
         self.estate.ask("key", "unshare", *share, as_user=ALICE)
         self.refused(bob, not_single(0), *SIGN)
 
-    def test_an_attribute(self):
+    def test_session_sees_a_changed_label(self):
         alice = self.used()
         self.estate.ask("key", "set-attribute", *KEY, "--name", "label", "--value", "renamed", as_user=ALICE)
         self.refused(alice, not_single(0), *SIGN)
 
-    def test_faults_that_come_and_go(self):
+    def test_session_sees_faults_being_set_and_cleared(self):
         alice = self.used()
         hsms = hsm_ids(self.estate)
         for hsm in hsms:
@@ -78,13 +78,13 @@ class SeenTest(LabTest):
         alice.data(*LOGIN_ALICE.split())
         alice.data(*SIGN)
 
-    def test_an_hsm_that_goes(self):
+    def test_session_sees_a_deleted_hsm(self):
         alice = self.used()
         self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.estate.clusters["source"], "--hsm-id",
                                 hsm_ids(self.estate)[0])
         self.assertIn("available on at least 2 HSMs", alice.answer(*SIGN)["data"])
 
-    def test_a_quorum_value_and_the_clock(self):
+    def test_session_sees_a_new_quorum_value_and_token_expiry(self):
         self.estate = self.lab.estate("quorum")
         admin = self.enter(LOGIN_ADMIN)
         create = ("user", "create", "--role", "crypto-user", "--password", PASSWORD, "--username")

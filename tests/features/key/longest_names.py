@@ -18,7 +18,7 @@ class LongestNames(LabTest):
         found = estate.ask("key", "list", "--verbose", *options, as_user=ALICE)["matched_keys"]
         return {key["attributes"]["label"]: key["attributes"]["id"] for key in found}
 
-    def test_apply_makes_them_once(self):
+    def test_apply_is_idempotent_with_longest_labels_and_ids(self):
         estate = self.lab.estate("declared")
         keys = [{"owner": "alice", "label": label, "key-type": "aes", "key-length-bytes": 16, "attributes": {"id": id_}}
                 for label, id_ in KEYS.items()]
@@ -30,7 +30,7 @@ class LongestNames(LabTest):
         for label, id_ in KEYS.items():
             self.assertEqual(self.keys(estate, "--filter", "attr.id=" + id_), {label: id_})
 
-    def test_a_migration_and_a_twin(self):
+    def test_migration_and_twin_preserve_longest_labels_and_ids(self):
         estate = self.lab.estate("empty_strangers")
         source, destination = estate.clusters["source"], estate.clusters["destination"]
         sides = "--source-cluster-id", source, "--destination-cluster-id", destination

@@ -96,7 +96,7 @@ class ReservationsTest(LabTest):
             count += self.fill(asker)
         return count
 
-    def test_full_is_exact(self):
+    def test_key_limit_is_exact_with_full_logging(self):
         self.set_logs("full")
         self.leave_room(60)
         idle, *busy = (self.asker() for _ in range(10))
@@ -115,7 +115,7 @@ class ReservationsTest(LabTest):
         idle.data("logout")
         self.assertEqual(pairs + self.fill(busy, PAIR), 50)
 
-    def test_room_is_given_back(self):
+    def test_deleting_keys_releases_reserved_capacity(self):
         alice = self.asker()
         before = self.logged()
         keys = [self.make(alice) for _ in range(2 * BLOCK)]
@@ -127,7 +127,7 @@ class ReservationsTest(LabTest):
         self.assertRegex(self.estate.run("localhsm", "metrics", check=True).stdout,
                          re.compile("^# HELP HsmKeysSessionOccupied .*reserved", re.MULTILINE))
 
-    def test_a_token_key_gets_the_room_of_its_login(self):
+    def test_token_keys_can_use_capacity_reserved_by_the_same_login(self):
         self.leave_room(40)
         alice = self.asker()
         self.make(alice)
@@ -146,7 +146,7 @@ class ReservationsTest(LabTest):
         self.delete(other, key)
         self.assertEqual(alice.selected(f"key-reference={key}"), [])
 
-    def test_switching_while_keys_are_held(self):
+    def test_changing_the_log_setting_while_session_keys_exist(self):
         alice = self.asker()
         first = self.make(alice)
         self.set_logs("full")
@@ -160,7 +160,7 @@ class ReservationsTest(LabTest):
         self.make(alice)
         self.assertEqual(self.logged(), before + 2)
 
-    def test_a_login_that_was_ended_makes_no_key(self):
+    def test_terminated_login_cannot_create_keys(self):
         alice = self.asker()
         self.make(alice)
         self.estate.sql("DELETE FROM login")

@@ -50,14 +50,14 @@ class ParityTest(LabTest):
         self.assertEqual((estate.stored(), estate.log()), before)
         self.assertEqual(os.listdir(estate.path("tmp")), [])
 
-    def test_cluster_is_like_the_recorded_one(self):
+    def test_local_cluster_matches_the_recorded_type_and_size(self):
         made = probing.record(self.estate, 1, up="--hsm-type hsm1.medium --mode FIPS --hsms 3",
                               env={"LOCALHSM_ERROR_DETAIL": "1"})
         report = parity(self.estate, made.stdout).data
         self.assertEqual((report["hsm-type"], report["hsms"], verdicts(report), report["findings"]),
                          ("hsm1.medium", 3, {}, []))
 
-    def test_verdicts(self):
+    def test_each_type_of_difference_is_classified(self):
         recording, steps = self.recording, self.recording.steps
         recording.header["simulated"] = False
         hsms = recording.data("hsm-info")["hsms"]
@@ -93,7 +93,7 @@ class ParityTest(LabTest):
         self.assertIn("HSM2M_MODEL", guesses(report, "open"))
         self.assertIn("CREDENTIALS", guesses(report, "confirmed"))
 
-    def test_the_set_up_of_the_admin_is_no_difference(self):
+    def test_admin_mfa_quorum_and_lock_state_are_not_compared(self):
         def differences(change):
             recording = Recording(self.text)
             for name in "user-list", "empty-variables":
@@ -109,7 +109,7 @@ class ParityTest(LabTest):
                              "quorum[0]", "mfa[0]", "locked", "colour"))})
         self.assertEqual(differences(lambda user: user["username"] != "admin" and user), set())
 
-    def test_file_as_people_save_it(self):
+    def test_reformatted_and_truncated_recording_is_accepted(self):
         lines = ["probe: a message", *(json.dumps(json.loads(line), indent=2) for line in self.text.splitlines()[:-1])]
         text = "\n\n".join([*lines, '{"end":tr']).replace("\n", "\r\n")
         result = parity(self.estate, text.encode("utf-16"))
@@ -119,11 +119,11 @@ class ParityTest(LabTest):
         self.assertIn("missing its final record", incomplete)
         self.assertIn("Line 1 of the input file was ignored", skipped)
 
-    def test_last_record_says_what_is_left(self):
+    def test_leftover_test_users_and_keys_are_reported(self):
         notes = parity(self.estate, self.text + '{"end":true,"left":["user lhprobe_a"]}\n').data["notes"]
         self.assertIn("couldn't delete 1 of the test users and keys", notes[-1])
 
-    def test_files_that_cannot_be_used(self):
+    def test_invalid_recordings_are_rejected(self):
         header, first, *rest = self.text.splitlines(keepends=True)
         many = "".join(f'{{"step":"{number}","words":"","out":"","err":""}}\n' for number in range(4001))
         for content, message in [
@@ -151,7 +151,7 @@ class ParityTest(LabTest):
         result = self.estate.run("env", "PATH=bin", self.lab.program("localhsm"), "parity", "recording.jsonl")
         self.assertRefused(result, "The probe script requires jq, which isn't on your PATH. Install it and try again")
 
-    def test_recorded_text_stays_text(self):
+    def test_recorded_text_is_escaped_and_truncated(self):
         odd = "\x1b[2J\x9b\u202e`|\n# $(touch ran)"
         recording = self.recording
         recording.header.update(client=odd, probe=odd)

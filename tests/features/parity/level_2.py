@@ -78,7 +78,7 @@ class LevelTwoTest(LabTest):
     def differences(self, step):
         return {each["path"]: (each.get("here"), each.get("there")) for each in self.steps[step]["differences"]}
 
-    def test_two_self_checks_are_the_same(self):
+    def test_self_check_finds_no_differences(self):
         report, steps = self.self_check.data, Recording(self.text).steps
         self.assertEqual(verdicts(report),
                          {name: "blocked on both sides" for name, step in steps.items() if step.get("blocked")})
@@ -86,10 +86,10 @@ class LevelTwoTest(LabTest):
         self.assertRegex(report["summary"],
                          r"^Self-check passed: (\d{3}) of \1 steps had the same outcome on both clusters($| \()")
 
-    def test_a_guess_that_is_tried_in_part_stays_open(self):
+    def test_partially_tested_guess_stays_open(self):
         self.assertIn("KEY_LIMITS", guesses(self.self_check.data, "open"))
 
-    def test_no_guess_drops_out(self):
+    def test_probe_covers_exactly_the_listed_guesses(self):
         with open(os.path.join(HERE, "reached.txt"), encoding="utf-8") as file:
             listed = {line.strip() for line in file if not line.startswith("#")}
         self.assertEqual(reached(self.self_check.data, self.edited), listed)
@@ -104,7 +104,7 @@ class LevelTwoTest(LabTest):
         self.assertEqual(set(self.differences("rsa")), {"data.public_key.attributes.public-exponent"})
         self.assertEqual(self.steps["odd"]["verdict"], "same")
 
-    def test_guess_is_judged_by_what_it_is_about(self):
+    def test_guess_is_judged_only_by_relevant_differences(self):
         refuted = guesses(self.edited, "refuted")
         self.assertLessEqual({"PRIME256V1", "SPELLING", "CREDENTIALS"}, set(refuted))
         self.assertEqual(self.steps["token-user"]["verdict"], "fields")
@@ -114,7 +114,7 @@ class LevelTwoTest(LabTest):
         # No replacement message is suggested, because the step for an unknown user still has localhsm's wording.
         self.assertNotIn("line", refuted["CREDENTIALS"])
 
-    def test_wrapper_has_exactly_its_findings(self):
+    def test_differences_injected_by_a_cli_wrapper_are_reported_exactly(self):
         estate = self.lab.estate("none")
         recording = Recording(probing.record(estate, 2, wrapper=WRAPPER).stdout)
         result = parity(estate, recording)
