@@ -149,7 +149,7 @@ class HostProcessTest(lab.LabTest):
             self.assertFalse(is_locked(path))
 
     @application
-    def test_a_daemon_closes_everything_after_it_forks(self):
+    def test_daemon_closes_all_descriptors_after_fork(self):
         def daemon():
             self.assertEqual(self.open_files(), [])
             with self.own_files():
@@ -160,7 +160,7 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(session, 2)
 
     @application
-    def test_a_daemon_closes_everything_before_it_forks(self):
+    def test_daemon_closes_all_descriptors_before_fork(self):
         def daemon():
             self.assert_still_works(log_in())
             files.close()
@@ -171,7 +171,7 @@ class HostProcessTest(lab.LabTest):
         in_child(daemon)
 
     @application
-    def test_closing_everything_without_a_fork_is_an_error_with_a_cause(self):
+    def test_closing_all_descriptors_without_fork_fails_and_logs_the_cause(self):
         session = log_in()
         with self.own_files():
             self.assertRaises(ck.Refused, make_key, session)
@@ -182,7 +182,7 @@ class HostProcessTest(lab.LabTest):
         self.assertIn(cause, "".join(log.read_text() for log in logs))
 
     @application
-    def test_a_login_after_everything_was_closed_locks_no_other_file(self):
+    def test_login_does_not_lock_reused_file_descriptors(self):
         module = ck.Module(MODULE)
         module.call("C_Initialize", None)
         session = module.open()
@@ -194,7 +194,7 @@ class HostProcessTest(lab.LabTest):
                 self.assertRaises(ck.Refused, session.login, lab.ALICE["CLOUDHSM_PIN"])
 
     @application
-    def test_a_child_without_fork_handlers_leaves_the_locks_of_its_parent(self):
+    def test_child_without_fork_handlers_does_not_release_parent_locks(self):
         def child():
             self.assertRaises(ck.Refused, make_key, session)
             finalize(session)
@@ -204,7 +204,7 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(session)
 
     @application
-    def test_no_file_becomes_standard_output(self):
+    def test_library_files_do_not_use_descriptors_0_to_2(self):
         errors = os.dup(2)
         os.closerange(0, 3)
         session = log_in()
@@ -214,7 +214,7 @@ class HostProcessTest(lab.LabTest):
         make_key(session)
 
     @local_only("it is about SQLite's files")
-    def test_an_idle_child_keeps_no_lock_of_its_dead_parent(self):
+    def test_idle_child_does_not_keep_locks_of_killed_parent(self):
         def idle():
             os.write(ready, b"%d" % os.getpid())
             signal.pause()
@@ -248,13 +248,13 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(session)
 
     @application
-    def test_the_library_is_unloaded_in_use_and_loaded_again(self):
+    def test_library_can_be_reloaded_after_unload_without_finalize(self):
         path = shutil.copy(MODULE, self.estate.path("second.so"))
         _ctypes.dlclose(log_in(path).module.library._handle)
         self.assert_still_works(log_in(path))
 
     @application
-    def test_a_thread_ends_after_the_library_was_finalized(self):
+    def test_thread_can_exit_after_finalize(self):
         def work():
             make_key(session)
             meeting.wait()
@@ -269,7 +269,7 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(log_in(), 1)
 
     @application
-    def test_what_the_application_does_to_its_sqlite_stays_there(self):
+    def test_application_sqlite_settings_do_not_affect_the_library(self):
         single_thread, library = 1, ctypes.CDLL("libsqlite3.so.0")
         refuse = ctypes.CFUNCTYPE(ctypes.c_int)(lambda: 1)
         session = log_in()
@@ -295,13 +295,13 @@ class HostProcessTest(lab.LabTest):
         return thread
 
     @application
-    def test_a_thread_that_waits_for_a_slow_hsm_holds_no_lock(self):
+    def test_waiting_for_a_slow_hsm_does_not_block_other_threads(self):
         session = log_in()
         self.estate.lab_command("fault", "set", "--kind", "slow", "--delay", "60s")
         self.go_on_beside(lambda: session.call("C_Logout"))
 
     @application
-    def test_others_go_on_while_a_thread_waits_for_enough_hsms(self):
+    def test_waiting_for_key_availability_does_not_block_other_threads(self):
         session, signatures = log_in(), []
         make_key(session)
         [key] = session.find({ck.LABEL: "made"})
@@ -318,7 +318,7 @@ class HostProcessTest(lab.LabTest):
 
     @local_only("it is about SQLite's files")
     @application
-    def test_the_sqlite_of_the_application_keeps_its_locks(self):
+    def test_application_sqlite_connection_keeps_its_locks(self):
         own = sqlite3.connect(self.database)
         own.execute("SELECT count(*) FROM sqlite_schema").fetchall()
         finalize(log_in())
@@ -333,7 +333,7 @@ class HostProcessTest(lab.LabTest):
 
     @local_only("it is about SQLite's files")
     @application
-    def test_a_thread_opens_and_closes_the_files_during_checkpoints(self):
+    def test_reopening_database_files_during_checkpoints_loses_no_keys(self):
         def reopen():
             for suffix in ("", "-wal", "-shm"):
                 os.close(os.open(self.database + suffix, os.O_RDONLY))
@@ -347,7 +347,7 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(session, 21 * ROUNDS)
 
     @application
-    def test_children_make_keys_while_a_thread_of_the_parent_does(self):
+    def test_children_and_a_parent_thread_create_keys_concurrently(self):
         session, made = log_in(), []
         with repeating(lambda: made.append(make_key(session))):
             children = [start(lambda: make_key(log_in())) for _ in range(ROUNDS)]
@@ -368,7 +368,7 @@ class HostProcessTest(lab.LabTest):
         self.assert_still_works(session)
 
     @local_only("it is about SQLite's files")
-    def test_a_read_only_database_is_refused_with_the_cause(self):
+    def test_read_only_database_reports_permission_denied(self):
         os.chmod(self.database, 0o400)
         unprivileged = ("setpriv", "--bounding-set", "-dac_override") if os.geteuid() == 0 else ()
         done = self.estate.run(*unprivileged, "cloudhsm-cli", "key", "list", env=lab.ALICE)
@@ -435,7 +435,7 @@ class HostProcessTest(lab.LabTest):
                     self.setUp()
                     in_child(functools.partial(self.sign_after_a_replacement, kind))
 
-    def test_engine_and_provider_open_the_estate_again(self):
+    def test_engine_and_provider_reconnect_after_descriptors_are_closed(self):
         for kind in ("ENGINE", "PROVIDER"):
             if "LOCALHSM_TEST_" + kind in os.environ:
                 with self.subTest(kind):

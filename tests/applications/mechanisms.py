@@ -173,7 +173,7 @@ class MechanismTest(unittest.TestCase):
         number = b"\0" + number if number[0] >= 128 else number
         return bytes([2, len(number)]) + number
 
-    def test_what_others_have_hashed(self):
+    def test_signing_prehashed_data(self):
         public, private = self.rsa_pair()
         digest = hashlib.sha256(MESSAGE).digest()
         info = bytes.fromhex("3031300d060960864801650304020105000420") + digest
@@ -207,7 +207,7 @@ class MechanismTest(unittest.TestCase):
                        "-sigfile", self.estate.path("sig"), "-in", self.estate.path("message"))
         self.assertEqual(b"Signature Verified Successfully\n", said)
 
-    def test_codes(self):
+    def test_cmac_and_hmac(self):
         secret = os.urandom(40)
         key = self.known_secret(secret)
         for name, number in HMAC.items():
@@ -262,7 +262,7 @@ class MechanismTest(unittest.TestCase):
                         self.assertEqual(made, self.session.run_in_pieces("Encrypt", mechanism, key, data, size))
                         self.assertEqual(data, self.session.run_in_pieces("Decrypt", mechanism, key, made, size))
 
-    def test_lengths_of_aes(self):
+    def test_invalid_aes_lengths_and_padding_are_rejected(self):
         key = self.aes()
         cbc, padded = Mechanism(0x1082, bytes(16)), Mechanism(0x1085, bytes(16))
         self.refuses(ck.DATA_LEN_RANGE, self.session.run, "Encrypt", cbc, key, bytes(17))
@@ -353,7 +353,7 @@ class MechanismTest(unittest.TestCase):
         self.session.unwrap(Mechanism(ZERO_PAD), wrapping, wrapped, {ck.CLASS: ck.PRIVATE_KEY, ck.KEY_TYPE: ck.EC,
                                                                      ck.SIGN: True})
 
-    def test_wrapping_is_refused(self):
+    def test_wrapping_errors(self):
         wrapping, key = self.aes(), self.aes()
         stays = self.session.generate(0x1080, {ck.VALUE_LEN: 16, ck.EXTRACTABLE: False})
         public, _ = self.rsa_pair()
@@ -366,7 +366,7 @@ class MechanismTest(unittest.TestCase):
         # CKM_AES_KEY_WRAP (0x2109) appears in the mechanism list, but is rejected in the default configuration.
         self.refuses(ck.MECHANISM_INVALID, self.session.wrap, Mechanism(0x2109), wrapping, key)
 
-    def test_templates_are_read(self):
+    def test_template_attribute_can_be_read(self):
         """Reads a wrap template in three calls, as C applications do: the count, the lengths, and the values."""
         session = self.session
         given = {ck.KEY_TYPE: ck.AES, ck.LABEL: "data", ck.ID: b"\1", ck.ENCRYPT: True}
@@ -389,7 +389,7 @@ class MechanismTest(unittest.TestCase):
         outer[0].len = size
         self.assertEqual(0x150, session.ask("C_GetAttributeValue", wrapping, outer, 1))
 
-    def test_templates_of_wrapping_keys(self):
+    def test_templates_restrict_wrap_and_unwrap(self):
         """A wrap template restricts which keys can be wrapped. An unwrap template sets the new key's attributes."""
         zero_pad = Mechanism(ZERO_PAD)
         wraps = ck.template({ck.KEY_TYPE: ck.AES, ck.ENCRYPT: True})
@@ -475,7 +475,7 @@ class MechanismTest(unittest.TestCase):
         wanted = hmac.digest(secret, label + b"\0\0\0\1" + context, "sha256")
         self.assertEqual(self.sealed_with(wanted), self.derived(Mechanism(COUNTER_KDF, new), base))
 
-    def test_a_report_says_how_keys_came(self):
+    def test_a_report_lists_imported_and_derived_keys(self):
         self.estate.lab_command("set", "journal", "on")
         self.addCleanup(self.estate.lab_command, "set", "journal", "off")
         self.known_secret(bytes(32))
@@ -488,7 +488,7 @@ class MechanismTest(unittest.TestCase):
 
     # Tests for importing plaintext keys
 
-    def test_private_keys_in_clear(self):
+    def test_plaintext_rsa_private_key_import(self):
         public, _ = self.rsa_pair()
         openssl("genrsa", "-out", self.estate.path("rsa.pem"), "2048")
         text = openssl("rsa", "-in", self.estate.path("rsa.pem"), "-noout", "-text").decode()
@@ -513,7 +513,7 @@ class MechanismTest(unittest.TestCase):
         del needed[ck.PRIVATE_EXPONENT]
         self.refuses(ck.TEMPLATE_INCOMPLETE, self.session.create, needed)
 
-    def test_ec_keys_in_clear(self):
+    def test_ec_plaintext_key_import(self):
         public, private = self.ec_pair()
         attributes = {type_: self.session.get(public, type_) for type_ in (ck.EC_PARAMS, ck.EC_POINT)}
         copy = self.session.create({ck.CLASS: ck.PUBLIC_KEY, ck.KEY_TYPE: ck.EC, ck.VERIFY: True, **attributes})
@@ -559,7 +559,7 @@ class FipsTest(MechanismTest):
 class DsaTest(unittest.TestCase):
     """Tests DSA keys, which only the key_mgmt_util program can create."""
 
-    def test_they_can_be_listed_and_deleted(self):
+    def test_dsa_keys_can_be_listed_and_deleted(self):
         with Lab() as lab:
             estate = lab.estate("sdk3")
             estate.shell(f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p {PASSWORD} genDSAKeyPair -m 2048 -l old")

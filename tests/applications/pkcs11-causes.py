@@ -48,7 +48,7 @@ class CauseTest(p.Pkcs11Case):
              lambda: session.call("C_CopyObject", self.key, None, 0, out)),
             (ck.ARGUMENTS_BAD, "pMechanism must not be NULL", lambda: session.call("C_SignInit", None, self.key)))
 
-    def test_a_search_that_finds_nothing(self):
+    def test_a_search_logs_why_no_key_was_found(self):
         def causes(template, times=1):
             before = len(self.log())
             for _ in range(times):
@@ -75,7 +75,7 @@ class CauseTest(p.Pkcs11Case):
         call()
         return "\n".join(self.log()[before:])
 
-    def test_a_search_that_almost_matches(self):
+    def test_a_search_logs_a_near_match(self):
         self.aes({ck.LABEL: b"pay roll", ck.ENCRYPT: True})
         self.aes({ck.LABEL: b"Orders", ck.ID: b"\7", ck.ENCRYPT: True, ck.TOKEN: True})
         for template, cause in (
@@ -92,7 +92,7 @@ class CauseTest(p.Pkcs11Case):
                                  f" WARN .*No key was found.*{cause}")
         self.assertEqual("", self.logged_by(lambda: self.session.find({ck.LABEL: b"Order"})))
 
-    def test_a_key_that_permits_no_operation(self):
+    def test_a_key_that_permits_no_operation_logs_a_warning(self):
         def pair(label, private):
             return lambda: self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256}, {ck.LABEL: label, **private})
 
@@ -265,7 +265,7 @@ class MissingLoginTest(p.Pkcs11Case):
         self.assertEqual(self.session.find(template), [])
         return [line.partition("No key was found. ")[2] for line in self.log()[before:] if "No key was" in line]
 
-    def test_a_search_names_the_missing_login(self):
+    def test_search_without_login_logs_the_cause(self):
         for label in "one", "other":
             self.estate.ask("key", "generate-symmetric", "aes", "--key-length-bytes", "16", "--label", label,
                             as_user=ALICE)
@@ -326,7 +326,7 @@ class AdviceTest(p.Pkcs11Case):
         point = self.session.get(public, ck.EC_POINT)
         self.derive(Mechanism(p.ECDH, structure(1, 0, None, len(point), buffer(point))), private)
 
-    def test_advised_options_help(self):
+    def test_recommended_configure_options_fix_the_error(self):
         second = self.estate.up("second")["cluster-id"]
         self.estate.run("configure-pkcs11", "add-cluster", "--cluster-id", second, check=True)
         for call in self.sign_with_sha1, self.derive_without_kdf:
@@ -344,7 +344,7 @@ class AdviceTest(p.Pkcs11Case):
         self.assertIn(f"cloudhsm-cli {command}", self.log()[-2])
         self.estate.ask(*command.split(), *options, as_user=user)
 
-    def test_advised_attributes_help(self):
+    def test_recommended_attribute_changes_fix_the_error(self):
         self.restart()
         key = self.aes({ck.TOKEN: True, ck.LABEL: b"data", DESTROYABLE: False, WRAP_WITH_TRUSTED: True})
         wrapping = self.aes({ck.TOKEN: True, ck.LABEL: b"wrapping", ck.WRAP: True, ck.EXTRACTABLE: False})
@@ -358,7 +358,7 @@ class AdviceTest(p.Pkcs11Case):
         self.follow(lambda: self.session.call("C_SetAttributeValue", wrapping, ck.template({ck.SIGN: True}), 1),
                     "key set-attribute", "--filter", "attr.label=wrapping", "--name", "sign", "--value", "true")
 
-    def test_advised_users_can_log_in(self):
+    def test_recommended_user_commands_allow_login(self):
         self.restart()
         carol = ("--username", "carol", "--role", "crypto-user", "--password")
         self.follow(lambda: self.session.call("C_InitPIN", None, 0), "user create", *carol, PASSWORD, user=ADMIN)

@@ -52,7 +52,7 @@ class FaultTest(unittest.TestCase):
             function(*args)
         self.assertEqual(hex(code), hex(caught.exception.code))
 
-    def test_a_key_on_which_the_hsms_disagree_does_not_stay_with_one_of_them(self):
+    def test_inconsistent_key_is_not_pinned_to_one_hsm(self):
         session = self.start()
         key = session.generate(AES_KEY_GEN, KEY)
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][0]["hsm-id"]
@@ -66,7 +66,7 @@ class FaultTest(unittest.TestCase):
             session.ask("C_Sign", ck.buffer(b"data"), 4, ck.buffer(bytes(16)), ctypes.byref(ck.ULONG(16)))
         self.assertEqual({0, ck.KEY_FUNCTION_NOT_PERMITTED}, codes)
 
-    def test_three_refusals_pass_and_four_fail_with_a_key_that_is_open(self):
+    def test_throttled_signing_is_retried_three_times(self):
         session = self.start()
         key = session.generate(AES_KEY_GEN, KEY)
         code = session.run("Sign", AES_CMAC, key, b"data")
@@ -83,7 +83,7 @@ class FaultTest(unittest.TestCase):
         self.assertEqual(7, self.log().count("Failed to prepare E2E response"))
         self.assertEqual(1, self.log().count("Internal error code: 0x000000BB"))
 
-    def test_without_retries_each_kind_of_request_fails_once(self):
+    def test_each_request_type_fails_when_throttled_without_retries(self):
         self.estate.run("configure-pkcs11", "--default-retry-mode", "off", check=True)
         self.fault("throttled", "--requests", "1")
         session = self.start()
@@ -98,7 +98,7 @@ class FaultTest(unittest.TestCase):
             self.refuses(ck.FUNCTION_FAILED, function, *args)
             function(*args)
 
-    def test_a_repeated_request_whose_answer_was_lost_makes_a_second_key(self):
+    def test_retry_after_a_lost_response_creates_a_duplicate_key(self):
         session = self.start()
         self.fault("lost-answer", "--requests", "1")
         session.call("C_DestroyObject", session.generate(AES_KEY_GEN, {**KEY, ck.TOKEN: False}))
@@ -106,7 +106,7 @@ class FaultTest(unittest.TestCase):
         session.generate(AES_KEY_GEN, KEY)
         self.assertEqual(2, len(session.find({ck.LABEL: "key"})))
 
-    def test_an_outage_is_no_bad_ciphertext(self):
+    def test_outage_is_not_reported_as_invalid_ciphertext(self):
         self.estate = self.lab.estate("nonfips")
         session = self.start()
         public, private = session.generate_pair(
@@ -125,7 +125,7 @@ class FaultTest(unittest.TestCase):
         session.login(f"alice:{PASSWORD}")
         self.assertEqual(b"data", session.run("Decrypt", RSA_PKCS, private, sealed))
 
-    def test_a_key_that_is_open_is_late_too(self):
+    def test_slow_hsm_also_delays_a_cached_key(self):
         session = self.start()
         key = session.generate(AES_KEY_GEN, KEY)
         self.fault("slow", "--delay", "50ms")
@@ -140,14 +140,14 @@ class FaultTest(unittest.TestCase):
         self.assertEqual("5\n", done.stdout)
         return done.stderr
 
-    def test_a_bad_configuration_is_named_in_the_default_log(self):
+    def test_bad_configuration_file_is_reported_in_the_default_log(self):
         self.estate.write("broken.cfg", "{")
         for name in ("broken.cfg", "absent.cfg"):
             self.assertEqual("", self.initialize(CLOUDHSM_CONFIG_FILENAME=name))
             self.assertIn(name, self.log())
         self.assertIn("No configure tool edits broken.cfg.", self.log())
 
-    def test_the_advice_names_the_tool_of_the_library(self):
+    def test_log_recommends_configure_pkcs11(self):
         def advice():
             self.initialize()
             return self.log().splitlines()[-2]

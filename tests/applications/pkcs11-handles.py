@@ -86,7 +86,7 @@ class HandleTest(unittest.TestCase):
         self.refuses(ck.KEY_HANDLE_INVALID, session.derive, p.kdf((1, p.words(32))), handle,
                      {**p.AES_KEY, ck.VALUE_LEN: 32})
 
-    def test_by_default_a_handle_is_the_reference_and_lasts(self):
+    def test_default_handle_is_the_key_reference_and_survives_finalize(self):
         self.estate.lab_command("set", "journal", "on")
         listed, = self.estate.ask("key", "list", as_user=ALICE)["matched_keys"]
         self.assertEqual(int(listed["key-reference"], 16), self.key)
@@ -101,7 +101,7 @@ class HandleTest(unittest.TestCase):
         self.assertIn(STORED.what, self.log())
         self.assertIn(STORED.what, self.estate.lab_command("report").stdout)
 
-    def test_a_reference_or_an_earlier_handle_is_none_even_after_a_search(self):
+    def test_strict_mode_rejects_key_references_and_stale_handles(self):
         self.strict("on")
         self.run_again()
         earlier = self.find("key"), self.find("certificate")
@@ -112,7 +112,7 @@ class HandleTest(unittest.TestCase):
             self.assert_is_no_object(certificate)
         self.assertIn(STORED.aws, self.log())
 
-    def test_a_handle_serves_all_sessions_and_logins_of_its_run(self):
+    def test_handle_stays_valid_across_sessions_and_logins(self):
         self.strict("on")
         key = self.session.generate(p.AES_GEN, {**KEY, ck.LABEL: "made"})
         code = self.sign(key)
@@ -123,7 +123,7 @@ class HandleTest(unittest.TestCase):
         self.session.call("C_DestroyObject", key)
         self.assert_is_no_key(key)
 
-    def test_the_mode_changes_during_a_run(self):
+    def test_changing_strict_mode_keeps_handles_returned_by_a_search(self):
         self.run_again()
         code, certificate = self.sign(self.key), self.find("certificate")
         self.strict("on")
@@ -134,7 +134,7 @@ class HandleTest(unittest.TestCase):
             self.assertEqual((key, certificate), (self.find("key"), self.find("certificate")))
             self.assertEqual((code, b"certificate"), (self.sign(key), self.session.get(certificate, ck.LABEL)))
 
-    def test_a_forked_child_has_none_of_its_parents(self):
+    def test_parent_handles_are_invalid_in_a_forked_child(self):
         self.strict("on")
         self.run_again()
         key = self.find("key")
@@ -150,7 +150,7 @@ class HandleTest(unittest.TestCase):
         self.assertEqual(0, os.waitpid(child, 0)[1])
         self.assertEqual(16, len(self.sign(key)))
 
-    def test_many_keys_come_and_go(self):
+    def test_handles_stay_correct_after_many_keys_are_destroyed(self):
         self.strict("on")
         labels = {self.session.generate(p.AES_GEN, {ck.VALUE_LEN: 16, ck.LABEL: str(i)}): str(i) for i in range(300)}
         gone = random.Random(1).sample(list(labels), 150)

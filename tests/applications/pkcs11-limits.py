@@ -42,7 +42,7 @@ class LimitTest(p.Pkcs11Case):
             with self.subTest(hex(mechanism.type)):
                 self.there_and_back(mechanism, self.rsa_public, most, private=self.rsa)
 
-    def test_what_has_no_limit(self):
+    def test_operations_without_a_size_limit(self):
         data = bytes(100000)
         for mechanism in Mechanism(p.ECB), Mechanism(p.CTR, p.words(32) + bytes(16)):
             sealed = self.session.run("Encrypt", mechanism, self.key, data)
@@ -96,7 +96,7 @@ class LimitTest(p.Pkcs11Case):
                                    ck.MODULUS: modulus.to_bytes(512, "big")})
         self.assertEqual(ck.to_bytes(4096), self.session.get(key, ck.MODULUS_BITS))
 
-    def test_the_longest_secret_is_derived_wrapped_and_unwrapped(self):
+    def test_longest_secret_can_be_derived_wrapped_and_unwrapped(self):
         secret = {ck.CLASS: ck.SECRET_KEY, ck.KEY_TYPE: ck.GENERIC_SECRET}
         key = self.session.derive(p.kdf((1, p.words(32))), self.key, {**secret, ck.VALUE_LEN: 800})
         self.refuses(VALUE, "801",
@@ -121,7 +121,7 @@ class LimitTest(p.Pkcs11Case):
                     self.assertIn(made, self.session.find({type_: b"x" * most}))
                     self.refuses(VALUE, f" {most} (bytes|characters)", lambda: make({type_: b"x" * (most + 1)}))
 
-    def test_a_wrap_template_takes_each_attribute_and_the_longest_id(self):
+    def test_wrap_template_accepts_every_attribute_and_the_longest_id(self):
         def wrapping(conditions, times=1):
             kept = ck.template(conditions)
             return self.aes({ck.WRAP: True, 0x40000211: bytes(kept) * times})
@@ -136,7 +136,7 @@ class LimitTest(p.Pkcs11Case):
         wrapping({ck.TOKEN: False}, 32)
         self.refuses(VALUE, "at most 32", lambda: wrapping({ck.TOKEN: False}, 33))
 
-    def test_a_search_counts_without_a_buffer(self):
+    def test_find_objects_returns_a_count_without_a_buffer(self):
         keys, count, found = [self.aes({ck.LABEL: "three"}) for _ in range(3)], ck.ULONG(), (ck.ULONG * 5)()
         self.session.call("C_FindObjectsInit", ck.template({ck.LABEL: "three"}), 1)
         for most, counted in (0, 3), (2, 2), (5, 3):

@@ -153,13 +153,13 @@ class LogsTest(unittest.TestCase):
         self.assertEqual({True, False}, {answer is None for name, answer in expected if name == "wrap"},
                          "some wraps must work, and some fail")
 
-    def test_with_faults(self):
+    def test_log_setting_does_not_change_results_with_faults(self):
         self.compare(SEED)
 
-    def test_with_faults_on_hsms_that_fill_up(self):
+    def test_log_setting_does_not_change_results_on_full_hsms(self):
         self.compare(SEED + 1, room=40)
 
-    def test_new_keys_go_to_the_first_hsm_again_after_its_outage(self):
+    def test_new_session_keys_use_the_first_hsm_after_it_recovers(self):
         for logs in ("full", "changes"):
             estate = self.lab.estate("hsm2m")
             estate.lab_command("set", "logs", logs)

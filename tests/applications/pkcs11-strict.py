@@ -86,7 +86,7 @@ class FipsTest(StrictCase):
              lambda: self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256, ck.DERIVE: True}, {})),
             ("SHORT_SECRET", ck.FUNCTION_FAILED, lambda: self.secret({ck.VALUE_LEN: 15})))
 
-    def test_strict_accepts_what_aws_does(self):
+    def test_strict_mode_accepts_calls_that_aws_accepts(self):
         self.strict("on")
         self.secret({})
         self.long_hmac(16288)
@@ -96,7 +96,7 @@ class FipsTest(StrictCase):
             for length in 8, 16, 32, 64:
                 self.derive(p.kdf((1, p.words(counter)), (2, p.words(1, length)), prf=p.CMAC))
 
-    def test_a_derived_key_may_be_asked_to_be_sensitive(self):
+    def test_derive_template_can_set_sensitive_only_to_true(self):
         for mode in "off", "on":
             self.strict(mode)
             for derive in self.agree, lambda more: self.derive(p.kdf((1, COUNTER)), more=more):
@@ -104,7 +104,7 @@ class FipsTest(StrictCase):
                 self.assertEqual(b"\1", self.session.get(key, ck.SENSITIVE))
                 self.refuses(ck.ATTRIBUTE_VALUE_INVALID, "sensitive", lambda: derive({ck.SENSITIVE: False}))
 
-    def test_a_public_key_may_be_asked_to_be_extractable(self):
+    def test_public_key_template_can_set_extractable_only_to_true(self):
         self.strict("on")
         for mechanism, size in ((p.RSA_GEN, {ck.MODULUS_BITS: 2048, ck.PUBLIC_EXPONENT: b"\1\0\1"}),
                                 (p.EC_GEN, {ck.EC_PARAMS: p.P256})):
@@ -113,7 +113,7 @@ class FipsTest(StrictCase):
         self.refuses(ck.TEMPLATE_INCONSISTENT, "only in the private key's template",
                      lambda: self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256, ck.EXTRACTABLE: False}, {}))
 
-    def test_a_private_key_has_the_point_of_its_pair(self):
+    def test_ec_private_key_has_the_public_point(self):
         self.strict("on")
         public, private = self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256}, {})
         point, kind = self.session.get(public, ck.EC_POINT), {ck.CLASS: ck.PRIVATE_KEY, ck.KEY_TYPE: ck.EC}
@@ -124,7 +124,7 @@ class FipsTest(StrictCase):
         one = self.session.create({**kind, ck.EC_PARAMS: p.P256, ck.VALUE: bytes(31) + b"\1"})
         self.assertEqual("0441046b17d1f2", self.session.get(one, ck.EC_POINT)[:7].hex())
 
-    def test_gcm_with_the_parameters_of_go(self):
+    def test_gcm_accepts_iv_bits_as_set_by_go_clients(self):
         """The Go package miekg/pkcs11 always sets ulIvBits, so the library must accept that field."""
         self.strict("on")
         mechanism = p.gcm(iv_bits=96)
@@ -136,7 +136,7 @@ class FipsTest(StrictCase):
         copy = self.session.unwrap(p.gcm(mechanism.iv.raw, 96), self.key, wrapped, p.AES_KEY)
         self.assertEqual(self.session.get(self.key, 0x90), self.session.get(copy, 0x90))
 
-    def test_both_numberings_of_the_kdf_with_an_aes_key(self):
+    def test_counter_kdf_accepts_both_field_type_numberings(self):
         self.strict("off")
         value, one, bits = bytes(range(32)), b"\0\0\0\1", b"\0\0\1\0"
         base = self.session.create({**p.AES_KEY, ck.VALUE: value, **p.USES})
@@ -172,10 +172,10 @@ class NonFipsTest(StrictCase):
         self.assertEqual(32, len(self.session.wrap(Mechanism(p.NO_PAD), self.key, key)))
 
 
-class UnvalidatedTest(p.Pkcs11Case):
+class NoKeyValidationAtInitTest(p.Pkcs11Case):
     OPTIONS = ["--disable-validate-key-at-init"]
 
-    def test_the_call_with_data_refuses_the_key(self):
+    def test_key_usage_is_checked_after_init(self):
         key, data, size = self.aes({ck.SIGN: False, ck.VERIFY: False}), buffer(bytes(16)), ck.ULONG(16)
         out = buffer(bytes(16)), ctypes.byref(size)
         for operation, number, function, arguments in (
@@ -190,13 +190,13 @@ class UnvalidatedTest(p.Pkcs11Case):
                              lambda: self.session.call(f"C_{function}", *arguments))
                 self.assertEqual(ck.OPERATION_NOT_INITIALIZED, self.session.ask(f"C_{function}", *arguments))
 
-    def test_hashing_needs_no_key(self):
+    def test_hashing_in_sign_update_does_not_check_the_key(self):
         _, private = self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256}, {})
         self.session.call("C_SignInit", ctypes.byref(Mechanism(ECDSA_SHA256)), private)
         self.session.call("C_SignUpdate", buffer(b"data"), 4)
         self.refuses(ck.KEY_FUNCTION_NOT_PERMITTED, "CKA_SIGN", lambda: self.session.output("C_SignFinal"))
 
-    def test_init_still_needs_a_handle_and_a_good_key_works(self):
+    def test_init_rejects_a_bad_handle_and_accepts_a_valid_key(self):
         self.assertEqual(ck.KEY_HANDLE_INVALID, self.session.ask("C_SignInit", ctypes.byref(Mechanism(p.CMAC)), 5))
         sealed = self.session.run("Encrypt", Mechanism(p.CBC_PAD, bytes(16)), self.key, b"data")
         self.assertEqual(b"data", self.session.run("Decrypt", Mechanism(p.CBC_PAD, bytes(16)), self.key, sealed))

@@ -78,7 +78,7 @@ class ExitCase(lab.LabTest):
 
 class ExitTest(ExitCase):
     @local_only("it is about SQLite's files")
-    def test_a_copy_has_the_keys_and_can_be_put_back(self):
+    def test_database_copy_contains_all_keys_and_can_be_restored(self):
         program(lambda: make_keys(3))
         self.assertEqual(self.keys_without_the_log(), 3)
         copy = self.database.read_bytes()
@@ -87,12 +87,12 @@ class ExitTest(ExitCase):
         self.assertEqual(self.count_keys(), 3)
 
     @local_only("it is about SQLite's files")
-    def test_after_openssl_has_cleaned_up(self):
+    def test_exit_checkpoints_after_openssl_cleanup(self):
         program(lambda: (make_keys(1), ctypes.CDLL("libcrypto.so.3").OPENSSL_cleanup()))
         self.assertEqual(self.keys_without_the_log(), 1)
 
     @local_only("it is about SQLite's files")
-    def test_a_library_that_is_unloaded_in_use(self):
+    def test_unload_without_finalize_checkpoints(self):
         def unload():
             session = log_in(shutil.copy(MODULE, self.estate.path("second.so")))
             make_key(session)
@@ -102,13 +102,13 @@ class ExitTest(ExitCase):
         self.assertEqual(self.keys_without_the_log(), 1)
 
     @local_only("it is about SQLite's files")
-    def test_while_threads_make_keys(self):
+    def test_exit_checkpoints_while_threads_create_keys(self):
         done = self.estate.run(sys.executable, "-Bc", THREADS, MODULE, check=True,
                                env={**lab.ALICE, "PYTHONPATH": os.path.dirname(ck.__file__)})
         self.assertEqual(done.stderr, "")
         self.assertGreaterEqual(self.keys_without_the_log(), 3)
 
-    def test_the_exit_of_a_child_leaves_its_parent_alone(self):
+    def test_child_exit_does_not_affect_the_parent(self):
         def parent():
             session = make_keys(1)
             for fork in os.fork, ctypes.PyDLL(None)._Fork:
@@ -121,7 +121,7 @@ class ExitTest(ExitCase):
         self.assertEqual(self.count_keys(), 3)
 
     @local_only("it is about SQLite's files")
-    def test_the_last_program_does_what_an_earlier_one_could_not(self):
+    def test_last_process_completes_a_blocked_checkpoint(self):
         def last():
             log_in()
             os.write(tell, b".")
@@ -142,7 +142,7 @@ class ExitTest(ExitCase):
         self.assertEqual((before, self.keys_without_the_log()), (0, 1))
 
     @local_only("it is about SQLite's files")
-    def test_the_engine(self):
+    def test_engine_checkpoints_on_exit(self):
         if "LOCALHSM_TEST_ENGINE" not in os.environ:
             self.skipTest("this OpenSSL has no engines")
         self.estate.run("openssl", "genrsa", "-engine", os.environ["LOCALHSM_TEST_ENGINE"], "2048",
@@ -150,7 +150,7 @@ class ExitTest(ExitCase):
         self.assertEqual(self.keys_without_the_log(), 2)
 
 
-class ForeignLogTest(ExitCase):
+class MismatchedWalTest(ExitCase):
     def put_back_beside(self, leave_log):
         copy = self.database.read_bytes()
         program(lambda: make_keys(30))
@@ -167,24 +167,24 @@ class ForeignLogTest(ExitCase):
         self.assertEqual(self.count_keys(), 0)
 
     @local_only("it is about SQLite's files")
-    def test_the_log_of_a_killed_program(self):
+    def test_mismatched_wal_from_a_killed_process_is_rejected(self):
         self.put_back_beside(functools.partial(in_child, lambda: make_keys(2)))
         self.assert_named_and_harmless()
 
     @local_only("it is about SQLite's files")
-    def test_a_log_of_logins(self):
+    def test_mismatched_wal_with_only_logins_is_rejected(self):
         self.put_back_beside(self.count_keys)
         self.assert_named_and_harmless()
 
     @local_only("it is about SQLite's files")
-    def test_a_log_that_was_copied_later_than_its_database(self):
+    def test_mismatched_wal_newer_than_the_database_is_rejected(self):
         self.put_back_beside(functools.partial(in_child, lambda: make_keys(2)))
         later = self.database.stat().st_ctime + 10
         os.utime(self.log, (later, later))
         self.assertIn(FOREIGN, str(self.estate.cli("key", "list", as_user=lab.ALICE)))
 
     @local_only("it is about SQLite's files")
-    def test_the_own_log_of_a_copied_database_is_used(self):
+    def test_matching_wal_of_a_copied_database_is_used(self):
         in_child(lambda: make_keys(2))
         self.database.write_bytes(self.database.read_bytes())
         self.assertEqual((self.keys_without_the_log(), self.count_keys()), (0, 2))

@@ -66,7 +66,7 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
                 r"C_Encrypt returned CKR_MECHANISM_PARAM_INVALID .*1 time.*\n  Cause: .*own IV.*\n  Fix: .*zeros")):
             self.assertRegex(error, pattern)
 
-    def test_consequences_come_last_and_are_not_crowded_out(self):
+    def test_follow_on_errors_are_listed_last_and_survive_truncation(self):
         said = self.summary(NOT_PRIVATE + f"""
 for _ in range(5):
     with rejected: session.login({PIN!r})
@@ -91,11 +91,11 @@ with open(os.environ["LOCALHSM_RUN_DIAGNOSTICS"], "a") as file: file.write("erro
 """)
         self.assertIn("returned at least 1 error.", said)
 
-    def test_nothing_is_shown_without_a_failure_or_without_errors(self):
+    def test_summary_requires_a_failed_command_and_library_errors(self):
         self.assertEqual("", self.summary(NOT_PRIVATE, status=0))
         self.assertEqual("", self.summary("with rejected: session.get(aes({}), ck.VALUE)"))
 
-    def test_only_this_runs_errors_are_shown_whatever_the_log_level(self):
+    def test_summary_covers_only_this_run_at_any_log_level(self):
         self.estate.run(*self.application(NOT_PRIVATE))
         self.estate.run("configure-pkcs11", "--cluster-id", self.estate.clusters["source"], "--log-level", "error",
                         "--log-file", "/dev/null/log", check=True)
@@ -103,10 +103,10 @@ with open(os.environ["LOCALHSM_RUN_DIAGNOSTICS"], "a") as file: file.write("erro
         self.assertRegex(said, r'no errors.*\n\nWarning: No key was found.*"Orders".*"orders"')
         self.assertNotIn("CKA_PRIVATE", said)
 
-    def test_a_cleared_environment_keeps_the_summary_of_a_temporary_estate(self):
+    def test_summary_survives_a_cleared_environment_in_a_temporary_estate(self):
         self.assertIn("CKA_PRIVATE", self.summary(NOT_PRIVATE, *TEMPORARY, prefix=("env", "-i")))
 
-    def test_the_summary_is_bounded_and_safe(self):
+    def test_summary_is_truncated_escaped_and_omits_passwords(self):
         said = self.summary("""
 for size in range(100, 400):
     with rejected: aes({ck.VALUE_LEN: size})

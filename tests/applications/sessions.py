@@ -62,7 +62,7 @@ class SessionTest(unittest.TestCase):
 
     # Tests for library initialization and exported symbols
 
-    def test_nothing_before_initialize(self):
+    def test_calls_fail_before_initialize(self):
         count = ck.ULONG()
         self.assertEqual(ck.CRYPTOKI_NOT_INITIALIZED,
                          self.module.ask("C_GetSlotList", ctypes.c_ubyte(0), None, ctypes.byref(count)))
@@ -72,18 +72,18 @@ class SessionTest(unittest.TestCase):
         self.start()
         self.assertEqual(ck.CRYPTOKI_ALREADY_INITIALIZED, self.module.ask("C_Initialize", None))
 
-    def test_wrong_arguments_of_initialize_are_logged(self):
+    def test_invalid_initialize_arguments_are_logged(self):
         self.start()
         self.module.call("C_Finalize", None)
         self.assertEqual(0xa, self.module.ask("C_Initialize", ctypes.byref(ck.structure(1, 1, 1, 1, 0, None))))
         self.assertRegex(self.log(), "Set CKF_OS_LOCKING_OK\n.* C_Initialize failed, returning 0x0000000a\n$")
         self.module.call("C_Initialize", ctypes.byref(ck.structure(1, 1, 1, 1, 2, None)))
 
-    def test_no_estate(self):
+    def test_initialize_fails_without_an_estate(self):
         os.environ.update(LOCALHSM_HOME="/nonexistent", LOCALHSM_CLIENT="/nonexistent")
         self.assertEqual(0x5, self.module.ask("C_Initialize", None))
 
-    def test_no_hsm_answers(self):
+    def test_initialize_fails_if_no_hsm_is_reachable(self):
         self.start()
         self.module.call("C_Finalize", None)
         for hsm in self.estate.lab_command("status").data["clusters"][0]["hsms"]:
@@ -105,7 +105,7 @@ class SessionTest(unittest.TestCase):
         data, signature, size = ck.buffer(b"a"), ck.buffer(bytes(64)), ck.ULONG(64)
         return lambda: session.ask("C_Sign", data, 1, signature, ctypes.byref(size))
 
-    def test_signing_depends_on_the_login(self):
+    def test_active_sign_operation_fails_after_logout(self):
         self.start()
         user = self.user()
         _, private = self.pair(user)
@@ -118,7 +118,7 @@ class SessionTest(unittest.TestCase):
         user.login(BOB_PIN)
         self.assertEqual(ck.FUNCTION_FAILED, sign())
 
-    def test_signing_depends_on_the_key(self):
+    def test_active_sign_operation_fails_after_the_key_is_destroyed(self):
         self.start()
         user, other = self.user(), self.module.open()
         _, private = self.pair(user)
@@ -129,7 +129,7 @@ class SessionTest(unittest.TestCase):
         other.call("C_DestroyObject", private)
         self.assertEqual(ck.FUNCTION_FAILED, sign())
 
-    def test_signing_depends_on_an_hsm(self):
+    def test_active_sign_operation_fails_if_no_hsm_is_reachable(self):
         self.start()
         user = self.user()
         _, private = self.pair(user)
@@ -142,7 +142,7 @@ class SessionTest(unittest.TestCase):
 
     # Tests for attribute templates
 
-    def test_templates_that_are_refused(self):
+    def test_invalid_templates_are_rejected(self):
         self.start()
         user = self.user()
         self.refuses(0xd0, user.generate_pair, 0, {ck.MODULUS_BITS: 2048}, {})
@@ -152,7 +152,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(0xd1, user.ask("C_GenerateKey", ctypes.byref(Mechanism(AES_KEY_GEN)), twice, 2,
                                         ctypes.byref(ck.ULONG())))
 
-    def test_changes_are_whole_or_none(self):
+    def test_set_attribute_value_is_atomic(self):
         self.start()
         user = self.user()
         key = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.LABEL: "before"})
@@ -162,7 +162,7 @@ class SessionTest(unittest.TestCase):
         fixed = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.MODIFIABLE: False})
         self.assertEqual(0x1b, user.ask("C_SetAttributeValue", fixed, ck.template({ck.LABEL: "x"}), 1))
 
-    def test_an_id_that_the_hsm_refuses_leaves_the_label(self):
+    def test_label_is_unchanged_if_hsm1_rejects_the_id(self):
         self.start("hsm1")
         user = self.user()
         for token in False, True:
@@ -171,7 +171,7 @@ class SessionTest(unittest.TestCase):
             self.assertEqual(0x13, user.ask("C_SetAttributeValue", key, both, 2))
             self.assertEqual(b"before", user.get(key, ck.LABEL))
 
-    def test_sessions_that_only_read(self):
+    def test_read_only_session_can_destroy_only_session_keys(self):
         self.start()
         user, reader = self.user(), self.module.open(ck.SERIAL_SESSION)
         passing = user.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16})
@@ -180,7 +180,7 @@ class SessionTest(unittest.TestCase):
         reader.call("C_DestroyObject", passing)
         self.assertEqual(0x82, user.ask("C_DestroyObject", passing))
 
-    def test_the_mapping_of_aes_key_wrap(self):
+    def test_aes_key_wrap_mapping_option(self):
         self.start()
         program = os.path.join(os.path.dirname(MODULE), "..", "..", "configure-pkcs11")
         user = self.user()
@@ -194,7 +194,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(user.wrap(Mechanism(0x8000216f), wrapping, payload),
                          user.wrap(Mechanism(0x2109), wrapping, payload))
 
-    def test_a_second_cluster(self):
+    def test_second_cluster_adds_a_slot(self):
         self.start()
         self.module.call("C_Finalize", None)
         program = os.path.join(os.path.dirname(MODULE), "..", "..", "configure-pkcs11")
@@ -236,7 +236,7 @@ class SessionTest(unittest.TestCase):
         other.call("C_CloseSession")
         self.module.open().login(BOB_PIN)
 
-    def test_nobody_sees_keys(self):
+    def test_keys_are_hidden_after_logout(self):
         self.start()
         session = self.user()
         _, private = self.pair(session)
@@ -246,7 +246,7 @@ class SessionTest(unittest.TestCase):
         self.assertIn(session.ask("C_SignInit", ctypes.byref(ECDSA), private),
                       (ck.USER_NOT_LOGGED_IN, ck.KEY_HANDLE_INVALID))
 
-    def test_read_only_sessions_use_keys_and_make_none(self):
+    def test_read_only_session_can_use_keys_but_not_create_them(self):
         self.start()
         _, private = self.pair(self.user())
         reader = self.module.open(ck.SERIAL_SESSION)
@@ -256,7 +256,7 @@ class SessionTest(unittest.TestCase):
 
     # Tests for keys and certificates
 
-    def test_session_keys_end_with_their_session(self):
+    def test_closing_a_session_destroys_its_session_keys(self):
         self.start()
         session, other = self.user(), self.module.open()
         key = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.LABEL: "passing"})
@@ -267,7 +267,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual([], other.find({ck.LABEL: "passing"}))
         self.assertEqual(ck.KEY_HANDLE_INVALID, other.ask("C_EncryptInit", ctypes.byref(Mechanism(0x1081)), key))
 
-    def test_a_session_key_ends_although_it_is_in_use_and_not_destroyable(self):
+    def test_closing_a_session_destroys_a_non_destroyable_key_in_use(self):
         self.start()
         session, other = self.user(), self.module.open()
         key = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.ENCRYPT: True, 0x172: False})
@@ -276,7 +276,7 @@ class SessionTest(unittest.TestCase):
         self.refuses(ck.KEY_HANDLE_INVALID, other.run, "Encrypt", Mechanism(0x1081), key, bytes(16))
         self.assertEqual([], other.find({}))
 
-    def test_a_session_forgets_only_the_keys_that_were_destroyed(self):
+    def test_closing_a_session_destroys_only_its_remaining_keys(self):
         self.start()
         session, other = self.user(), self.module.open()
         keys = [session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 16}) for _ in range(4)]
@@ -319,7 +319,7 @@ class SessionTest(unittest.TestCase):
                 self.refuses(code, session.generate, AES_KEY_GEN, template)
         self.assertEqual([], session.find({}))
 
-    def test_labels_and_ids_change(self):
+    def test_only_label_and_id_can_be_changed(self):
         self.start()
         session = self.user()
         _, private = self.pair(session)
@@ -362,7 +362,7 @@ class SessionTest(unittest.TestCase):
         session.call("C_DestroyObject", made)
         self.refuses(ck.OBJECT_HANDLE_INVALID, session.get, made, ck.VALUE)
 
-    def test_certificate_calls_a_second(self):
+    def test_certificate_storage_rate_limits(self):
         template = {ck.CLASS: 1, 0x80: 0, 0x101: b"subject", ck.VALUE: b"a certificate"}
         self.start()
         self.module.call("C_Finalize", None)
@@ -394,7 +394,7 @@ class SessionTest(unittest.TestCase):
 
     # Tests for changes that other processes make
 
-    def test_a_change_by_another_process_counts_at_once(self):
+    def test_change_by_another_process_takes_effect_immediately(self):
         self.start()
         session = self.user()
         _, private = self.pair(session)
@@ -408,7 +408,7 @@ class SessionTest(unittest.TestCase):
         self.estate.ask("key", "delete", *chosen, as_user=ALICE)
         self.refuses(ck.KEY_HANDLE_INVALID, session.run, "Sign", ECDSA, private, bytes(32))
 
-    def test_a_shared_key(self):
+    def test_shared_user_can_use_a_key_until_it_is_unshared(self):
         self.start()
         _, private = self.pair(self.user())
         self.module.call("C_CloseAllSessions", self.module.slots()[0])
@@ -422,7 +422,7 @@ class SessionTest(unittest.TestCase):
         self.estate.ask("key", "unshare", *words, as_user=ALICE)
         self.refuses(ck.KEY_HANDLE_INVALID, session.run, "Sign", ECDSA, private, bytes(32))
 
-    def test_a_locked_user(self):
+    def test_failed_logins_lock_the_user(self):
         self.start()
         session = self.module.open()
         for _ in range(LOGINS_BEFORE_LOCK):
@@ -430,7 +430,7 @@ class SessionTest(unittest.TestCase):
         self.refuses(ck.PIN_INCORRECT, session.login, BOB_PIN)
         session.login(ALICE_PIN)
 
-    def test_hsms_that_go_away(self):
+    def test_unreachable_hsms_block_key_use_and_end_the_login(self):
         self.start()
         session = self.user()
         _, private = self.pair(session)
@@ -463,7 +463,7 @@ class SessionTest(unittest.TestCase):
         self.estate.shell(script)
         return lambda: session.run("Sign", ECDSA, private, bytes(32))
 
-    def test_an_idle_login_outlasts_its_hsms(self):
+    def test_idle_login_survives_hsm_replacement(self):
         for recipe, script in (("hsm2m", "replace-hsms; replace-hsms"), ("hsm2m", "replace-hsms --broken"),
                                ("hsm1", "replace-hsms --migrate; replace-hsms")):
             with self.subTest(script):
@@ -499,7 +499,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(ck.OK, self.user().verify(ECDSA, public, bytes(32), signature))
 
     @local_only("after destroy, snapshot load makes a local estate")
-    def test_a_destroyed_estate_is_a_device_error_until_it_is_back(self):
+    def test_destroyed_estate_returns_device_error_until_restored(self):
         self.start()
         session = self.user()
         keys = self.pair(session)
@@ -535,7 +535,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual([ck.SESSION_HANDLE_INVALID] * 4, codes)
         self.assertEqual(64, len(self.user().run("Sign", ECDSA, private, bytes(32))))
 
-    def test_a_slow_hsm(self):
+    def test_slow_hsm_delays_signing(self):
         self.start()
         session = self.user()
         _, private = self.pair(session)
@@ -546,7 +546,7 @@ class SessionTest(unittest.TestCase):
             session.run("Sign", ECDSA, private, bytes(32))
             self.assertGreaterEqual(time.monotonic() - begin, 1)
 
-    def test_a_cluster_of_one_hsm(self):
+    def test_single_hsm_cluster_allows_only_session_keys(self):
         self.start("single")
         session = self.user()
         self.refuses(ck.FUNCTION_FAILED, session.generate, AES_KEY_GEN, {ck.VALUE_LEN: 16, ck.TOKEN: True})
@@ -554,7 +554,7 @@ class SessionTest(unittest.TestCase):
 
     # Tests with multiple processes and threads
 
-    def test_a_forked_child_begins_anew(self):
+    def test_forked_child_must_initialize_again(self):
         self.start()
         session = self.user()
         _, private = self.pair(session)
@@ -574,7 +574,7 @@ class SessionTest(unittest.TestCase):
         self.assertEqual(0, os.waitpid(child, 0)[1])
         session.run("Sign", ECDSA, private, bytes(32))
 
-    def test_a_killed_process(self):
+    def test_library_works_after_another_process_is_killed(self):
         self.start()
         child = os.fork()
         if child == 0:
@@ -614,7 +614,7 @@ class SessionTest(unittest.TestCase):
             thread.join()
         self.assertEqual([], failures)
 
-    def test_another_configuration(self):
+    def test_environment_variable_selects_the_configuration_file(self):
         self.start()
         self.module.call("C_Finalize", None)
         self.estate.run("configure-pkcs11", "--log-level", "debug", check=True)

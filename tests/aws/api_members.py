@@ -58,7 +58,7 @@ CLOUDHSM_PROBES = {
 }
 
 
-class MembersCase(EndpointTest):
+class ParametersCase(EndpointTest):
     recipe = "hsm2m"
     service, probes = None, None
 
@@ -110,13 +110,13 @@ class MembersCase(EndpointTest):
         self.assertEqual(commands - {"help"}, {xform_name(operation, "-") for operation in self.probed})
 
 
-class KmsTest(MembersCase):
+class KmsTest(ParametersCase):
     service, probes = "kms", KMS_PROBES
 
     def key(self, **members):
         return {"KeyId": self.do("CreateKey", **members)["KeyMetadata"]["KeyId"]}
 
-    def test_every_member(self):
+    def test_every_request_parameter(self):
         self.estate.lab_command("set", "strict", "on")
         for part in (self.keys, self.policies, self.names, self.rotation, self.regions, self.encryption,
                      self.data_keys, self.signatures, self.imports, self.grants, self.key_stores):
@@ -285,11 +285,11 @@ class KmsTest(MembersCase):
             self.probe(f"{verb}CustomKeyStore", store)
 
 
-class CloudHsmTest(MembersCase):
+class CloudHsmTest(ParametersCase):
     recipe = "signed"
     service, probes = "cloudhsmv2", CLOUDHSM_PROBES
 
-    def test_every_member(self):
+    def test_every_request_parameter(self):
         self.cluster = {"ClusterId": self.estate.clusters["source"]}
         for part in self.clusters, self.hsms, self.backups, self.tags:
             part()

@@ -24,7 +24,7 @@ class ClassicTest(EndpointTest):
     def status(self, arn):
         return self.api.describe_hsm(HsmArn=arn)["Status"]
 
-    def test_members_and_patterns_are_the_models(self):
+    def test_parameters_and_patterns_match_the_botocore_model(self):
         model = self.api.meta.service_model
         self.assertEqual(20, len(model.operation_names))
         for method, name in self.api.meta.method_to_api_mapping.items():
@@ -41,7 +41,7 @@ class ClassicTest(EndpointTest):
                         self.refused("ValidationException", member.metadata["pattern"],
                                      getattr(self.api, method), **bad)
 
-    def test_states_follow_the_clock(self):
+    def test_state_transitions_follow_the_simulated_clock(self):
         self.estate.lab_command("set", "lag", "realistic")
         self.addCleanup(self.estate.lab_command, "set", "lag", "none")
         arn = self.api.create_hsm(**ORDER, ClientToken="once")["HsmArn"]
@@ -59,7 +59,7 @@ class ClassicTest(EndpointTest):
         self.refused(STATE, "TERMINATED", self.api.modify_hsm, HsmArn=arn)
         self.assertEqual(self.hsms, self.api.list_hsms()["HsmList"])
 
-    def test_refusals_leave_an_hsm_as_it_is(self):
+    def test_rejected_requests_do_not_change_the_hsm(self):
         arn, other = self.hsms[0], self.api.describe_hsm(HsmSerialNumber="150002")
         before = self.api.describe_hsm(HsmArn=arn)
         self.refused(STATE, "not zeroized", self.api.delete_hsm, HsmArn=arn)
@@ -80,7 +80,7 @@ class ClassicTest(EndpointTest):
                      PartitionSerialList=["150001001"])
         self.refused("UnrecognizedClientException", "", self.client("cloudhsm", "eu-north-1").list_hsms)
 
-    def test_groups_and_their_configuration(self):
+    def test_ha_partition_groups_and_get_config(self):
         arn, members = self.api.create_hapg(Label="a")["HapgArn"], ["150001001", "150002001"]
         self.api.modify_hapg(HapgArn=arn, Label="b", PartitionSerialList=members)
         for text, serials in (("at most 16", members * 9), ("only one", members * 2), ("none of", ["999999"])):

@@ -184,12 +184,12 @@ class CompareTest(unittest.TestCase):
                 self.both.restore()
             yield line, said, theirs, ours
 
-    def test_same(self):
+    def test_output_matches_the_aws_cli(self):
         for line, _, theirs, ours in self.compared("same.txt"):
             with self.subTest(line):
                 self.assertEqual(theirs, ours)
 
-    def test_different(self):
+    def test_known_differences_still_exist(self):
         """Checks that the known differences still exist. If a command no longer differs, move it to same.txt."""
         for line, said, theirs, ours in self.compared("different.txt"):
             with self.subTest(line):

@@ -59,11 +59,11 @@ class ServerTest(EndpointTest):
 
     # Tests for HTTP request handling
 
-    def test_a_plain_request(self):
+    def test_valid_raw_http_request_succeeds(self):
         status, body = self.send(RANDOM, SIGNED)
         self.assertEqual((200, ["Plaintext"]), (status, list(json.loads(body))))
 
-    def test_what_is_no_call(self):
+    def test_invalid_method_target_or_headers_are_rejected(self):
         self.answers(405, "UnknownOperationException", line="GET / HTTP/1.1", body=b"")
         self.answers(404, "UnknownOperationException", SIGNED)
         self.answers(403, "AccessDeniedException", RANDOM, SIGNED, "Origin: http://example.com")
@@ -73,7 +73,7 @@ class ServerTest(EndpointTest):
         self.answers(400, "IncompleteSignatureException", RANDOM, "Authorization: Basic dGVzdA==")
         self.answers(415, "SerializationException", RANDOM, SIGNED, "Content-Encoding: gzip")
 
-    def test_bodies_that_are_refused(self):
+    def test_malformed_or_oversized_bodies_are_rejected(self):
         self.answers(400, "SerializationException", RANDOM, SIGNED, body=b"{")
         self.answers(400, "SerializationException", RANDOM, SIGNED, body=b"[]")
         self.answers(400, "SerializationException", RANDOM, SIGNED, body=b'{"NumberOfBytes": "x"}')
@@ -91,19 +91,19 @@ class ServerTest(EndpointTest):
         status, _ = self.send(RANDOM, SIGNED, "X-Long: " + "x" * 40000)
         self.assertEqual(431, status)
 
-    def test_what_is_not_http(self):
+    def test_non_http_data_is_rejected(self):
         end = self.connect()
         end.sendall(bytes.fromhex("16030100c8010000c40303") + bytes(200) + b"\r\n\r\n")
         status, _ = self.read(end)
         self.assertIn(status, (None, 400))
 
-    def test_half_a_request(self):
+    def test_incomplete_request_times_out(self):
         for begun in (b"POST / HT", b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 20\r\n\r\n{"):
             end = self.connect()
             end.sendall(begun)
             self.assertEqual(b"", end.recv(1))
 
-    def test_a_request_that_drips(self):
+    def test_request_sent_byte_by_byte_times_out(self):
         end, start = self.connect(), time.monotonic()
         with self.assertRaises(OSError):
             for _ in range(600):
@@ -111,13 +111,13 @@ class ServerTest(EndpointTest):
                 time.sleep(0.2)
         self.assertGreater(time.monotonic() - start, TIMEOUT - 1)
 
-    def test_many_who_say_nothing(self):
+    def test_many_idle_connections_do_not_block_the_server(self):
         crowd = [self.connect() for _ in range(200)]
         self.works()
         for end in crowd:
             self.assertEqual(b"", end.recv(1))
 
-    def test_many_at_once(self):
+    def test_many_concurrent_clients(self):
         key, _ = self.make()
 
         def work(number):
@@ -144,7 +144,7 @@ class ServerTest(EndpointTest):
             self.assertEqual(200, self.send(line="GET /health HTTP/1.1", body=b"")[0])
             yield ends
 
-    def test_slow_requests_stop_nobody(self):
+    def test_slow_requests_do_not_block_other_requests(self):
         # Block more requests than the server has worker threads, and then disconnect one of the clients.
         with self.blocked(30) as ends:
             ends.pop(0).close()
@@ -165,7 +165,7 @@ class ServerTest(EndpointTest):
                      ClusterId="cluster-aaaaaaaaaaa")
         self.refused("UnrecognizedClientException", "", self.client("kms", "mars-1").list_keys)
 
-    def test_the_record_of_calls(self):
+    def test_api_log_records_calls_without_plaintext(self):
         key, arn = self.make(Description="recorded")
         self.kms.encrypt(KeyId=key, Plaintext=b"nobody writes this down")
         records = self.estate.lab_command("api-log", "--limit", "2").data["Records"]
@@ -174,7 +174,7 @@ class ServerTest(EndpointTest):
         self.assertEqual({"keyId": key}, records[1]["requestParameters"])
         self.assertEqual((None, True), (records[1]["responseElements"], records[1]["readOnly"]))
 
-    def test_the_record_keeps_the_keys_of_a_context(self):
+    def test_api_log_preserves_the_case_of_encryption_context_keys(self):
         key, context = self.make()[0], {"Team": "a", "team": "b"}
         self.kms.create_grant(KeyId=key, GranteePrincipal="arn:aws:iam::111122223333:root", Operations=["Encrypt"],
                               Constraints={"EncryptionContextEquals": {"Team": "a"}})
@@ -184,7 +184,7 @@ class ServerTest(EndpointTest):
         self.assertEqual({"encryptionContextEquals": {"Team": "a"}}, grant["constraints"])
         self.assertEqual(context, use["encryptionContext"])
 
-    def test_the_estate_changes_hands(self):
+    def test_server_uses_the_new_state_after_snapshot_load(self):
         key, _ = self.make()
         saved = self.estate.path("saved")
         self.estate.lab_command("snapshot", "save", saved)
@@ -211,14 +211,14 @@ class ServerTest(EndpointTest):
 
     # Tests for server startup and shutdown
 
-    def test_killed(self):
+    def test_keys_survive_a_killed_server(self):
         key, _ = self.make()
         self.kms.create_alias(AliasName="alias/killed", TargetKeyId=key)
         self.stop(signal.SIGKILL)
         type(self).start(self.port)
         self.assertEqual("Enabled", self.state("alias/killed"))
 
-    def test_stopped_while_requests_run(self):
+    def test_sigterm_completes_or_rejects_pending_requests(self):
         self.addCleanup(type(self).start, self.port)
         with self.blocked(12) as ends:
             self.server.terminate()
@@ -227,7 +227,7 @@ class ServerTest(EndpointTest):
         self.assertEqual(200, statuses[0])
         self.assertLessEqual(set(statuses), {200, 503})
 
-    def test_a_port_that_is_taken(self):
+    def test_port_in_use_is_reported(self):
         done = self.estate.run("localhsm", "serve", "--port", str(self.port))
         self.assertEqual(1, done.status)
         self.assertIn(f"Cannot listen on port {self.port} of 127.0.0.1", done.stderr)
@@ -242,7 +242,7 @@ class ServerTest(EndpointTest):
             self.assertRegex(done.stderr, r"needs libmicrohttpd: .*/libmicrohttpd.so.12: .*\. Install it")
         self.assertFalse(os.path.exists(self.estate.path("ran")))
 
-    def test_settings_of_clients(self):
+    def test_print_env_sets_the_endpoint_url_and_alias(self):
         shown = self.estate.run("localhsm", "serve", "--print-env", "--port", str(self.port), check=True).stdout
         script = shown + 'echo "$AWS_ENDPOINT_URL_KMS"; alias awsl'
         said = subprocess.run(["bash", "-c", script], check=True, capture_output=True, encoding="utf-8",
@@ -277,7 +277,7 @@ class LogsTest(EndpointTest):
             self.assertEqual(0, terminal.wait())
             return " ".join(terminal.everything.split())
 
-    def test_read_only_calls_are_left_out(self):
+    def test_read_only_calls_are_not_logged_with_logs_changes(self):
         key, _ = self.make()
         self.data("set", "logs", "changes")
         self.addCleanup(self.data, "set", "logs", "full")
@@ -297,7 +297,7 @@ class LogsTest(EndpointTest):
         self.call("GenerateRandom", NumberOfBytes=1)
         self.assertEqual(["CreateKey", "DisableKey", "EnableKey", "GenerateRandom"], self.names(4))
 
-    def test_each_view_names_the_gap(self):
+    def test_logs_and_report_warn_about_missing_records(self):
         views = ["api-log", "--limit", "1"], ["audit-log"], ["report", "--output", "json"]
         self.data("set", "journal", "on")
         for view in views:
@@ -324,7 +324,7 @@ class LogsTest(EndpointTest):
         self.assertEqual(until, self.data("api-log")["logs-until"])
 
 
-class CapTest(EndpointTest):
+class ApiLogSizeLimitTest(EndpointTest):
     def numbers(self):
         return [number for number, in self.estate.sql("SELECT number FROM api_call ORDER BY number")]
 

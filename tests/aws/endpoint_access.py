@@ -86,7 +86,7 @@ class SignatureTest(EndpointTest):
         self.assertEqual(status, found, body)
         self.assertIn(text, body)
 
-    def test_each_service_takes_only_the_secret(self):
+    def test_each_service_rejects_a_wrong_secret_key(self):
         for service, operation, code in (("kms", "list_keys", "InvalidSignatureException"),
                                          ("cloudhsmv2", "describe_clusters", "InvalidSignatureException"),
                                          ("cloudhsm", "list_hsms", "InvalidSignatureException"),
@@ -107,7 +107,7 @@ class SignatureTest(EndpointTest):
         self.answers(400, MISMATCH, self.signed(headers={**LIST_KEYS, "X-Amz-Content-SHA256": "UNSIGNED-PAYLOAD"}),
                      body='{"Limit": 1}')
 
-    def test_the_canonical_form(self):
+    def test_request_canonicalization_matches_botocore(self):
         self.answers(200, "Keys", self.signed(path="/a%20b//c?z=1&a-b=%2F&a=2&a=1&a%3A=&e",
                                               headers={**LIST_KEYS, "X-Spaces": "a   b  c"}))
         self.answers(200, "Keys", self.signed(headers={**LIST_KEYS, "Date": "replaced by botocore"}))
@@ -130,7 +130,7 @@ class SignatureTest(EndpointTest):
             self.answers(400, text, request, headers={**request["headers"], name: value})
         self.answers(400, "scoped to correct service: 'kms'", self.signed(service="s3"))
 
-    def test_the_machines_clock_counts(self):
+    def test_signature_expiry_uses_the_real_clock(self):
         self.pass_time("48h")
         for minutes, status, text in (-2, 200, "Keys"), (-20, 400, "Signature expired"), (20, 400, "not yet current"):
             with clock_ahead(minutes):
@@ -184,7 +184,7 @@ class StartTest(unittest.TestCase):
                                     capture_output=True, check=False).returncode != 0:
             self.skipTest("network namespaces with a veth pair cannot be made here")
 
-    def test_both_loopbacks_have_the_same_port(self):
+    def test_ipv4_and_ipv6_loopback_use_the_same_port(self):
         if not has_ipv6():
             self.skipTest("this machine has no IPv6")
         url = self.serve()
@@ -202,14 +202,14 @@ class StartTest(unittest.TestCase):
         script = f'echo 1 >/proc/sys/net/ipv6/conf/lo/disable_ipv6; {IP} link set lo up; exec "$@"'
         self.assertRegex(self.serve(before=["unshare", "--net", "sh", "-c", script, "sh"]), r"^http://127.0.0.1:\d+$")
 
-    def test_beyond_loopback_it_needs_a_secret(self):
+    def test_non_loopback_address_requires_a_secret(self):
         self.fails(VARIABLE, "--listen", "0.0.0.0")
         self.fails("--no-auth", "--listen", "::1", "0.0.0.0")
         for content in "\n", "one\ntwo\n":
             self.fails("on one line", "--secret-file", self.estate.write("secret", content))
         self.assertFalse(os.path.exists(self.estate.database()))
 
-    def test_from_a_second_namespace(self):
+    def test_authentication_from_another_network_namespace(self):
         self.need_namespaces()
         here, there = (self.enter(["unshare", "--net", "sh", "-c", "echo; read -r line"]) for _ in range(2))
         for process in here, there:
@@ -232,7 +232,7 @@ class StartTest(unittest.TestCase):
         records = self.estate.lab_command("api-log").data["Records"]
         self.assertEqual(["192.0.2.2"] * 4, [record["sourceIPAddress"] for record in records])
 
-    def test_origin_host_and_head(self):
+    def test_origin_and_host_checks_and_head_requests(self):
         url = self.serve("--allow-host", "kms.internal")
         for path in "/health", "/metrics":
             self.assertEqual((200, ""), fetch(url + path, "HEAD"))
@@ -251,7 +251,7 @@ class StartTest(unittest.TestCase):
         self.addCleanup(connection.close)
         return connection
 
-    def test_idle_connections_make_room(self):
+    def test_idle_connections_are_closed_at_the_connection_limit(self):
         # With a limit of 64 file descriptors, the server keeps at most 32 connections open.
         url = self.serve(before=["sh", "-c", 'ulimit -n 64; exec "$@"', "sh"])
         idle = [self.connect(url) for _ in range(32)]
@@ -289,11 +289,11 @@ class StartTest(unittest.TestCase):
         for _ in range(12):
             self.assertEqual(200, fetch(url + "/health", body=body)[0])
 
-    def test_addresses_that_overlap(self):
+    def test_overlapping_listen_addresses_are_rejected(self):
         done = self.estate.run("localhsm", "serve", "--print-env", "--listen", "0.0.0.0", "127.0.0.1")
         self.assertIn("overlapping addresses", done.stderr)
 
-    def test_health_follows_the_estate(self):
+    def test_health_check_fails_while_the_estate_is_missing(self):
         url, home = self.serve() + "/health", os.path.dirname(self.estate.database())
         self.assertEqual(200, fetch(url)[0])
         os.rename(home, home + ".away")
@@ -302,7 +302,7 @@ class StartTest(unittest.TestCase):
         self.assertEqual((503, "unavailable", 200), (status, json.loads(body)["status"], fetch(url)[0]))
         self.assertNotIn(home, body)
 
-    def test_apply_comes_before_the_address(self):
+    def test_apply_finishes_before_the_url_is_printed(self):
         plan = self.estate.write("plan.json", json.dumps({
             "clusters": [{"name": "one", "admin-password-env": "LOCALHSM_ADMIN_PASSWORD"}],
             "kms": {"keys": [{"aliases": ["alias/first"]}]}}))
@@ -313,7 +313,7 @@ class StartTest(unittest.TestCase):
         self.estate.run("configure-cli", "--log-level", "debug", check=True)
         self.fails("bad.json", "--apply", self.estate.write("bad.json", '{"clusters": 1}'))
 
-    def test_print_env_shows_no_secret_and_makes_no_estate(self):
+    def test_print_env_shows_no_secret_and_creates_no_estate(self):
         self.estate.write("a secret", SECRET + "\n")
         for options, env in ("", {VARIABLE: SECRET}), ("--secret-file 'a secret'", {}):
             done = self.estate.shell(f"localhsm serve --print-env --listen 0.0.0.0:80 {options} >env; . ./env\n"
@@ -323,7 +323,7 @@ class StartTest(unittest.TestCase):
             self.assertNotIn(SECRET, printed)
         self.assertFalse(os.path.exists(self.estate.database()))
 
-    def test_signals_stop_process_1(self):
+    def test_signals_stop_the_server_as_pid_1(self):
         before = ["unshare", "--pid", "--fork", "--kill-child"]
         if subprocess.run([*before, "true"], capture_output=True, check=False).returncode != 0:
             self.skipTest("a namespace of process ids cannot be made here")

@@ -25,7 +25,7 @@ class JournalTest(EndpointTest):
     def commands(self):
         return self.estate.lab_command("report").data["commands"][1:]
 
-    def test_in_order_with_commands_and_after_a_kill(self):
+    def test_entries_stay_in_order_and_survive_a_killed_server(self):
         key = self.kms.create_key(Description="it's mine")["KeyMetadata"]["KeyId"]
         self.estate.ask("user", "list")
         hsm = self.clusters.create_hsm(ClusterId=self.cluster_id, AvailabilityZone="us-east-1a")["Hsm"]["HsmId"]
@@ -39,7 +39,7 @@ class JournalTest(EndpointTest):
         self.assertEqual([[(change["what"], change["name"]) for change in each["changes"]] for each in commands],
                          [[("CreateKey", key)], [], [("CreateHsm", hsm)]])
 
-    def test_the_line_makes_the_same_entry(self):
+    def test_replaying_a_recorded_command_creates_the_same_entry(self):
         key = self.kms.create_key()["KeyMetadata"]["KeyId"]
         classic, tags = self.client("cloudhsm"), [{"Key": "a", "Value": "b"}]
         for call in (lambda: self.clusters.delete_cluster(ClusterId=self.cluster_id),
@@ -56,7 +56,7 @@ class JournalTest(EndpointTest):
         self.kms.list_keys()
         self.assertEqual(self.commands()[-1]["guesses"], [])
 
-    def test_classic_takes_time(self):
+    def test_classic_create_hsm_records_its_duration(self):
         arn = self.client("cloudhsm").create_hsm(
             SubnetId="subnet-0000001c", SshKey="ssh-rsa AAAA", IamRoleArn="arn:aws:iam::111122223333:role/hsm",
             SubscriptionType="PRODUCTION")["HsmArn"]
@@ -69,7 +69,7 @@ class JournalTest(EndpointTest):
         self.assertEqual([(each["line"], each["status"]) for each in self.commands()],
                          [("kms ...", 254), ("kms list-keys --region xx-north-9", 255)])
 
-    def test_no_plaintext(self):
+    def test_no_plaintext_is_recorded(self):
         key = self.kms.create_key()["KeyMetadata"]["KeyId"]
         blob = self.kms.encrypt(KeyId=key, Plaintext=b"payroll")["CiphertextBlob"]
         self.kms.decrypt(CiphertextBlob=blob)
@@ -79,7 +79,7 @@ class JournalTest(EndpointTest):
                          [(f"kms encrypt --key-id {key}", ""), ("kms decrypt", ""),
                           ("kms generate-random --number-of-bytes 8", "")])
 
-    def test_nothing_while_it_is_off(self):
+    def test_nothing_is_recorded_while_the_journal_is_off(self):
         self.estate.lab_command("set", "journal", "off")
         self.kms.create_key()
         self.assertEqual(self.commands(), [])

@@ -94,7 +94,7 @@ class CommandsTest(unittest.TestCase):
     def test_an_imported_key_signs(self):
         self.assertIn("Verified OK", self.imported.stdout, self.imported.stderr)
 
-    def test_times(self):
+    def test_timestamp_formats(self):
         for day, time in enumerate(["3789590400.5", "2090-02-02", "2090-02-03T01:30:00.25+01:30",
                                     "2090-02-04 00:00Z", "Sun, 05 Feb 2090 00:00:00 GMT"], 1):
             self.assertEqual(f"2090-02-0{day}T00:00:00+00:00", self.expire_at(time))
@@ -118,18 +118,18 @@ class CommandsTest(unittest.TestCase):
                 self.assertEqual(out, ours.stdout)
                 self.assertEqual(status, ours.status)
 
-    def test_data_after_base64_padding_is_refused(self):
+    def test_data_after_base64_padding_is_rejected(self):
         for text in ("aGk=x", "aGk=aGk=", "aQ==aQ=="):
             result = self.kms(f"{MAC} --message {text}")
             self.assertEqual((255, ""), (result.status, result.stdout))
             self.assertIn(f'Invalid base64: "{text}"', result.stderr)
 
-    def test_a_list_goes_on_at_its_token(self):
+    def test_list_resumes_at_the_starting_token(self):
         first = self.answer("list-keys --max-items 1")
         rest = self.answer(f"list-keys --starting-token {first['NextToken']}")
         self.assertEqual(self.answer("list-keys")["Keys"], first["Keys"] + rest["Keys"])
 
-    def test_secrets_are_not_kept(self):
+    def test_secrets_are_not_logged(self):
         self.estate.lab_command("set", "journal", "on")
         secret, key = "TopSecretTxt", self.answer("create-key --query KeyMetadata.KeyId")
         encrypt = f"encrypt --key-id {key}"

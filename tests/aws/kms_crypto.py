@@ -103,7 +103,7 @@ class CryptoTest(EndpointTest):
         self.refused("IncorrectKeyException", "does not identify a CMK that can perform this operation.", decrypt,
                      CiphertextBlob=blob, KeyId=self.make()[0])
 
-    def test_sizes(self):
+    def test_plaintext_size_limit(self):
         key, _ = self.make()
         text = os.urandom(4096)
         self.assertEqual(text, self.kms.decrypt(
@@ -112,7 +112,7 @@ class CryptoTest(EndpointTest):
                      "constraint: Member must have length less than or equal to 4096", self.kms.encrypt, KeyId=key,
                      Plaintext=bytes(4097))
 
-    def test_ciphertexts_have_the_form_of_published_ones(self):
+    def test_ciphertext_format_matches_published_examples(self):
         key, _ = self.make()
         # The lengths come from published KMS ciphertexts, except the last, which is calculated from the DER rules.
         for size, length in (8, 160), (16, 168), (32, 184), (35, 187), (56, 212), (96, 252), (4096, 4258):
@@ -159,7 +159,7 @@ class CryptoTest(EndpointTest):
 
     # Tests for MACs, random bytes, shared secrets, and Ed25519
 
-    def test_codes(self):
+    def test_hmac(self):
         key, _ = self.make(KeySpec="HMAC_256", KeyUsage="GENERATE_VERIFY_MAC")
         both = {"KeyId": key, "MacAlgorithm": "HMAC_SHA_256"}
         mac = self.kms.generate_mac(Message=b"m", **both)["Mac"]
@@ -175,7 +175,7 @@ class CryptoTest(EndpointTest):
         self.refused("ValidationException", "Value '1025' at 'numberOfBytes' failed to satisfy constraint: Member must "
                      "have value less than or equal to 1024", self.kms.generate_random, NumberOfBytes=1025)
 
-    def test_a_recipient_gets_no_plaintext(self):
+    def test_recipient_parameter_is_unsupported(self):
         key, _ = self.make(KeySpec="ECC_NIST_P256", KeyUsage="KEY_AGREEMENT")
         for words in (("generate-random", "--number-of-bytes", "1"),
                       ("derive-shared-secret", "--key-id", key, "--key-agreement-algorithm", "ECDH",
@@ -229,7 +229,7 @@ class CryptoTest(EndpointTest):
                                             EncryptedKeyMaterial=self.wrap(parameters, material, algorithm),
                                             **(more or FOREVER))
 
-    def test_import_of_every_kind(self):
+    def test_import_of_each_key_type(self):
         rsa, two = self.private_key("RSA", "rsa_keygen_bits:2048"), "RSA_AES_KEY_WRAP_SHA_"
         for spec, usage, material, algorithm, wrapping in (
                 ("RSA_2048", "SIGN_VERIFY", rsa, two + "256", "RSA_3072"),
@@ -258,7 +258,7 @@ class CryptoTest(EndpointTest):
                            m=b"m")
         self.assertEqual(mac, self.kms.generate_mac(KeyId=key, Message=b"m", MacAlgorithm="HMAC_SHA_256")["Mac"])
 
-    def test_imports_that_are_refused(self):
+    def test_invalid_imports_are_rejected(self):
         p256 = {"Origin": "EXTERNAL", "KeySpec": "ECC_NIST_P256", "KeyUsage": "SIGN_VERIFY"}
         (key, _), (other, _) = self.make(**p256), self.make(**p256)
         own, arn = self.make()
@@ -313,7 +313,7 @@ class CryptoTest(EndpointTest):
         self.call(**as_new)
         self.refused("IncorrectKeyMaterialException", "is already associated with KMS key", self.call, **as_new)
 
-    def test_material_that_expires(self):
+    def test_imported_key_material_expires(self):
         key, _ = self.make(Origin="EXTERNAL")
         ahead = self.estate.lab_command("clock", "show").data["seconds-ahead"]
         material, day = os.urandom(32), time.time() + ahead + 86400

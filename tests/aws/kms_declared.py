@@ -55,7 +55,7 @@ def keys(*declared):
 
 
 class KeysTest(DeclaredCase):
-    def test_changes_in_place(self):
+    def test_existing_key_is_updated_in_place(self):
         key = {"aliases": ["alias/a"], "description": "one", "tags": {"a": "1", "b": ""}, "enabled": False}
         self.assertEqual(self.apply(keys(key)), {"alias/a": "created"})
         made, = self.made["keys"]
@@ -73,7 +73,7 @@ class KeysTest(DeclaredCase):
         self.assertFalse(self.kms.get_key_rotation_status(KeyId=made["arn"])["KeyRotationEnabled"])
         self.assertDecrypts("alias/b", self.encrypt("alias/a"))
 
-    def test_ciphertexts_open_in_each_estate_of_the_file(self):
+    def test_ciphertext_decrypts_in_another_estate_from_the_same_file(self):
         material = base64.b64encode(bytes(range(32))).decode()
         first, twin = (f"{digit * 8}-4f50-4172-8394-a5b6c7d8e9f0" for digit in "12")
         document = keys({"key-id": first, "material": material},
@@ -91,7 +91,7 @@ class KeysTest(DeclaredCase):
         self.refused("InvalidCiphertextException", None, self.kms.decrypt, CiphertextBlob=renamed)
         self.assertNotIn(self.make()[0], (first, twin))
 
-    def test_a_multi_region_key_opens_in_any_region(self):
+    def test_multi_region_key_decrypts_in_another_region(self):
         key = {"key-id": "mrk-" + "5a" * 16, "material": base64.b64encode(bytes(range(32))).decode()}
         self.apply(keys(key, {"aliases": ["alias/everywhere"], "multi-region": True}))
         self.assertTrue(self.kms.describe_key(KeyId="alias/everywhere")["KeyMetadata"]["MultiRegion"])
@@ -123,7 +123,7 @@ class KeysTest(DeclaredCase):
         self.kms.schedule_key_deletion(KeyId=key)
         self.conflict(keys({"key-id": key}), "keys[0]", "pending deletion")
 
-    def test_a_key_in_transition(self):
+    def test_key_in_the_creating_state_cannot_be_changed(self):
         key, _ = self.make(MultiRegion=True)
         self.estate.lab_command("set", "lag", "realistic")
         self.addCleanup(self.estate.lab_command, "set", "lag", "none")
@@ -138,7 +138,7 @@ class KeysTest(DeclaredCase):
         self.conflict(keys({"key-id": free, "multi-region": True}), "keys[0].key-id", "'mrk-' prefix")
         self.conflict(keys({"key-id": taken, "region": "eu-west-1"}), "keys[0].key-id", "in Region us-east-1")
 
-    def test_known_material(self):
+    def test_key_material_is_imported_from_a_file(self):
         self.estate.shell("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-521 -out ec.pem && "
                           "openssl pkcs8 -topk8 -nocrypt -in ec.pem -outform DER -out ec.der")
         self.apply(keys({"aliases": ["alias/ec"], "key-spec": "ECC_NIST_P521", "key-usage": "SIGN_VERIFY",
@@ -154,7 +154,7 @@ class KeysTest(DeclaredCase):
         mac = self.kms.generate_mac(KeyId="alias/mac", Message=b"text", MacAlgorithm="HMAC_SHA_256")["Mac"]
         self.assertEqual(mac, hmac.digest(base64.b64decode(material), b"text", "sha256"))
 
-    def test_material_comes_back_and_stays_the_same(self):
+    def test_material_can_be_reimported_but_not_replaced(self):
         document = keys({"aliases": ["alias/aes"], "material-env": "KEY"})
         env = {"KEY": base64.b64encode(b"k" * 32).decode()}
         self.apply(document, env=env)
@@ -211,7 +211,7 @@ class KeyStoreTest(DeclaredCase):
         self.store, = self.example["kms"]["key-stores"]
         self.apply(self.example)
 
-    def test_more_runs_do_not_lock_kmsuser_out(self):
+    def test_repeated_apply_does_not_lock_out_kmsuser(self):
         calls = self.estate.lab_command("api-log").stdout
         for _ in range(3):
             self.assertEqual(self.apply(self.example), {})
@@ -220,7 +220,7 @@ class KeyStoreTest(DeclaredCase):
         self.start(self.port)
         self.assertDecrypts("alias/cards", self.encrypt("alias/cards"))
 
-    def test_disconnected_store_gets_keys(self):
+    def test_keys_can_be_added_to_a_disconnected_store(self):
         blob = self.encrypt("alias/cards")
         self.store["connected"] = False
         self.assertEqual(self.apply(self.example), {"store": "changed"})

@@ -25,7 +25,7 @@ class GrantsTest(EndpointTest):
     def invalid(self, text, key, **members):
         self.refused("ValidationException", text, self.grant, key=key, **members)
 
-    def test_named_grants_among_others(self):
+    def test_named_grants_are_idempotent_but_unnamed_grants_are_not(self):
         key, other = (self.kms.create_key()["KeyMetadata"]["KeyId"] for _ in range(2))
 
         def grant(**members):
@@ -45,7 +45,7 @@ class GrantsTest(EndpointTest):
         self.kms.revoke_grant(KeyId=key, GrantId=ids[0])
         self.assertNotIn(grant(), ids)
 
-    def test_a_named_grant_is_the_same_in_any_order(self):
+    def test_named_grant_id_ignores_operation_and_context_order(self):
         key, _ = self.make()
 
         def grant(operations, context, kind="EncryptionContextEquals"):
@@ -57,7 +57,7 @@ class GrantsTest(EndpointTest):
                   grant(["Encrypt", "Decrypt"], {"a": "1", "b": "2"}, "EncryptionContextSubset")}
         self.assertEqual((len(others - {first}), len(self.kms.list_grants(KeyId=key)["Grants"])), (3, 4))
 
-    def test_retiring_takes_an_arn_and_a_grant_that_exists(self):
+    def test_retire_requires_an_existing_grant_and_in_strict_mode_an_arn(self):
         (key, arn), retire = self.make(), self.kms.retire_grant
         first, second = self.grant(key), self.grant(key)
         retire(KeyId=key, GrantId=first["GrantId"])
@@ -86,7 +86,7 @@ class GrantsTest(EndpointTest):
         self.assertEqual([], self.kms.list_grants(KeyId=key)["Grants"])
         self.refused("NotFoundException", "", self.kms.revoke_grant, KeyId=key, GrantId=made["GrantId"])
 
-    def test_operations_suit_the_key(self):
+    def test_operations_must_be_valid_for_the_key_type(self):
         for (spec, usage), allowed in OPERATIONS.items():
             key, _ = self.make(KeySpec=spec, KeyUsage=usage)
             self.grant(key, Operations=[*allowed, "CreateGrant", "RetireGrant", "DescribeKey"])
@@ -118,7 +118,7 @@ class GrantsTest(EndpointTest):
             self.invalid(text, key, **{**terms, "GranteePrincipal": None, name: None})
         self.refused("ValidationException", "RetiringPrincipal", self.call, operation="ListRetirableGrants")
 
-    def test_strict_mode_wants_a_real_principal(self):
+    def test_strict_mode_requires_a_valid_principal(self):
         key, _ = self.make()
         self.grant(key, GranteePrincipal="alice")
         self.estate.lab_command("set", "strict", "on")
@@ -129,7 +129,7 @@ class GrantsTest(EndpointTest):
             for member in "GranteePrincipal", "RetiringPrincipal":
                 self.refused("InvalidArnException", bad, self.grant, key=key, **{member: bad})
 
-    def test_a_filtered_page_is_full(self):
+    def test_filter_is_applied_before_pagination(self):
         key, _ = self.make()
         made = [self.grant(key, GranteePrincipal=who)["GrantId"] for who in ("a", "b", "a", "b", "a")]
         first = self.kms.list_grants(KeyId=key, GranteePrincipal="b", Limit=1)

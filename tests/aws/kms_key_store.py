@@ -86,7 +86,7 @@ class ShrinkingClusterTest(KeyStoreCase):
 
 
 class KeyStoreTest(KeyStoreCase):
-    def test_commands_next_to_the_server(self):
+    def test_commands_and_the_server_share_a_key_store(self):
         def kms(*words):
             return self.estate.run("localhsm", "kms", *words, "--output", "text", check=True).stdout.strip()
 
@@ -106,7 +106,7 @@ class KeyStoreTest(KeyStoreCase):
             connect()
         self.assertEqual(b"hi", self.kms.decrypt(CiphertextBlob=base64.b64decode(blob))["Plaintext"])
 
-    def test_a_key_in_the_cluster(self):
+    def test_a_key_is_stored_in_the_cluster_and_needs_a_connection(self):
         store = self.make_store()
         self.refused("CustomKeyStoreInvalidStateException", "not connected", self.kms.create_key,
                      Origin="AWS_CLOUDHSM", CustomKeyStoreId=store)
@@ -142,7 +142,7 @@ class KeyStoreTest(KeyStoreCase):
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.refused("CustomKeyStoreHasCMKsException", "", self.kms.delete_custom_key_store, CustomKeyStoreId=store)
 
-    def test_the_server_starts_again(self):
+    def test_store_stays_connected_after_a_server_restart(self):
         store = self.make_store()
         self.connect(store)
         key, _ = self.make_key(store)
@@ -151,7 +151,7 @@ class KeyStoreTest(KeyStoreCase):
         type(self).start(self.port)
         self.assertEqual(b"text", self.kms.decrypt(CiphertextBlob=blob)["Plaintext"])
 
-    def test_what_happens_in_the_cluster(self):
+    def test_unreachable_hsms_or_a_deleted_hsm_key_block_encryption(self):
         store = self.make_store()
         self.connect(store)
         key, arn = self.make_key(store)
@@ -167,7 +167,7 @@ class KeyStoreTest(KeyStoreCase):
         self.connect(store)
         self.refused("KMSInvalidStateException", f"{arn} is unavailable: ", self.kms.encrypt, KeyId=key, Plaintext=b"x")
 
-    def test_with_a_damaged_estate_the_key_keeps_its_state(self):
+    def test_tampered_database_is_an_internal_error_not_a_key_state(self):
         store = self.make_store()
         self.connect(store)
         key, _ = self.make_key(store)
@@ -212,7 +212,7 @@ class KeyStoreTest(KeyStoreCase):
         labels = [key["attributes"]["label"] for key in self.in_cluster(store, "list")["matched_keys"]]
         self.assertEqual([False, True], [arn in labels for arn in arns])
 
-    def test_stores_that_cannot_be(self):
+    def test_store_creation_errors(self):
         make = self.make_store
         self.refused("CloudHsmClusterNotFoundException", "", make, CloudHsmClusterId="cluster-aaaaaaaaaaa")
         self.refused("IncorrectTrustAnchorException", "", make, TrustAnchorCertificate="x")
@@ -223,7 +223,7 @@ class KeyStoreTest(KeyStoreCase):
         self.refused("CustomKeyStoreNotFoundException", "", self.kms.connect_custom_key_store,
                      CustomKeyStoreId="cks-1234567890abcdef0")
 
-    def test_the_longest_name_is_stored_whole(self):
+    def test_longest_name_is_not_truncated(self):
         name = "\U0001F511" * 256
         store = self.make_store(name)
         shown, = self.kms.describe_custom_key_stores(CustomKeyStoreName=name)["CustomKeyStores"]
@@ -236,7 +236,7 @@ class KeyStoreTest(KeyStoreCase):
         self.connect(store)
         self.assertEqual(8, len(self.kms.generate_random(**wanted)["Plaintext"]))
 
-    def test_strict_mode_disconnects_only_once(self):
+    def test_strict_mode_rejects_a_second_disconnect(self):
         store = self.make_store()
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.connect(store)
@@ -246,7 +246,7 @@ class KeyStoreTest(KeyStoreCase):
         self.refused("CustomKeyStoreInvalidStateException", "DISCONNECTED", self.kms.disconnect_custom_key_store,
                      CustomKeyStoreId=store)
 
-    def test_strict_mode_has_no_rotation_status(self):
+    def test_strict_mode_rejects_get_key_rotation_status(self):
         store = self.make_store()
         self.connect(store)
         key, _ = self.make_key(store)
@@ -256,7 +256,7 @@ class KeyStoreTest(KeyStoreCase):
         self.refused("UnsupportedOperationException", "origin is AWS_CLOUDHSM", self.kms.get_key_rotation_status,
                      KeyId=key)
 
-    def test_other_clusters(self):
+    def test_unsuitable_clusters_and_duplicate_names_are_rejected(self):
         subnet = self.estate.lab_command("status").data["subnets"][0]["subnet-id"]
         fresh = json.loads(self.estate.run(
             "localhsm", "cloudhsmv2", "create-cluster", "--hsm-type", "hsm2m.medium", "--mode", "FIPS", "--subnet-ids",
@@ -281,7 +281,7 @@ class KeyStoreTest(KeyStoreCase):
         for cluster in (small, other):
             self.estate.run("configure-cli", "remove-cluster", "--cluster-id", cluster, check=True)
 
-    def test_the_user_must_be_logged_out(self):
+    def test_connect_fails_while_kmsuser_is_logged_in(self):
         store = self.make_store()
         with LiveSession(self.estate) as session:
             session.must(f"login --username kmsuser --role crypto-user --password {PASSWORD}")
@@ -290,7 +290,7 @@ class KeyStoreTest(KeyStoreCase):
         self.kms.disconnect_custom_key_store(CustomKeyStoreId=store)
         self.assertEqual(("CONNECTED", None), self.connect(store))
 
-    def test_without_the_user(self):
+    def test_connect_fails_without_kmsuser(self):
         # A user who owns keys can't be deleted, so first remove the keys that earlier tests left in the cluster. KMS
         # leaves a key there if the key store is disconnected when the key is deleted.
         user = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"kmsuser:{PASSWORD}"}

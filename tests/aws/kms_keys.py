@@ -36,7 +36,7 @@ class KeyTest(EndpointTest):
                 key = self.kms.create_key(KeySpec=spec, KeyUsage=usage)["KeyMetadata"]
                 self.assertEqual(algorithms, key[member])
 
-    def test_keys_that_cannot_be(self):
+    def test_invalid_create_key_parameters_are_rejected(self):
         create = self.kms.create_key
         self.refused("ValidationException", "You must specify a KeyUsage value for all KMS keys except for symmetric "
                      "encryption keys.", create, KeySpec="RSA_2048")
@@ -51,7 +51,7 @@ class KeyTest(EndpointTest):
         self.refused("ValidationException", "need each other", create, Origin="AWS_CLOUDHSM")
         self.refused("UnsupportedOperationException", "not simulate", create, KeySpec="SM2", KeyUsage="SIGN_VERIFY")
 
-    def test_names(self):
+    def test_lookup_by_id_arn_or_alias(self):
         key, arn = self.make(**EC)
         self.kms.create_alias(AliasName="alias/names", TargetKeyId=arn)
         for name in (key, arn, "alias/names", f"{ARN}alias/names"):
@@ -65,7 +65,7 @@ class KeyTest(EndpointTest):
         self.refused("NotFoundException", f"Key 'arn:aws:kms:eu-west-1:111122223333:key/{key}' does not exist",
                      self.client("kms", "eu-west-1").describe_key, KeyId=key)
 
-    def test_lists_by_pages(self):
+    def test_list_keys_pagination(self):
         made = {self.make()[0] for _ in range(7)}
         found = [key["KeyId"] for page in self.kms.get_paginator("list_keys").paginate(PaginationConfig={"PageSize": 3})
                  for key in page["Keys"]]
@@ -136,7 +136,7 @@ class KeyTest(EndpointTest):
 
     # Tests for aliases, tags, policies, and rotation
 
-    def test_a_disabled_key_of_any_kind_is_not_rotated(self):
+    def test_rotating_a_disabled_asymmetric_key_reports_disabled(self):
         key, arn = self.make(**EC)
         self.kms.disable_key(KeyId=key)
         self.refused("DisabledException", f"{arn} is disabled.", self.call, operation="RotateKeyOnDemand", KeyId=key)
@@ -162,7 +162,7 @@ class KeyTest(EndpointTest):
         self.kms.delete_alias(AliasName=name)
         self.refused("NotFoundException", f"Alias {ARN}{name} is not found.", self.kms.delete_alias, AliasName=name)
 
-    def test_the_limits_of_tags_count_characters(self):
+    def test_tag_length_limits_count_characters_not_bytes(self):
         name, value = "鍵" * 128, "値" * 256
         key = self.kms.create_key(Tags=[{"TagKey": name, "TagValue": value}])["KeyMetadata"]["KeyId"]
         self.assertEqual([{"TagKey": name, "TagValue": value}], self.kms.list_resource_tags(KeyId=key)["Tags"])
@@ -219,7 +219,7 @@ class KeyTest(EndpointTest):
         self.assertFalse(status(KeyId=key)["KeyRotationEnabled"])
         self.refused("UnsupportedOperationException", None, self.kms.enable_key_rotation, KeyId=self.make(**EC)[0])
 
-    def test_what_is_missing(self):
+    def test_unsimulated_operation_is_reported_as_unsupported(self):
         self.refused("UnsupportedOperationException", "not simulate", self.call, operation="GetKeyLastUsage",
                      KeyId=self.make()[0])
 

@@ -24,7 +24,7 @@ class ManagedKeyTest(EndpointTest):
                          [(each["AliasName"], each["TargetKeyId"]) for each in other.list_aliases()["Aliases"]])
         self.assertEqual([there], [each["KeyId"] for each in other.list_keys()["Keys"]])
 
-    def test_other_names_get_no_key(self):
+    def test_failed_alias_lookups_create_no_key(self):
         before = self.kms.list_keys()["Keys"]
         for name in ("alias/aws/nothing", "alias/aws/", "alias/my/alias/aws/rds",
                      "arn:aws:kms:eu-west-1:111122223333:alias/aws/rds"):
@@ -44,7 +44,7 @@ class ManagedKeyTest(EndpointTest):
         self.assertEqual({"AWS": "arn:aws:iam::111122223333:root"}, account["Principal"])
         self.assertEqual(["kms:Describe*", "kms:Get*", "kms:List*", "kms:RevokeGrant"], account["Action"])
 
-    def test_it_rotates_every_year(self):
+    def test_managed_key_rotates_every_year(self):
         key = self.describe("alias/aws/s3")["KeyId"]
         status = self.call("GetKeyRotationStatus", KeyId=key)
         self.assertEqual((True, 365), (status["KeyRotationEnabled"], status["RotationPeriodInDays"]))
@@ -53,7 +53,7 @@ class ManagedKeyTest(EndpointTest):
         self.assertEqual(["AUTOMATIC"],
                          [each["RotationType"] for each in self.call("ListKeyRotations", KeyId=key)["Rotations"]])
 
-    def test_the_caller_can_only_read_it(self):
+    def test_managed_key_cannot_be_used_or_modified_directly(self):
         key = self.describe("alias/aws/lambda")
         policy = self.kms.get_key_policy(KeyId=self.make()[0], PolicyName="default")["Policy"]
         for operation, members in {
@@ -72,7 +72,7 @@ class ManagedKeyTest(EndpointTest):
         self.refused("NotAuthorizedException", "alias/aws/", self.kms.delete_alias, AliasName="alias/aws/lambda")
         self.assertEqual(key, self.describe("alias/aws/lambda"))
 
-    def test_a_reserved_name_is_refused_after_the_target(self):
+    def test_target_key_is_checked_before_the_reserved_alias_name(self):
         for target, name, text in [
                 (self.make()[0], "NotAuthorized", "The alias name for a customer managed CMK cannot begin with"),
                 ("7d1c52e0-93ab-4c6f-8e15-20b4f6a9d3c8", "NotFound", "does not exist"),

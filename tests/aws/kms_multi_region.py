@@ -72,7 +72,7 @@ class ReplicaTest(RegionsTest):
         self.assertEqual({**new, "KeyState": "Enabled", "Enabled": True,
                           "CurrentKeyMaterialId": primary["CurrentKeyMaterialId"]}, self.describe(key, WEST))
 
-    def test_each_works_for_the_others(self):
+    def test_primary_and_replicas_are_interoperable(self):
         key = self.replicated(WEST, TOKYO)
         self.assert_interoperable(key, self.kms, self.west)
         self.assert_interoperable(key, self.west, self.tokyo)
@@ -81,7 +81,7 @@ class ReplicaTest(RegionsTest):
         self.assertTrue(self.kms.verify(Signature=self.west.sign(**message)["Signature"], **message)["SignatureValid"])
         self.assertEqual(*(kms.get_public_key(KeyId=pair)["PublicKey"] for kms in (self.kms, self.west)))
 
-    def test_what_is_not_shared(self):
+    def test_independent_properties_are_not_replicated(self):
         first, second = ([{"TagKey": "place", "TagValue": place}] for place in ("home", "west"))
         key = self.replicated(Tags=first)
         default = self.kms.get_key_policy(KeyId=key, PolicyName="default")["Policy"]
@@ -100,7 +100,7 @@ class ReplicaTest(RegionsTest):
                 len(kms.list_aliases(KeyId=key)["Aliases"]), len(kms.list_grants(KeyId=key)["Grants"]),
                 metadata["Description"], metadata["Enabled"]))
 
-    def test_refusals(self):
+    def test_invalid_replication_requests_are_rejected(self):
         key = self.replicated(WEST)
         replicate, move = self.kms.replicate_key, self.kms.update_primary_region
         for region in (WEST, HOME):
@@ -173,7 +173,7 @@ class ReplicaTest(RegionsTest):
         self.pass_time("10d")
         self.refused("NotFoundException", "does not exist", self.kms.describe_key, KeyId=key)
 
-    def test_both_trails_have_the_calls(self):
+    def test_api_log_records_calls_in_both_regions(self):
         key = self.replicated(WEST)
         self.kms.update_primary_region(KeyId=key, PrimaryRegion=WEST)
         records = self.estate.lab_command("api-log").data["Records"]
@@ -182,7 +182,7 @@ class ReplicaTest(RegionsTest):
             self.assertCountEqual(names, [each["eventName"] for each in records
                                           if each["awsRegion"] == region and key in json.dumps(each)])
 
-    def test_a_snapshot_keeps_the_roles(self):
+    def test_snapshot_restores_the_primary_region(self):
         key = self.replicated(WEST)
         before = self.describe(key, WEST)
         self.estate.lab_command("snapshot", "save", "replicated")
@@ -192,7 +192,7 @@ class ReplicaTest(RegionsTest):
 
 
 class TransitionTest(RegionsTest):
-    def test_states_last_with_lag(self):
+    def test_creating_and_updating_states_with_realistic_lag(self):
         self.estate.lab_command("set", "lag", "realistic")
         key = self.replicated(WEST)
         self.assertEqual(["Enabled", "Creating"], self.states(key, HOME, WEST))
@@ -231,7 +231,7 @@ class ImportTest(RegionsTest):
         listed = self.call("ListKeyRotations", region, KeyId=key, IncludeKeyMaterial="ALL_KEY_MATERIAL")["Rotations"]
         return [(each["KeyMaterialState"], each["ImportState"]) for each in listed]
 
-    def test_each_region_imports_for_itself(self):
+    def test_each_region_imports_key_material_separately(self):
         key, material = self.replicated(Origin="EXTERNAL"), os.urandom(32)
         self.refused(STATE, "is pending import.", self.kms.replicate_key, KeyId=key, ReplicaRegion=WEST)
         at_home = self.wrapped(key, HOME, material)
@@ -254,7 +254,7 @@ class ImportTest(RegionsTest):
         self.pass_time("2d")
         self.assertEqual(["Enabled", "PendingImport"], self.states(key, HOME, WEST))
 
-    def test_imports_wait_for_a_transition(self):
+    def test_import_operations_in_creating_and_updating_states(self):
         key, material = self.replicated(Origin="EXTERNAL"), os.urandom(32)
         at_home = self.wrapped(key, HOME, material)
         self.call("ImportKeyMaterial", **at_home)
@@ -272,7 +272,7 @@ class ImportTest(RegionsTest):
         self.all_refused("is updating.", key, HOME, refused)
         self.call("ImportKeyMaterial", **at_home)
 
-    def test_rotation_needs_the_material_everywhere(self):
+    def test_rotation_requires_the_new_material_in_every_region(self):
         key, first, second = self.replicated(Origin="EXTERNAL"), os.urandom(32), os.urandom(32)
         current = ("CURRENT", "IMPORTED")
         self.bring(key, HOME, first)

@@ -93,33 +93,33 @@ class PolicyTest(EndpointTest):
         key, _ = self.make()
         return self.kms.create_key, lambda **more: self.kms.put_key_policy(KeyId=key, PolicyName="default", **more)
 
-    def test_by_default_all_are_taken(self):
+    def test_invalid_policies_are_accepted_by_default(self):
         _, put = self.calls("off")
         for document in LOCKING + [document for document, _ in MALFORMED]:
             with self.subTest(document):
                 put(Policy=json.dumps(document))
 
-    def test_good_ones(self):
+    def test_strict_mode_accepts_valid_policies(self):
         for call in self.calls("on"):
             for document in GOOD:
                 with self.subTest(document):
                     call(Policy=json.dumps(document))
 
-    def test_lock_out(self):
+    def test_strict_mode_rejects_lockout_policies_unless_bypassed(self):
         for call in self.calls("on"):
             for document in LOCKING:
                 with self.subTest(document):
                     self.refused("MalformedPolicyDocumentException", LOCKOUT, call, Policy=json.dumps(document))
             call(Policy=json.dumps(LOCKING[0]), BypassPolicyLockoutSafetyCheck=True)
 
-    def test_malformed_ones(self):
+    def test_strict_mode_rejects_malformed_policies(self):
         for call in self.calls("on"):
             for document, text in MALFORMED:
                 with self.subTest(document):
                     self.refused("MalformedPolicyDocumentException", text, call, Policy=json.dumps(document),
                                  BypassPolicyLockoutSafetyCheck=True)
 
-    def test_replicas(self):
+    def test_replica_lockout_check_uses_the_replica_region(self):
         self.calls("on")
         replica = {"KeyId": self.make(MultiRegion=True)[0], "ReplicaRegion": "eu-west-1"}
         here, there = (json.dumps(policy(allow(Resource=ARN.replace("us-east-1", region) + "key/*")))
@@ -127,7 +127,7 @@ class PolicyTest(EndpointTest):
         self.refused("MalformedPolicyDocumentException", LOCKOUT, self.kms.replicate_key, **replica, Policy=here)
         self.assertEqual(there, self.kms.replicate_key(**replica, Policy=there)["ReplicaPolicy"])
 
-    def test_characters(self):
+    def test_strict_mode_rejects_characters_beyond_latin_1(self):
         last, beyond = (json.dumps({"Id": text, **policy(allow())}, ensure_ascii=False) for text in "\u00ff\u0100")
         for call in self.calls("on"):
             call(Policy=last)
@@ -135,7 +135,7 @@ class PolicyTest(EndpointTest):
         for call in self.calls("off"):
             call(Policy=beyond)
 
-    def test_the_quota(self):
+    def test_policy_size_quota(self):
         for call in self.calls("on"):
             call(Policy=json.dumps(GOOD[0]).ljust(32768))
             self.refused("LimitExceededException", "32768", call, Policy=json.dumps(GOOD[0]).ljust(32769))
@@ -165,7 +165,7 @@ class CallerTest(EndpointTest):
     def put(self, **changes):
         self.kms.put_key_policy(KeyId=self.key, PolicyName="default", Policy=json.dumps(policy(allow(**changes))))
 
-    def test_sts_the_trail_and_the_lock_out_check_follow(self):
+    def test_sts_api_log_and_lockout_check_use_the_configured_caller(self):
         self.estate.lab_command("set", "strict", "on")
         self.key, arn = self.make()
         everybody = {name for *_, names in self.CALLERS for name in names} | {IAM + "role/redeploy"}

@@ -8,7 +8,7 @@ from endpoint_case import EndpointTest
 DRY = "DryRunOperationException"
 
 
-class RefusalsTest(EndpointTest):
+class ErrorsTest(EndpointTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -72,13 +72,13 @@ class RefusalsTest(EndpointTest):
                     self.fails(name, operation, **{**dry, **change})
         self.fails("InvalidKeyUsageException", "ReEncrypt", **{**dry, "DestinationKeyId": self.mac})
 
-    def test_another_key_is_incorrect_whatever_its_kind(self):
+    def test_wrong_key_of_any_type_raises_incorrect_key(self):
         for key in self.make()[0], self.rsa, self.ec, self.mac:
             self.fails("IncorrectKeyException", "Decrypt", CiphertextBlob=self.blob, KeyId=key)
             self.fails("IncorrectKeyException", "ReEncrypt", CiphertextBlob=self.blob, SourceKeyId=key,
                        DestinationKeyId=self.aes)
 
-    def test_an_alias_where_an_id_is_needed(self):
+    def test_alias_is_rejected_where_a_key_id_is_required(self):
         self.kms.create_alias(AliasName="alias/one", TargetKeyId=self.aes)
         for name in "alias/one", self.kms.list_aliases(KeyId=self.aes)["Aliases"][0]["AliasArn"]:
             for operation in "GetKeyPolicy", "DisableKey", "ListGrants", "ListResourceTags", "GetKeyRotationStatus":
@@ -87,26 +87,26 @@ class RefusalsTest(EndpointTest):
             self.refused("ValidationException", "Aliases must refer to keys. Not aliases", self.kms.create_alias,
                          AliasName="alias/two", TargetKeyId=name)
 
-    def test_a_colon_in_a_new_alias(self):
+    def test_alias_name_with_a_colon_is_rejected(self):
         self.refused("ValidationException", "invalid characters", self.kms.create_alias, AliasName="alias/a:b",
                      TargetKeyId=self.aes)
 
-    def test_the_limit_of_rotations_on_demand(self):
+    def test_on_demand_rotation_limit(self):
         key, arn = self.make()
         for _ in range(25):
             self.call("RotateKeyOnDemand", KeyId=key)
         self.refused("LimitExceededException", f"No more on-demand rotations can be performed for this key: {arn}",
                      self.call, operation="RotateKeyOnDemand", KeyId=key)
 
-    def test_a_public_key_that_is_none(self):
+    def test_derive_shared_secret_rejects_an_invalid_public_key(self):
         self.refused("ValidationException", None, self.call, operation="DeriveSharedSecret", KeyId=self.ecdh,
                      KeyAgreementAlgorithm="ECDH", PublicKey=b"text")
 
-    def test_the_deprecated_member_lacks_the_newer_key_specs(self):
+    def test_customer_master_key_spec_rejects_newer_key_specs(self):
         self.fails("ValidationException", "CreateKey", CustomerMasterKeySpec="ECC_NIST_EDWARDS25519",
                    KeyUsage="SIGN_VERIFY")
 
-    def test_reserved_tags_in_any_case(self):
+    def test_reserved_tag_prefix_is_case_insensitive(self):
         for name in "aws:a", "AWS:a", "aWs:":
             tags = [{"TagKey": name, "TagValue": ""}]
             self.fails("TagException", "CreateKey", Tags=tags)
@@ -119,7 +119,7 @@ class RefusalsTest(EndpointTest):
     def new(self, spec, usage, **members):
         return self.make(KeySpec=spec, KeyUsage=usage, **members)[0]
 
-    def test_the_order_is_origin_usage_state_and_spec(self):
+    def test_validation_order_is_origin_usage_state_and_spec(self):
         key = self.new("HMAC_256", "GENERATE_VERIFY_MAC")
         self.kms.disable_key_rotation(KeyId=key)
         for operation in "EnableKeyRotation", "RotateKeyOnDemand":
@@ -133,7 +133,7 @@ class RefusalsTest(EndpointTest):
         self.refused("UnsupportedOperationException", "origin is EXTERNAL", self.kms.enable_key_rotation,
                      KeyId=self.new("HMAC_256", "GENERATE_VERIFY_MAC", Origin="EXTERNAL"))
 
-    def test_recorded_messages(self):
+    def test_error_messages_match_those_recorded_from_aws(self):
         arn = self.kms.describe_key(KeyId=self.aes)["KeyMetadata"]["Arn"]
         ed25519 = {"KeyId": self.new("ECC_NIST_EDWARDS25519", "SIGN_VERIFY"), "Message": b"m"}
         for operation, members, name, text in [
@@ -158,7 +158,7 @@ class RefusalsTest(EndpointTest):
             with self.subTest(operation, **members):
                 self.refused(name + "Exception", text, self.call, operation=operation, **members)
 
-    def test_all_lists_have_the_limit_of_the_model(self):
+    def test_list_operations_accept_a_limit_of_at_most_1000(self):
         for operation in ("ListAliases", "ListGrants", "ListKeyPolicies", "ListKeyRotations", "ListKeys",
                           "ListResourceTags", "ListRetirableGrants", "DescribeCustomKeyStores"):
             members = {"KeyId": self.aes, "RetiringPrincipal": "111122223333"}
@@ -166,7 +166,7 @@ class RefusalsTest(EndpointTest):
             self.refused("ValidationException", "less than or equal to 1000", self.call, operation=operation,
                          **members, Limit=1001)
 
-    def test_advice_is_no_message_in_strict_mode(self):
+    def test_strict_mode_omits_explanations_from_error_messages(self):
         key, other = (self.make(Origin="EXTERNAL")[0] for _ in range(2))
         token = self.kms.get_parameters_for_import(KeyId=key, WrappingAlgorithm="RSAES_OAEP_SHA_256",
                                                    WrappingKeySpec="RSA_2048")["ImportToken"]
@@ -194,7 +194,7 @@ class RefusalsTest(EndpointTest):
                                  env={"LOCALHSM_ERROR_DETAIL": "1"})
         self.assertRegex(result.stderr, r"GetPublicKey operation: \n(.*\n)*.*has no public key")
 
-    def test_what_only_strict_mode_refuses(self):
+    def test_requests_that_only_strict_mode_rejects(self):
         def tag(text):
             return {"KeyId": self.aes, "Tags": [{"TagKey": "a", "TagValue": text}]}
 

@@ -33,7 +33,7 @@ class ArnCase(EndpointTest):
 
 
 class RegionTest(ArnCase):
-    def test_regions_have_their_partitions(self):
+    def test_key_arn_uses_the_partition_of_its_region(self):
         session = boto3.Session()
         regions = {region: partition for partition in session.get_available_partitions()
                    for region in session.get_available_regions("kms", partition)}
@@ -47,7 +47,7 @@ class RegionTest(ArnCase):
             self.assertTrue(arn.startswith(f"arn:{partition}:kms:{region}:{FIRST}:key/"), arn)
             self.assertEqual(arn, kms.describe_key(KeyId=arn)["KeyMetadata"]["Arn"])
 
-    def test_each_part_of_an_arn_counts(self):
+    def test_each_part_of_an_arn_is_validated(self):
         key, arn = self.make()
         self.kms.create_alias(AliasName="alias/parts", TargetKeyId=key)
         for name in arn, arn.replace(f"key/{key}", "alias/parts"):
@@ -92,7 +92,7 @@ class RegionTest(ArnCase):
 
 
 class AccountTest(ArnCase):
-    def test_the_account_is_set_and_changed(self):
+    def test_account_id_can_be_set_and_changed(self):
         self.estate.lab_command("set", "account-id", "--id", SECOND)
         key, arn = self.make()
         backup = self.make_backup("us-east-1")

@@ -138,7 +138,7 @@ class BothProtocols:
         elif not outcome and operation in self.model.operation_names and operation != "DeleteImportedKeyMaterial":
             self.assertEqual(self.model.operation_model(operation).output_shape is not None, self.has_body, operation)
 
-    def test_every_member(self):
+    def test_every_request_parameter(self):
         records = []
         for self.protocol in EndpointTest.call, CborCase.call_in_cbor:
             if records:
@@ -146,7 +146,7 @@ class BothProtocols:
                 type(self).estate = self.lab.estate(self.recipe)
                 self.start()
             self.calls, self.probed = [], set()
-            super().test_every_member()
+            super().test_every_request_parameter()
             records.append(self.calls)
         for in_json, in_cbor in zip(*records, strict=True):
             self.assertEqual(in_json, in_cbor)
@@ -161,14 +161,14 @@ class CloudHsmTest(BothProtocols, api_members.CloudHsmTest, CborCase):
 
 
 class BodyTest(CborCase):
-    def test_every_encoding_of_a_value(self):
+    def test_every_cbor_number_encoding_is_accepted(self):
         key = cbor2.dumps("NumberOfBytes")
         for value in ("05", "1805", "190005", "1a00000005", "1b0000000000000005", "f94500", "fa40a00000",
                       "fb4014000000000000"):
             for body in b"\xa1" + key + bytes.fromhex(value), b"\xbf" + key + bytes.fromhex(value) + b"\xff":
                 self.assertEqual(5, len(cbor2.loads(self.send("GenerateRandom", body).body)["Plaintext"]), value)
 
-    def test_strings_in_chunks(self):
+    def test_indefinite_length_strings(self):
         key = self.make()[0]
         body = (b"\xbf\x7f\x63Key\x60\x62Id\xff\x7f" + cbor2.dumps(key[:9]) + cbor2.dumps(key[9:]) + b"\xff"
                 b"\x69Plaintext\x5f\x42\x00\xff\x40\x41\x01\xff\x71EncryptionContext\xbf\x69Plaintext\x62\xc3\xa4\xff"
@@ -177,12 +177,12 @@ class BodyTest(CborCase):
         opened = self.kms.decrypt(CiphertextBlob=blob, EncryptionContext={"Plaintext": "ä"})
         self.assertEqual(b"\x00\xff\x01", opened["Plaintext"])
 
-    def test_what_counts_as_absent(self):
+    def test_empty_bodies_nulls_and_unknown_fields_are_accepted(self):
         unknown = {"New": [{1: b"x"}, cbor2.CBORTag(2, b"\x01"), cbor2.CBORTag(6, 1), float("nan")]}
         for body in b"", b"\xa0", b"\xbf\xff", b"\xa1\x65Limit\xf6", b"\xa1\x65Limit\xf7", cbor2.dumps(unknown):
             self.assertIn("Keys", cbor2.loads(self.send("ListKeys", body).body))
 
-    def test_timestamps_of_inputs(self):
+    def test_request_timestamps_require_tag_1(self):
         key = self.make(Origin="EXTERNAL")[0]
         given = self.kms.get_parameters_for_import(
             KeyId=key, WrappingAlgorithm="RSAES_OAEP_SHA_1", WrappingKeySpec="RSA_2048")
@@ -201,7 +201,7 @@ class BodyTest(CborCase):
             self.assert_refusal(self.send("ImportKeyMaterial", cbor2.dumps({**members, "ValidTo": value})),
                                 400, "SerializationException", "tag 1 followed by a number")
 
-    def test_bodies_that_are_refused(self):
+    def test_malformed_or_oversized_bodies_are_rejected(self):
         huge = b"\xff" * 8
         for body, text in [
                 (b"\xa1\x65KeyId", "offset 7: the request body is truncated"), (b"\xbf", "truncated"),
@@ -224,7 +224,7 @@ class BodyTest(CborCase):
                 self.assert_refusal(self.send("Encrypt", body), 400, "SerializationException", text)
         self.assert_refusal(self.send("Encrypt", bytes(2 ** 20 + 1)), 413, "RequestEntityTooLargeException", "1 MiB")
 
-    def test_wrong_types_are_refused_as_in_json(self):
+    def test_wrong_types_are_rejected_as_in_json(self):
         for members in ({"Limit": "1"}, {"Limit": 1.5}, {"Limit": -1}, {"Limit": 2 ** 64 - 1}, {"Limit": [1]},
                         {"Marker": {"a": 1}}, {"Marker": True}):
             with self.assertRaises(ClientError) as in_json:
@@ -247,7 +247,7 @@ class RequestTest(CborCase):
                 self.assert_refusal(self.post(path, b"", {**CBOR, **scope("kms")}), status,
                                     "UnknownOperationException", text)
 
-    def test_guards(self):
+    def test_invalid_headers_and_other_services_are_rejected(self):
         for headers, *refusal in [
                 ({"X-Amz-Target": "TrentService.ListKeys"}, 400, "SerializationException", "must not have"),
                 ({"X-Amzn-Target": "TrentService.ListKeys"}, 400, "SerializationException", "must not have"),
@@ -272,7 +272,7 @@ class RequestTest(CborCase):
             self.assertEqual((f"com.amazonaws.kms#{name}", fields), (answer.pop("__type"), set(answer)))
             self.assertEqual(1, len(set(answer.values())))
 
-    def test_a_server_that_is_full(self):
+    def test_full_request_buffers_return_503(self):
         """Fills the server's memory with nine unfinished request bodies, and checks that the next request fails."""
         head = b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1048576\r\n\r\n"
         for _ in range(20):
@@ -285,7 +285,7 @@ class RequestTest(CborCase):
                         return self.assert_refusal(response, 503, "ServiceUnavailable", "Try again")
         return self.fail("never full")
 
-    def test_the_trail_and_the_journal(self):
+    def test_cbor_calls_are_logged_like_json_calls(self):
         self.estate.lab_command("set", "journal", "on")
         key = self.make()[0]
         for call in self.call, self.call_in_cbor:
@@ -308,7 +308,7 @@ class SignatureTest(CborCase):
         SigV4Auth(Credentials("test", secret), service, REGION).add_auth(request)
         return dict(request.headers)
 
-    def test_it_covers_the_operation_and_the_body(self):
+    def test_signature_covers_the_operation_and_the_body(self):
         body, path = cbor2.dumps({"Limit": 256}), path_of("ListKeys")
         self.assertEqual(200, self.post(path, body, self.signed("ListKeys", body)).status)
         for headers, text in [(self.signed("ListAliases", body), "does not match"),

@@ -46,7 +46,7 @@ class RecordTest(EndpointTest):
         self.assertFalse(SECRET[1:].encode() in self.estate.stored())
         return records
 
-    def test_every_operation(self):
+    def test_no_operation_logs_sensitive_values(self):
         for service in "kms", "cloudhsmv2", "cloudhsm":
             model = self.client(service).meta.service_model
             self.call(model, SECRET, {"Name": SECRET})
@@ -56,7 +56,7 @@ class RecordTest(EndpointTest):
                     self.call(model, operation, sample(model.operation_model(operation).input_shape, is_wrong))
         self.assertGreater(len(self.records()), 150)
 
-    def test_messages_that_repeat_a_value(self):
+    def test_values_in_logged_error_messages_are_redacted(self):
         kms, clusters = (self.client(service).meta.service_model for service in ("kms", "cloudhsmv2"))
         for call in ((clusters, "DescribeClusters", {"Filters": {SECRET: [SECRET]}}),
                      (clusters, "DeleteCluster", {"ClusterId": SECRET}),

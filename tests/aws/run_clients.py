@@ -65,7 +65,7 @@ class ClientsTest(EndpointTest):
         os.symlink(program, os.path.join(directory, "aws"))
         return directory + ":" + self.estate.environment()["PATH"]
 
-    def test_no_credential_or_endpoint_of_the_user_is_left(self):
+    def test_user_credentials_and_endpoints_are_removed(self):
         said = self.script('env; cat "$AWS_CONFIG_FILE" "$AWS_SHARED_CREDENTIALS_FILE"', AWS_KMS_KEY_ID="mine",
                            NO_PROXY="example", **dict.fromkeys(SECRETS, "REAL")).stdout
         self.assertNotIn("REAL", said)
@@ -73,7 +73,7 @@ class ClientsTest(EndpointTest):
                      "no_proxy=127.0.0.1,localhost,example"):
             self.assertIn(line, said.splitlines())
 
-    def test_the_region_is_the_users(self):
+    def test_user_region_setting_is_preserved(self):
         for variables, region in (({"AWS_PROFILE": "prod"}, "eu-central-1"), ({"AWS_REGION": ""}, "eu-west-1"),
                                   ({"AWS_DEFAULT_REGION": "sa-east-1"}, "sa-east-1")):
             self.assertEqual(region + "\n", self.script(f"localhsm {REGION_OF_CALL}", **variables).stdout)
@@ -85,7 +85,7 @@ class ClientsTest(EndpointTest):
             AWS_REGION=eu-west-1 aws --profile prod {REGION_OF_CALL}""", PATH=self.path_with_aws("/usr/bin/aws"))
         self.assertEqual(["sa-east-1", "eu-central-1", "eu-west-1"], done.stdout.split())
 
-    def test_settings_that_cannot_be_used_are_named(self):
+    def test_unknown_profile_and_broken_config_are_reported(self):
         done = self.script(f"localhsm {REGION_OF_CALL}", AWS_PROFILE="typo")
         self.assertEqual("eu-west-1\n", done.stdout)
         self.assertIn("default AWS profile: The config profile (typo) could not be found", done.stderr)
@@ -94,7 +94,7 @@ class ClientsTest(EndpointTest):
         self.assertEqual("us-east-1\n", done.stdout)
         self.assertIn("ignoring the Region and output format", done.stderr)
 
-    def test_a_temporary_directory_whose_name_aws_would_expand(self):
+    def test_temporary_directory_can_contain_a_dollar_sign(self):
         os.mkdir(directory := self.estate.path("a$HOME"))
         done = self.script(f"AWS_PROFILE=prod localhsm {REGION_OF_CALL}", TMPDIR=directory)
         self.assertEqual(("eu-central-1\n", ""), (done.stdout, done.stderr))
@@ -105,7 +105,7 @@ class ClientsTest(EndpointTest):
                                  AWS_REGION="us-east-1").stdout.splitlines()
         self.assertEqual([["test"] * 4, [url]], json.loads(found))
 
-    def test_old_aws_by_name_and_by_path(self):
+    def test_old_aws_cli_is_redirected_by_name_and_by_path(self):
         done = self.script("/usr/bin/aws sts get-caller-identity --query Account\n"
                            f"/usr/bin/aws --profile prod {REGION_OF_CALL}\n"
                            f"AWS_DEFAULT_REGION=sa-east-1 aws --endpoint-url {self.url} {REGION_OF_CALL}",
@@ -122,7 +122,7 @@ class ClientsTest(EndpointTest):
         self.assertEqual(f"[--endpoint-url][{url}][kms][][--encryption-context][a=b *][--endpoint-id=c]", words)
         self.assertEqual(2, done.stderr.count("sends this call to its own endpoint"))
 
-    def test_with_the_network_other_services_keep_the_users_endpoint(self):
+    def test_network_option_keeps_the_user_endpoint_for_other_services(self):
         def run(script, **env):
             return self.estate.run("localhsm", "run", "--network", "sh", "-ec", script, check=True,
                                    env={"AWS_ENDPOINT_URL": self.url, **env}).stdout.split()
@@ -143,14 +143,14 @@ class ClientsTest(EndpointTest):
 
 
 class OtherServicesTest(EndpointTest):
-    def test_the_caller_is_the_user_of_the_api_log(self):
+    def test_caller_identity_matches_the_api_log(self):
         identity = self.client("sts").get_caller_identity()
         self.kms.list_keys()
         logged = self.estate.lab_command("api-log").data["Records"][-1]["userIdentity"]
         self.assertEqual([logged[name] for name in ("accountId", "arn", "principalId")],
                          [identity[name] for name in ("Account", "Arn", "UserId")])
 
-    def test_each_protocol_names_what_is_not_simulated(self):
+    def test_unsimulated_services_are_reported_in_each_protocol(self):
         for service, operation, code, name in (
                 ("sts", "get_session_token", "InvalidAction", "sts:GetSessionToken"),
                 ("ec2", "describe_vpcs", "InvalidAction", "ec2:DescribeVpcs"),
@@ -159,7 +159,7 @@ class OtherServicesTest(EndpointTest):
                 ("secretsmanager", "list_secrets", "UnknownOperationException", "secretsmanager")):
             self.refused(code, f"does not simulate {name}.", getattr(self.client(service), operation))
 
-    def test_requests_by_hand(self):
+    def test_raw_sts_requests(self):
         signed = {"Authorization": "AWS4-HMAC-SHA256 Credential=a/20260101/us-east-1/sts/aws4_request"}
         for method, path, body, headers, status, text in (
                 ("GET", "/?Action=GetCallerIdentity", None, signed, 200, "<Account>111122223333<"),
@@ -173,7 +173,7 @@ class OtherServicesTest(EndpointTest):
             self.assertEqual(status, answer.status)
             self.assertIn(text, answer.read().decode())
 
-    def test_print_env_fills_in_only_what_is_unset(self):
+    def test_print_env_does_not_override_existing_variables(self):
         show = 'eval "$(localhsm serve --print-env)"; echo $AWS_REGION $AWS_DEFAULT_REGION $AWS_ENDPOINT_URL'
         done = self.estate.shell(show)
         self.assertEqual("us-east-1 us-east-1 http://127.0.0.1:4577\n", done.stdout)

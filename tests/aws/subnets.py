@@ -63,7 +63,7 @@ class SubnetTest(EndpointTest):
         return self.call("CreateCluster", region, "cloudhsmv2", HsmType="hsm2m.medium", Mode="FIPS",
                          SubnetIds=subnets)["Cluster"]
 
-    def test_zones_and_the_vpc_are_those_of_ec2(self):
+    def test_availability_zones_and_vpc_come_from_ec2(self):
         self.serve("on", AWS_ENDPOINT_URL=self.ec2)
         zones = {zone: subnet(zone) for zone in ("eu-west-1c", "eu-west-1b")}
         for _ in range(2):
@@ -75,7 +75,7 @@ class SubnetTest(EndpointTest):
         self.refused("CloudHsmInvalidRequestException", "no subnet in", self.call, **hsm, AvailabilityZone="eu-west-1a")
         self.assertEqual(zones["eu-west-1c"], self.call(**hsm, AvailabilityZone="eu-west-1c")["Hsm"]["SubnetId"])
 
-    def test_what_aws_refuses_of_subnets(self):
+    def test_invalid_subnets_are_rejected(self):
         self.serve(AWS_ENDPOINT_URL="http://127.0.0.1:1", AWS_ENDPOINT_URL_EC2=self.ec2 + "/")
         for subnets, text in [([subnet("us-east-1d"), subnet("us-east-1d")], "both in us-east-1d"),
                               ([subnet("us-east-1a"), subnet("us-east-1b", "vpc-00000002")], "different VPCs"),
@@ -83,7 +83,7 @@ class SubnetTest(EndpointTest):
             self.refused("CloudHsmInvalidRequestException", text, self.create, subnets=subnets)
         self.assertEqual(4, len(Ec2.asked))
 
-    def test_only_strict_mode_needs_a_confirmation(self):
+    def test_only_strict_mode_rejects_subnets_that_ec2_cannot_confirm(self):
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             dead = f"http://127.0.0.1:{closed.getsockname()[1]}"
@@ -98,14 +98,14 @@ class SubnetTest(EndpointTest):
                 used, = self.estate.lab_command("report").data["leniencies"]
                 self.assertIn("EC2 emulator", used["leniency"])
 
-    def test_what_is_no_ec2_changes_nothing(self):
+    def test_https_and_localhsm_endpoints_are_not_queried(self):
         for variables in ({"AWS_ENDPOINT_URL": self.url}, {"AWS_ENDPOINT_URL": self.ec2.replace("http", "https")},
                           {"AWS_ENDPOINT_URL": self.ec2, "AWS_ENDPOINT_URL_CLOUDHSM_V2": self.ec2}):
             self.serve("on", **variables)
             self.assertEqual(["us-east-1a"], list(self.create([subnet("us-east-1f")])["SubnetMapping"]))
         self.assertEqual([], Ec2.asked)
 
-    def test_run_asks_only_with_the_network(self):
+    def test_run_queries_ec2_only_with_the_network_option(self):
         self.serve()
         for options, zone in (["--network"], "us-east-1e"), ([], "us-east-1a"):
             script = ("import boto3; print(*boto3.client('cloudhsmv2').create_cluster(HsmType='hsm1.medium', "

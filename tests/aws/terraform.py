@@ -111,7 +111,7 @@ class MotoCase(TerraformCase):
 
 
 class NetworkTest(MotoCase):
-    def test_a_network_a_cluster_and_an_hsm_by_zone(self):
+    def test_cluster_and_hsm_use_subnets_from_moto(self):
         self.init("terraform-network.tf")
         made = self.apply("5 added")
         self.assertEqual(made["in_moto"], made["in_localhsm"])

@@ -68,7 +68,7 @@ class PageTest(lab.LabTest):
         self.assertNotIn("being created", self.browser.text("#map"))
         self.assertUndisturbed()
 
-    def test_what_an_hsm_lacks_is_named_with_its_repair(self):
+    def test_users_missing_from_an_hsm_are_shown_with_a_fix(self):
         set_fault(self.estate, self.hsms[1], "lost-write")
         self.estate.make_users("carol")
         self.open()
@@ -87,7 +87,7 @@ class PageTest(lab.LabTest):
         set_fault(self.estate, self.browser.text("#luna td"), "tamper")
         self.assertIn("(Luna) appliance is unreachable or", get(self.server.page).text)
 
-    def test_odd_labels_stay_text(self):
+    def test_html_in_labels_is_escaped(self):
         self.open()
         self.estate.ask("key", "generate-symmetric", "aes", "--label", ODD, "--key-length-bytes", "16",
                         as_user=lab.ALICE)
@@ -103,7 +103,7 @@ class PageTest(lab.LabTest):
         self.assertEqual(self.browser.value("document.forms.find.search.value"), ODD)
         self.assertNotIn(lab.PASSWORD, written + get(self.server.page).text)
 
-    def test_the_keyboard_searches_and_turns_pages_while_the_estate_changes(self):
+    def test_refresh_preserves_keyboard_search_and_paging(self):
         make_keys(self.estate, [f"{word}-{number}" for word in ("red", "blue") for number in range(20)])
         self.open()
         self.browser.value("document.querySelector('#backups details').open = true")
@@ -125,7 +125,7 @@ class PageTest(lab.LabTest):
         self.assertIn("Page 3 of 3", get(f"{self.server.page}&keys=9").text)
         self.assertUndisturbed()
 
-    def test_a_file_says_what_it_leaves_out_and_fits_a_narrow_dark_screen(self):
+    def test_a_saved_page_notes_omitted_keys_and_fits_a_narrow_dark_screen(self):
         make_keys(self.estate, [f"key-{number}" for number in range(201)])
         name(self.estate, self.cluster, "W" * 250)
         set_fault(self.estate, self.hsms[0], "throttled")
@@ -165,7 +165,7 @@ class PageTest(lab.LabTest):
                     !getComputedStyle(cell, '::before').content.includes(
                         cell.closest('table').rows[0].cells[cell.cellIndex].textContent)).length"""), 0)
 
-    def test_asking_leaves_no_trace_and_the_end_of_the_server_is_told(self):
+    def test_automatic_refresh_writes_nothing_and_reports_a_stopped_server(self):
         def rows():
             return {table: self.estate.sql(f'SELECT count(*) FROM "{table}"') for table in self.estate.tables()}
 
@@ -179,7 +179,7 @@ class PageTest(lab.LabTest):
         self.browser.wait_for_text("#live", "The server is not responding.")
         self.assertIn(self.cluster, self.browser.text("#map"))
 
-    def test_only_the_token_from_its_own_origin_is_served(self):
+    def test_page_requires_the_token_and_the_same_origin(self):
         page = self.server.page
         for url in self.server.endpoint, page[:-1], page + "0", page[:-1] + "x", page.partition("=")[0]:
             self.assertEqual(get(url, Accept="text/html").status, 403, url)

@@ -43,7 +43,7 @@ def settled(text):
 class DialogueTest(DemoTest):
     maxDiff = None
 
-    def test_every_entry(self):
+    def test_every_menu_entry(self):
         text = self.feed(ENTRIES, check=True).stdout
         tried = {entry.split()[0] for entry in re.split(r"\s{3,}", ENTRIES.strip())}
         self.assertLessEqual(set(re.findall(r"\( ?(\d+)\) ", text)), tried)
@@ -67,7 +67,7 @@ class DialogueTest(DemoTest):
                          settled(re.sub("<password>|[<>]", "", appendix)))
         self.assertEqual(len(self.estate.read("wrapped.key")), 256)
 
-    def test_terminal_shows_the_cause(self):
+    def test_terminal_shows_the_cause_of_an_error(self):
         with self.terminal() as screen:
             self.log_in(screen, 1)
             self.estate.run("lunash", "hsm", "factoryReset", "-force", check=True)
@@ -76,7 +76,7 @@ class DialogueTest(DemoTest):
             screen.send("\x04")
             self.assertEqual(screen.wait(), 0)
 
-    def test_unfinished_entry_does_nothing(self):
+    def test_incomplete_input_changes_nothing(self):
         self.make(AES)
         for answers in ("45", AES[:-1], "25 2 1 3 new", "25 2 1", "60", "60 21 2", "26", "1", "1 1 1 22"):
             result = self.feed(f"{LOGIN} {answers}")
@@ -103,7 +103,7 @@ class DialogueTest(DemoTest):
         self.lunash("partition create -partition partition1 -password different -domain localhsm -force")
         self.lunash("client assignPartition -client localhost -partition partition1")
 
-    def test_login_ends_with_its_partition(self):
+    def test_login_ends_when_the_partition_is_deleted(self):
         with self.terminal() as screen:
             self.log_in(screen, 1)
             self.lunash("partition delete -partition partition1 -force")
@@ -111,12 +111,12 @@ class DialogueTest(DemoTest):
             screen.line("13")
             screen.expect("CKR_DEVICE_ERROR")
 
-    def test_answers_stay_text(self):
+    def test_output_contains_no_passwords_or_escape_sequences(self):
         result = self.feed(f"password {LOGIN} {AES} 25 password 2 1 3 a\0b %s\x1b[2J 0 26 6 27 2")
         self.assertIn("label: %s", result.stdout)
         self.assertNotRegex(result.stdout + result.stderr, "password|\x1b")
 
-    def test_start(self):
+    def test_command_line_and_open_session_errors(self):
         self.assertEqual(self.estate.run("ckdemo", "-slot").status, 2)
         self.assertIn("Syntax: ckdemo", self.estate.run("ckdemo", "-h", check=True).stdout)
         self.assertEqual(codes(self.feed("1 1 1", env={"LOCALHSM_LUNA_CLIENT": "other"}).stdout), ["SLOT_ID_INVALID"])

@@ -7,7 +7,7 @@ from demo import AES, ALL, EC, LOGIN, DemoTest, codes, flags, main
 
 
 class PartitionTest(DemoTest):
-    def test_refusals_change_nothing(self):
+    def test_rejected_operations_change_nothing(self):
         key, fixed, public, private = self.make(f"{AES} 45 16 16 {flags('extractable', 'modifiable', 'encrypt')} {EC}")
         self.estate.write("odd", "odd")
         before = self.attributes(key)
@@ -58,7 +58,7 @@ class PartitionTest(DemoTest):
         self.demo(f"{AES} 63 3 2 {'00' * 16} 16 16 {ALL}", "MECHANISM_INVALID")
         self.demo(f"{EC} 45 15 4 {ALL}", "ATTRIBUTE_VALUE_INVALID")
 
-    def test_room(self):
+    def test_object_sizes_and_partition_capacity(self):
         for kind, least, most in (("16 32", 13800, 14200), ("7 2048", 1150, 1250), ("15 1", 5000, 6000),
                                   ("15 5", 4000, 5000)):
             text = self.demo(" ".join(f"23 {key} 22 {key}" for key in self.make(f"45 {kind} {ALL}")))
@@ -132,19 +132,19 @@ class GroupTest(DemoTest):
             self.estate.lab_command("fault", "clear", "--hsm-id", serial)
         self.assertEqual([len(self.slot(number).handles()) for number in (1, 3, 1)], [1, 2, 2])
 
-    def test_a_missed_deletion_is_undone(self):
+    def test_key_deleted_from_one_member_is_restored(self):
         self.group()
         key, = self.slot(3).make(AES)
         self.slot(1).demo(f"22 {key}")
         self.assertEqual([self.slot(number).handles() for number in (1, 3, 1)], [[], [key], [key]])
 
-    def test_a_refusal_of_one_member_leaves_nothing(self):
+    def test_key_rejected_by_one_member_is_created_on_none(self):
         self.group()
         self.policy(0, 0, serial="150002")
         self.slot(3).demo(EC, "FUNCTION_REJECTED")
         self.assertEqual(self.slot(1).handles() + self.slot(2).handles(), [])
 
-    def test_members_must_match(self):
+    def test_members_must_have_the_same_domain_and_mode(self):
         for options in (("--domain", "another"), ("--mode", "FIPS")):
             self.setUp()
             self.group(*options)

@@ -61,7 +61,7 @@ class CmuTest(lab.LabTest):
             self.sign(signer, owner or signer)
             return say("signed", until="(R/I/A):")
 
-    def test_second_factor(self):
+    def test_mfa_setup_login_and_removal(self):
         login = "loginHSM CO dana password"
         self.assertNotIn("failed", self.with_factor("createUser CO dana password", "alice"))
         self.assertRegex(self.cmu("listUsers"), r"dana +YES +0 +YES")
@@ -76,14 +76,14 @@ class CmuTest(lab.LabTest):
         self.assertRegex(self.cmu(LOGIN, "changePswd CO dana password", "y", "listUsers"), r"dana +NO +0 +NO")
         self.assertEqual(self.with_factor(login, "alice").count("loginHSM success"), 2)
 
-    def test_second_factor_is_refused(self):
+    def test_invalid_mfa_setup_is_rejected(self):
         self.assertIn("Only a CO can have two-factor authentication",
                       self.with_factor("createUser CU dana password", "alice"))
         self.assertIn("createUser failed", self.with_factor("createUser CO dana password", "alice", "bob"))
         self.assertNotIn("dana", self.cmu("listUsers"))
         self.assertIn("same key", self.with_factor("changePswd CO officer1 password", "alice"))
 
-    def test_a_second_factor_keeps_its_key(self):
+    def test_mfa_user_cannot_register_another_quorum_key(self):
         self.estate.shell("echo token >token && openssl dgst -sha256 -sign bob.key -out signature token")
         with self.session() as say:
             say(LOGIN)
@@ -93,7 +93,7 @@ class CmuTest(lab.LabTest):
             self.assertIn("A user with two-factor authentication cannot register another key",
                           say("registerQuorumPubKey CO admin token signature bob.pub", "y"))
 
-    def test_retry_after_the_cause_is_gone(self):
+    def test_delete_user_retry_succeeds_after_the_user_logs_out(self):
         with self.session() as say, self.session() as other:
             other(f"loginHSM CU bob {lab.PASSWORD}")
             say(LOGIN)
@@ -101,7 +101,7 @@ class CmuTest(lab.LabTest):
             other("logoutHSM")
             self.assertEqual(say("R").count("deleteUser success"), 2)
 
-    def test_a_server_goes_during_the_session(self):
+    def test_hsm_becomes_unreachable_during_a_session(self):
         with self.session() as say:
             say(LOGIN)
             self.estate.shell(f"lose-hsm {self.estate.clusters['source']}")
@@ -134,7 +134,7 @@ class CmuTest(lab.LabTest):
         self.estate.write("windows", good.replace("\n", "\r\n"))
         self.assertIn("approveToken success", self.cmu(LOGIN, "approveToken windows"))
 
-    def test_servers_that_agree_look_the_same(self):
+    def test_key_hashes_match_regardless_of_sharing_order(self):
         self.cmu(LOGIN, "createUser CU dana password", "y")
         self.assertIn("syncUser success", self.cmu(LOGIN, "server 0", "syncUser 6 1"))
         own, shared = sorted(int(self.estate.ask(
@@ -144,7 +144,7 @@ class CmuTest(lab.LabTest):
         self.cmu(f"loginHSM CU alice {lab.PASSWORD}", "server 0", *shares, "server 1", *reversed(shares))
         self.assertRegex(self.cmu(LOGIN, "findAllKeys 3 1"), rf"(?s)({own}\(o\),{shared}\(s\)\nKey Hash:\n\w+\n).*\1")
 
-    def test_tokens_go_with_their_user(self):
+    def test_deleting_a_user_deletes_their_tokens(self):
         self.cmu(f"loginHSM CO officer1 {lab.PASSWORD}", "setMValue 4 2", "y", "getToken 4 officer1 token")
         self.assertIn("Num of tokens = 1", self.cmu(LOGIN, "listTokens"))
         self.assertNotIn("Num of tokens = 1", self.cmu(LOGIN, "deleteUser CO officer1", "listTokens"))

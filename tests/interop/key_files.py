@@ -204,7 +204,7 @@ class KeyFilesTest(LabTest):
         self.assertTrue(text[:match.start()].endswith(f": {cause}"), text)
         return match
 
-    def test_sound_keys_are_read(self):
+    def test_valid_key_formats_are_accepted(self):
         for name, script in SOUND.items():
             with self.subTest(name):
                 self.estate.shell(f"{{ {script}; }} >sound.pem 2>/dev/null")
@@ -241,7 +241,7 @@ class KeyFilesTest(LabTest):
                 self.estate.ask("cluster", "mtls", "deregister-trust-anchor", "--certificate-reference",
                                 anchor["certificate-reference"], as_user=ADMIN)
 
-    def test_advice_for_keys_of_clients(self):
+    def test_advice_for_private_keys(self):
         for name, cause in self.samples(PRIVATE_KEYS):
             with self.subTest(name):
                 words = ["--client-cert-hsm-tls-file", "rsa.crt", "--client-key-hsm-tls-file"]

@@ -155,7 +155,7 @@ class KmuTest(lab.LabTest):
                 self.estate.write("iv", bytes.fromhex(answer["iv"][2:]))
             self.assertUnwraps(unwrapping, old, self.estate.read("theirs"))
 
-    def test_only_the_halves_of_a_pair_share_an_id(self):
+    def test_only_keys_of_the_same_pair_can_share_an_id(self):
         public, private = "importPubKey -f public.pem -l web", f"importPrivateKey -f private.pem -w {self.kek} -l web"
         for id_, first, second in ("7", private, public), ("8", public, private), ("9", f"{private} -sess", public):
             lines = "".join(f"{line} -id {id_}\n" for line in (first, second))
@@ -165,7 +165,7 @@ class KmuTest(lab.LabTest):
         self.openssl("genpkey -algorithm RSA -out other.pem")
         self.refuses(f"importPrivateKey -f other.pem -w {self.kek} -l other -id 9", "Another key has this id")
 
-    def test_header(self):
+    def test_wrapped_key_header(self):
         key, = self.make(f"imSymKey -f aes.key -w {self.kek} -t 31 -l {'x' * 127} -id {'y' * 64}")
         self.cli(f"key set-attribute --filter key-reference={key:#x} --name encrypt --value false")
         before = self.attributes(key)
@@ -180,7 +180,7 @@ class KmuTest(lab.LabTest):
             self.estate.write("wrapped", broken)
             self.refuses(unwrap, "The file does not begin with a header of wrapKey")
 
-    def test_the_room_of_the_header(self):
+    def test_wrapped_key_header_limits_the_label_length(self):
         for label, letter in (91, "y"), (92, "z"):
             key, = self.make(f"genSymKey -t 31 -s 16 -l {'x' * label} -id {letter * 128}")
             wrap = f"wrapKey -k {key} -w {self.kek} -m 4 -out wrapped"
@@ -214,7 +214,7 @@ class KmuTest(lab.LabTest):
             self.cli(f"crypto verify ecdsa --key-filter key-reference={public:#x} --hash-function {name} "
                      f"--data-path message.txt --signature {base64.b64encode(raw).decode()}")
 
-    def test_pairs_leave_and_return(self):
+    def test_key_pair_export_and_import_round_trip(self):
         for line in ("genRSAKeyPair -m 2048 -e 65537", "genDSAKeyPair -m 2048", "genECCKeyPair -i 14"):
             public, private = self.make(line + " -l pair")
             self.kmu(f"exportPubKey -k {public} -out pair.pub")
@@ -228,7 +228,7 @@ class KmuTest(lab.LabTest):
                 copies += self.make(f"importPrivateKey -f {file} -w {self.kek} -l copy")
             self.assertEqual(self.find("-kcv " + self.attributes(public)["check-value"]), {public, private, *copies})
 
-    def test_keys_of_sdk3_alone_survive_migration(self):
+    def test_sdk3_only_keys_survive_migration_to_hsm2m(self):
         _, private = self.make("genDSAKeyPair -m 2048 -l dsa")
         secret, = self.make("genSymKey -t 16 -s 3583 -l long")
         source = self.estate.clusters["source"]
@@ -243,7 +243,7 @@ class KmuTest(lab.LabTest):
                                    "--destination-cluster-id", clone)
         self.assertRegex(compared.stdout, f"key replicate .*{private:#018x}")
 
-    def test_long_generic_secrets_return(self):
+    def test_longest_generic_secret_can_be_wrapped_and_unwrapped(self):
         key, = self.make("genSymKey -t 16 -s 3583 -l long")
         self.kmu(f"wrapKey -k {key} -w {self.kek} -m 4 -noheader -out wrapped")
         unwrap = f"unWrapKey -f wrapped -w {self.kek} -m 4 -noheader -l copy -kc 4 -kt 16"
@@ -295,7 +295,7 @@ class KmuTest(lab.LabTest):
             key, = handles(tool.stdout.read())
         self.assertIn("\tNode id 2 and err state 0x00000000", self.kmu(f"findSingleKey -k {key}"))
 
-    def test_a_refused_key_needs_only_its_minimum(self):
+    def test_key_rejected_by_one_hsm_is_created_if_min_srv_is_met(self):
         hsm = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"][1]["HsmId"]
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "refuses")
         answer = self.kmu("genSymKey -t 31 -s 16 -l refused")
@@ -318,7 +318,7 @@ class KmuTest(lab.LabTest):
         self.estate.run("configure", "-a", described.answer["Clusters"][0]["Hsms"][0]["EniIp"], check=True)
         return cluster
 
-    def test_masked_objects_open_in_clones_only(self):
+    def test_masked_object_can_be_inserted_into_a_clone_only(self):
         backup = self.estate.newest_backup()
         key, = self.make(f"imSymKey -f aes.key -w {self.kek} -t 31 -l late")
         self.kmu(f"extractMaskedObject -o {key} -out masked")
@@ -331,7 +331,7 @@ class KmuTest(lab.LabTest):
         self.estate.make_users("alice", cluster=stranger)
         self.refuses("insertMaskedObject -f masked", "The file is not a masked object of this cluster or of a clone")
 
-    def test_trusted_key_reveals_nothing(self):
+    def test_plaintext_export_cannot_bypass_wrap_with_trusted(self):
         self.cli("key set-attribute --filter attr.label=payload --name wrap-with-trusted --value true")
         self.cli("key set-attribute --filter attr.label=transport --name decrypt --value false")
         export = f"exSymKey -k {self.payload} -w {self.transport} -out never"
@@ -349,7 +349,7 @@ class KmuTest(lab.LabTest):
         self.estate.write("approvals", text)
         self.kmu("approveToken -f approvals")
 
-    def test_one_approval_for_each_use(self):
+    def test_quorum_approval_allows_one_use_of_a_key(self):
         recipes.register_all(self.estate, [], ["alice", "bob"])
         _, ec = self.make("genECCKeyPair -i 2 -l ec -u 4 -m_value 2")
         aes, = self.make("genSymKey -t 31 -s 32 -l aes -u 4 -m_value 2")
@@ -365,7 +365,7 @@ class KmuTest(lab.LabTest):
             self.kmu(line)
             self.refuses(line, "Quorum")
 
-    def test_examples(self):
+    def test_man_page_examples(self):
         """Runs the man page examples that need keys or files, ordered so that each finds the files that it needs."""
         self.import_rsa()
         self.kmu(f"getAttribute -o {self.public} -a 288 -out modulus.txt")

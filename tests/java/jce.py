@@ -61,7 +61,7 @@ class Services(JavaTest):
             # shared database, where it creates its cluster.
             self.options = [f"-Dlocalhsm.jce.estate={self.estate.home}"]
 
-    def test_in_both_modes(self):
+    def test_algorithms_in_fips_and_non_fips_mode(self):
         major, minor = re.search(r"(\d+)\.(\d+)", self.estate.run("openssl", "version").stdout).groups()
         for mode in ("FIPS", "NON_FIPS"):
             with self.subTest(mode):
@@ -70,7 +70,7 @@ class Services(JavaTest):
                                  *SERVICES)
                 self.assertEqual("", done.stdout)
 
-    def test_an_idle_login_outlasts_its_hsms(self):
+    def test_idle_login_survives_hsm_replacement(self):
         self.start("hsm2m")
         self.java("Idle", env={})
 
@@ -79,11 +79,11 @@ class Services(JavaTest):
         self.java("Controlled", "Logins", env={})
 
     @local_only("the provider makes a local estate")
-    def test_extraction(self):
+    def test_clear_key_extraction(self):
         self.java("-Dlocalhsm.jce.clear-key-extraction=true", "-Dlocalhsm.jce.ecdh-without-kdf=true",
                   "-Dlocalhsm.jce.mode=NON_FIPS", "Extraction")
 
-    def test_first_in_the_list_and_released_classes(self):
+    def test_highest_priority_provider_and_released_api(self):
         released = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released-api.txt")
         self.java("FirstInList", f"-Dreleased={released}", "Released")
 
@@ -92,7 +92,7 @@ class Services(JavaTest):
 
 
 class Settings(JavaTest):
-    def test_an_application_under_each_setting(self):
+    def test_application_works_with_each_strict_and_logs_setting(self):
         for setting in ("strict", "off"), ("strict", "on"), ("logs", "changes"):
             with self.subTest(setting):
                 self.start("hsm2m")
@@ -107,7 +107,7 @@ class Estates(JavaTest):
         return int(self.java("Life", *words, **more).stdout)
 
     @local_only("the provider makes a local estate")
-    def test_nothing_is_left(self):
+    def test_temporary_estate_is_deleted_on_exit(self):
         self.start()
         for end, printed in (("return", "1\n"), ("hook", "1\nhook\n"), ("halt", "1\n")):
             with self.subTest(end):
@@ -125,7 +125,7 @@ class Estates(JavaTest):
         return process
 
     @local_only("the provider makes a local estate")
-    def test_the_next_removes_what_a_killed_one_left(self):
+    def test_next_jvm_deletes_the_temporary_estate_of_a_killed_jvm(self):
         self.start()
         living = self.waiting()
         own = os.listdir(self.temporary)
@@ -141,7 +141,7 @@ class Estates(JavaTest):
         living.wait()
         self.assertEqual([], os.listdir(self.temporary))
 
-    def test_what_selects_a_lasting_estate(self):
+    def test_settings_that_select_a_persistent_estate(self):
         self.start("hsm2m")
         self.assertEqual(1, self.keys_after("Shared", env={**USER, **ALICE}))
         self.assertEqual(1, self.keys_after("-Dlocalhsm.jce.estate=memory", "-Dlocalhsm.jce.strict=true"))
@@ -163,13 +163,13 @@ class Estates(JavaTest):
                                             f"-DHSM_PASSWORD={PASSWORD}", env={**USER, "HSM_USER": "nobody"}))
 
     @local_only("the provider makes a local estate")
-    def test_several_make_one_directory(self):
+    def test_concurrent_jvms_can_create_the_same_estate(self):
         self.start()
         with ThreadPoolExecutor() as pool:
             self.assertEqual(3, max(pool.map(self.keys_after, ["-Dlocalhsm.jce.estate=kept"] * 3)))
 
     @local_only("the provider makes a local estate")
-    def test_the_first_login_comes_in_a_later_jvm(self):
+    def test_first_successful_login_can_occur_in_a_later_jvm(self):
         self.start()
         kept = "-Dlocalhsm.jce.estate=kept"
         self.assertIn("between 8 and 32",
@@ -179,7 +179,7 @@ class Estates(JavaTest):
                       self.java(kept, "Life", env={**USER, "HSM_USER": "bob"}, check=False).stderr)
 
     @local_only("the provider makes a local estate")
-    def test_what_cannot_start(self):
+    def test_invalid_settings_fail_provider_initialization(self):
         self.start()
         self.estate.write("no-snapshot", "text")
         for option, text in (("-Dlocalhsm.jce.mode=fips", "Set it to FIPS or NON_FIPS"),
@@ -191,7 +191,7 @@ class Estates(JavaTest):
         self.assertIn("InternalException: Unexpected error with the Provider: Config key hostname has invalid value",
                       self.java("Life", check=False).stderr)
 
-    def test_advice_can_be_followed(self):
+    def test_recommended_commands_fix_the_errors(self):
         self.start("single")
         cluster = self.estate.clusters["source"]
         self.estate.shell(f"""set -e
@@ -209,7 +209,7 @@ class Estates(JavaTest):
         self.java("Advised")
 
     @local_only("the provider makes a local estate")
-    def test_advised_mode_helps(self):
+    def test_recommended_mode_fixes_the_error(self):
         self.start()
         refusal = self.java("Unapproved", check=False).stderr
         self.java(re.search(r"set (-Dlocalhsm.jce.mode=\w+)", refusal)[1], "Unapproved")
@@ -298,20 +298,20 @@ class Tools(JavaTest):
                          r".*'Cipher.init' .*\n  Cause: GCM.*\n  Fix: .*128-bit tag")
         self.assertEqual(3, self.estate.lab_command("report").data["refused"])
 
-    def test_keytool_beside_dsa_keys(self):
+    def test_keytool_ignores_dsa_keys(self):
         self.start("sdk3")
         self.estate.shell(f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p {PASSWORD} genDSAKeyPair -m 2048 -l old")
         self.tool("keytool", "-genseckey", "-alias", "data", "-keyalg", "aes", "-keysize", "256")
         self.assertIn("contains 1 entry", self.tool("keytool", "-list"))
 
-    def test_maven_has_both_names(self):
+    def test_maven_repository_has_both_artifact_ids(self):
         version = re.search(r"-([\d.]+)\.jar$", JAR)[1]
         for name in ("cloudhsm", "cloudhsm-jce"):
             artifact = f"{os.path.dirname(JAR)}/maven/com/amazonaws/{name}/{version}/{name}-{version}"
             self.assertTrue(filecmp.cmp(JAR, artifact + ".jar", shallow=False))
             self.assertEqual(name, ElementTree.parse(artifact + ".pom").findtext("artifactId"))
 
-    def test_the_jar_unpacked(self):
+    def test_provider_loads_from_an_unpacked_jar(self):
         self.start()
         with zipfile.ZipFile(JAR) as jar:
             jar.extractall(self.estate.path("fat"))
@@ -350,7 +350,7 @@ class Systems(JavaTest):
     def assert_names_needs(self, text):
         self.assertRegex(text, rf"needs Linux on \w+ with glibc {self.needs['glibc']} or later\. .*docs/containers.md")
 
-    def test_it_needs_only_the_c_library(self):
+    def test_jar_needs_no_system_library_except_glibc(self):
         files = map(str, self.library.parent.glob("lib*"))
         listing = self.estate.run("readelf", "--wide", "--dynamic", "--version-info", *files).stdout
         needed = {name for name in re.findall(r"NEEDED.*\[(.*)]", listing) if not re.match(r"lib[cm]\.so|ld-", name)}
@@ -363,21 +363,21 @@ class Systems(JavaTest):
         if os.confstr("CS_GNU_LIBC_VERSION") == "glibc 2.36":
             self.assertLessEqual(newest, 34)
 
-    def test_its_openssl_loads_no_module_of_the_system(self):
+    def test_bundled_openssl_loads_no_system_modules(self):
         config = Path(self.estate.path("openssl.cnf"))
         config.write_text("openssl_conf=init\n[init]\nproviders=all\n[all]\nother=other\n"
                           "[other]\nmodule=/absent/other-provider.so\nactivate=1\n")
         loaded = self.java("Life", env={**USER, "OPENSSL_CONF": str(config), "LD_DEBUG": "files"}).stderr
         self.assertEqual({"libcloudhsm_jce"}, set(re.findall("libcloudhsm_jce|other-provider", loaded)))
 
-    def test_licences(self):
+    def test_jar_includes_licenses(self):
         folder = self.unpacked / "META-INF/licenses/localhsm"
         texts = dict(re.findall(r"^(lib\w+)\S*: licence in (\S+),", (folder / "NOTICE").read_text(), re.M))
         for library, word in {"libcrypto": "OpenSSL", "libsqlite3": "public", "libcjson": "Dave Gamble"}.items():
             self.assertIn(word, (folder / texts[library]).read_text())
         self.assertIn("Apache License", (folder / "LICENSE").read_text())
 
-    def test_other_systems(self):
+    def test_unsupported_systems_are_reported(self):
         musl = shutil.copy(self.library.with_name(self.needs["beside"]), self.estate.path("ld-musl-x86_64.so.1"))
         for options, env, cause in ((["-Dos.name=Windows 11"], {}, "This system is Windows 11 on "),
                                     (["-Dos.arch=riscv32"], {}, "This system is Linux on riscv32. "),

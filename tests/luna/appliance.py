@@ -51,12 +51,12 @@ class ApplianceTest(lab.LabTest):
         self.assertEqual(sum("licensed for 20 partitions" in result.stdout for result in results), 2)
         self.assertRegex(self.lunash("hsm show").stdout, r"Free Space Left \(Bytes\): +12\n")
 
-    def test_failures_of_several_processes_add_up(self):
+    def test_concurrent_password_failures_count_toward_lockout(self):
         results = self.at_once(["partition clear -partition partition1 -password wrong-one -force"] * 12)
         self.assertEqual(sum("PIN_INCORRECT" in result.stdout for result in results), 10)
         self.assertEqual(sum("locked out" in result.stdout for result in results), 2)
 
-    def test_a_login_ends_with_the_contents_or_the_connection(self):
+    def test_login_ends_after_a_factory_reset_or_an_outage(self):
         for script in ("lunash hsm factoryReset -f && lunash hsm init -l new -p so-password -d example -f",
                        "localhsm fault set --hsm-id 150001 --kind unreachable && localhsm fault clear"):
             with self.subTest(script=script), self.terminal() as terminal:
@@ -70,14 +70,14 @@ class ApplianceTest(lab.LabTest):
                 terminal.line(f"{CREATE} web")
                 terminal.expect("is not logged in")
 
-    def test_a_snapshot_brings_back_a_zeroized_hsm(self):
+    def test_snapshot_restores_a_zeroized_hsm(self):
         before = self.lunash(f"{LOGIN} hsm show").stdout
         self.estate.lab_command("snapshot", "save", "luna.snapshot")
         self.lunash("hsm factoryReset -force")
         self.estate.lab_command("snapshot", "load", "luna.snapshot", "--replace")
         self.assertEqual(self.lunash(f"{LOGIN} hsm show").stdout, before)
 
-    def test_edited_rows_are_refused(self):
+    def test_tampered_database_rows_are_rejected(self):
         for change in "size = size + 1", "name = '150001002'", "number = 999", "sealed = NULL":
             with self.subTest(change=change):
                 self.setUp()
@@ -87,7 +87,7 @@ class ApplianceTest(lab.LabTest):
                                            check=False)
                 self.assertIn("had been altered from outside", result.stdout)
 
-    def test_no_file_has_a_password_or_a_domain(self):
+    def test_passwords_and_domains_are_not_stored_in_plaintext(self):
         self.estate.lab_command("set", "journal", "on")
         self.lunash(f"{LOGIN} par create -pas web-password -dom web-domain -f -par web-name")
         stored = self.estate.stored()
