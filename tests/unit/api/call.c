@@ -48,7 +48,7 @@ static int make_cluster(
 	return rc;
 }
 
-START_TEST(calls_leave_no_region_behind)
+START_TEST(region_of_a_call_does_not_affect_later_calls)
 {
 	succeed(make_cluster(estate, "eu-west-1", 9, &err));
 	ck_assert_int_eq(count_clusters(estate, "eu-west-1", &err), 1);
@@ -60,7 +60,7 @@ START_TEST(calls_leave_no_region_behind)
 }
 END_TEST
 
-START_TEST(trees_are_checked_as_texts_are)
+START_TEST(parsed_json_input_is_validated)
 {
 	const struct api_caller caller = caller_in(NULL);
 	struct json *input = json_new_object(), *answer = NULL;
@@ -104,7 +104,7 @@ static void *work(void *context)
 	return NULL;
 }
 
-START_TEST(calls_at_once_keep_to_their_regions)
+START_TEST(concurrent_calls_affect_only_their_own_region)
 {
 	struct client clients[THREADS] = {{.region = 0}};
 
@@ -127,7 +127,7 @@ static void release(void *state)
 	released += *(const int *)state;
 }
 
-START_TEST(attachments_are_kept_by_type_for_all_regions)
+START_TEST(attachments_are_per_type_and_shared_by_all_regions)
 {
 	static const struct attachment_type types[] = {
 	    {sizeof(int), release}, {sizeof(int), release}};
@@ -152,10 +152,10 @@ int main(void)
 	TCase *cases = tcase_create("api-call");
 
 	tcase_add_checked_fixture(cases, open_estate, close_estate);
-	tcase_add_test(cases, calls_leave_no_region_behind);
-	tcase_add_test(cases, trees_are_checked_as_texts_are);
-	tcase_add_test(cases, calls_at_once_keep_to_their_regions);
-	tcase_add_test(cases, attachments_are_kept_by_type_for_all_regions);
+	tcase_add_test(cases, region_of_a_call_does_not_affect_later_calls);
+	tcase_add_test(cases, parsed_json_input_is_validated);
+	tcase_add_test(cases, concurrent_calls_affect_only_their_own_region);
+	tcase_add_test(cases, attachments_are_per_type_and_shared_by_all_regions);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

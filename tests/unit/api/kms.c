@@ -42,7 +42,7 @@ static void assert_material(const struct json *answer, const char *member, const
 	ck_assert_str_eq(text_of(answer, member), wanted);
 }
 
-START_TEST(answers_name_the_material_that_made_a_blob)
+START_TEST(responses_identify_the_key_material_of_a_ciphertext)
 {
 	struct json *made = call("CreateKey", "{}"), *before, *after, *answer;
 	const struct json *key = json_member(made, "KeyMetadata");
@@ -81,7 +81,7 @@ static struct json *grant(const char *key, const char *name)
 	    key, name);
 }
 
-START_TEST(a_removed_key_leaves_no_index_of_grants)
+START_TEST(removing_a_key_removes_its_grant_rows)
 {
 	struct json *made = call("CreateKey", "{}");
 	const char *id = text_of(json_member(made, "KeyMetadata"), "KeyId");
@@ -127,7 +127,7 @@ static int prepare_import(const char *spec, const char *algorithm)
 	return attempt("GetParametersForImport", &input);
 }
 
-START_TEST(a_p521_key_does_not_fit_in_a_block_of_rsa_2048)
+START_TEST(p521_import_with_rsa_2048_oaep_is_rejected)
 {
 	ck_assert_int_eq(prepare_import("ECC_NIST_P521", "RSAES_OAEP_SHA_1"), ERR_KMS_UNSUPPORTED);
 	ck_assert_int_eq(
@@ -147,7 +147,7 @@ static void make_aliased_key(void)
 	json_free(made);
 }
 
-START_TEST(ciphertexts_open_where_der_lengths_change_their_form)
+START_TEST(ciphertexts_decrypt_across_der_length_boundaries)
 {
 	static const unsigned char zeros[232];
 
@@ -169,7 +169,7 @@ START_TEST(ciphertexts_open_where_der_lengths_change_their_form)
 }
 END_TEST
 
-START_TEST(every_byte_of_a_ciphertext_counts)
+START_TEST(corrupting_any_ciphertext_byte_fails_decryption)
 {
 	/*
 	 * These offsets delimit the key material ID. If the ID is corrupted, KMS can't find the key
@@ -207,11 +207,11 @@ int main(void)
 	TCase *cases = tcase_create("api-kms");
 
 	tcase_add_checked_fixture(cases, open_estate, close_estate);
-	tcase_add_test(cases, answers_name_the_material_that_made_a_blob);
-	tcase_add_test(cases, a_removed_key_leaves_no_index_of_grants);
-	tcase_add_test(cases, a_p521_key_does_not_fit_in_a_block_of_rsa_2048);
-	tcase_add_test(cases, ciphertexts_open_where_der_lengths_change_their_form);
-	tcase_add_test(cases, every_byte_of_a_ciphertext_counts);
+	tcase_add_test(cases, responses_identify_the_key_material_of_a_ciphertext);
+	tcase_add_test(cases, removing_a_key_removes_its_grant_rows);
+	tcase_add_test(cases, p521_import_with_rsa_2048_oaep_is_rejected);
+	tcase_add_test(cases, ciphertexts_decrypt_across_der_length_boundaries);
+	tcase_add_test(cases, corrupting_any_ciphertext_byte_fails_decryption);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-START_TEST(items_stay_as_the_array_grows)
+START_TEST(growing_preserves_the_items)
 {
 	size_t *items = NULL, moves = 0;
 
@@ -24,7 +24,7 @@ START_TEST(items_stay_as_the_array_grows)
 }
 END_TEST
 
-START_TEST(added_items_are_zeros)
+START_TEST(added_items_are_zeroed)
 {
 	size_t *items = NULL, count = 0;
 
@@ -43,7 +43,7 @@ START_TEST(added_items_are_zeros)
 }
 END_TEST
 
-START_TEST(a_size_beyond_memory_is_refused)
+START_TEST(size_overflow_is_rejected)
 {
 	char item = 'x', *items = malloc(1);
 
@@ -55,7 +55,7 @@ START_TEST(a_size_beyond_memory_is_refused)
 }
 END_TEST
 
-START_TEST(the_lower_bound_is_the_first_that_is_not_less)
+START_TEST(lower_bound_finds_the_first_item_not_less_than_the_key)
 {
 	static const uint64_t items[] = {1, 3, 3, 3, 5};
 	static const size_t bounds[] = {0, 0, 1, 1, 4, 4, 5};
@@ -74,10 +74,10 @@ int main(void)
 	Suite *suite = suite_create("array");
 	TCase *tests = tcase_create("array");
 
-	tcase_add_test(tests, items_stay_as_the_array_grows);
-	tcase_add_test(tests, added_items_are_zeros);
-	tcase_add_test(tests, a_size_beyond_memory_is_refused);
-	tcase_add_test(tests, the_lower_bound_is_the_first_that_is_not_less);
+	tcase_add_test(tests, growing_preserves_the_items);
+	tcase_add_test(tests, added_items_are_zeroed);
+	tcase_add_test(tests, size_overflow_is_rejected);
+	tcase_add_test(tests, lower_bound_finds_the_first_item_not_less_than_the_key);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -41,7 +41,7 @@ static const struct {
     {"gr\xfcn", 4, "gr\xfcn"},
 };
 
-START_TEST(reads)
+START_TEST(decodes_each_encoding_to_utf8)
 {
 	struct decoded text;
 
@@ -53,7 +53,7 @@ START_TEST(reads)
 }
 END_TEST
 
-START_TEST(keeps_a_nul)
+START_TEST(preserves_an_embedded_nul)
 {
 	struct decoded text;
 
@@ -69,8 +69,8 @@ int main(void)
 	Suite *suite = suite_create("encoding");
 	TCase *cases = tcase_create("encoding");
 
-	tcase_add_loop_test(cases, reads, 0, ARRAY_LENGTH(saved));
-	tcase_add_test(cases, keeps_a_nul);
+	tcase_add_loop_test(cases, decodes_each_encoding_to_utf8, 0, ARRAY_LENGTH(saved));
+	tcase_add_test(cases, preserves_an_embedded_nul);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

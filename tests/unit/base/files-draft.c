@@ -35,7 +35,7 @@ static void place(struct file_draft *draft)
 	ck_assert_msg(rc == 0, "%s", err.text);
 }
 
-START_TEST(a_draft_changes_nothing_until_it_is_placed)
+START_TEST(target_is_unchanged_until_the_draft_replaces_it)
 {
 	struct file_draft *draft;
 
@@ -56,7 +56,7 @@ START_TEST(a_draft_changes_nothing_until_it_is_placed)
 }
 END_TEST
 
-START_TEST(what_appears_meanwhile_is_replaced)
+START_TEST(file_created_after_the_draft_is_replaced)
 {
 	struct file_draft *draft = draft_of("a", "mine");
 
@@ -67,7 +67,7 @@ START_TEST(what_appears_meanwhile_is_replaced)
 }
 END_TEST
 
-START_TEST(a_draft_tells_early_what_cannot_be_written)
+START_TEST(unwritable_path_fails_when_the_draft_is_created)
 {
 	struct file_draft *draft = NULL;
 	struct error err = ERROR_INIT;
@@ -86,7 +86,7 @@ END_TEST
  * In a sticky directory such as /tmp, only a file's owner can replace the file, even if it is
  * world-writable.
  */
-START_TEST(a_sticky_directory_keeps_what_is_anothers)
+START_TEST(cannot_replace_another_users_file_in_a_sticky_directory)
 {
 	struct file_draft *draft = NULL;
 	struct error err = ERROR_INIT;
@@ -106,7 +106,7 @@ START_TEST(a_sticky_directory_keeps_what_is_anothers)
 }
 END_TEST
 
-START_TEST(pipes_get_it_when_it_is_placed)
+START_TEST(fifo_is_written_only_when_the_draft_is_placed)
 {
 	struct file_draft *draft;
 	char text[8] = "";
@@ -131,7 +131,7 @@ static void touch(const char *name)
 	close(fd);
 }
 
-START_TEST(leftovers_go_and_nothing_else)
+START_TEST(only_abandoned_temporary_files_are_removed)
 {
 	int living;
 
@@ -168,7 +168,7 @@ static pid_t write_for_ever(const char *path)
 	return pid;
 }
 
-START_TEST(a_killed_writer_leaves_nothing_for_long)
+START_TEST(next_write_cleans_up_after_a_killed_writer)
 {
 	write_ok("a", "text");
 	for (int i = 0; i < 50; i++) {
@@ -213,13 +213,13 @@ int main(void)
 
 	tcase_add_checked_fixture(tests, make_dir, remove_dir);
 	tcase_set_timeout(tests, 30);
-	tcase_add_test(tests, a_draft_changes_nothing_until_it_is_placed);
-	tcase_add_test(tests, what_appears_meanwhile_is_replaced);
-	tcase_add_test(tests, a_draft_tells_early_what_cannot_be_written);
-	tcase_add_test(tests, a_sticky_directory_keeps_what_is_anothers);
-	tcase_add_test(tests, pipes_get_it_when_it_is_placed);
-	tcase_add_test(tests, leftovers_go_and_nothing_else);
-	tcase_add_test(tests, a_killed_writer_leaves_nothing_for_long);
+	tcase_add_test(tests, target_is_unchanged_until_the_draft_replaces_it);
+	tcase_add_test(tests, file_created_after_the_draft_is_replaced);
+	tcase_add_test(tests, unwritable_path_fails_when_the_draft_is_created);
+	tcase_add_test(tests, cannot_replace_another_users_file_in_a_sticky_directory);
+	tcase_add_test(tests, fifo_is_written_only_when_the_draft_is_placed);
+	tcase_add_test(tests, only_abandoned_temporary_files_are_removed);
+	tcase_add_test(tests, next_write_cleans_up_after_a_killed_writer);
 	tcase_add_test(tests, writers_do_not_disturb_each_other);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);

@@ -10,7 +10,7 @@
 
 #define OTHER_USER 12345
 
-START_TEST(closed_to_another_user)
+START_TEST(error_names_the_owner_of_an_inaccessible_directory)
 {
 	struct error err = ERROR_INIT;
 
@@ -34,7 +34,7 @@ START_TEST(closed_to_another_user)
 }
 END_TEST
 
-START_TEST(other_reasons)
+START_TEST(other_errors_do_not_name_an_owner)
 {
 	struct error err = ERROR_INIT;
 
@@ -52,8 +52,8 @@ int main(void)
 	TCase *tests = tcase_create("files-refused");
 
 	tcase_add_checked_fixture(tests, make_dir, remove_dir);
-	tcase_add_test(tests, closed_to_another_user);
-	tcase_add_test(tests, other_reasons);
+	tcase_add_test(tests, error_names_the_owner_of_an_inaccessible_directory);
+	tcase_add_test(tests, other_errors_do_not_name_an_owner);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -38,7 +38,7 @@ static size_t count_found(uint64_t hash)
 	return count;
 }
 
-START_TEST(a_table_of_zeros_is_empty)
+START_TEST(zero_initialized_table_is_empty)
 {
 	ck_assert_ptr_null(hash_table_find(&table, 0));
 	ck_assert_ptr_null(hash_table_walk(&table, NULL));
@@ -58,7 +58,7 @@ START_TEST(items_may_share_a_hash)
 }
 END_TEST
 
-START_TEST(a_walk_meets_each_item_once_and_may_remove_it)
+START_TEST(iteration_visits_each_item_once_and_allows_removal)
 {
 	size_t once = 0;
 
@@ -78,7 +78,7 @@ END_TEST
 
 static const uint64_t steps[] = {1, 2, 4096};
 
-START_TEST(a_search_passes_few_other_items)
+START_TEST(collision_chains_are_short)
 {
 	size_t passed = 0;
 
@@ -97,10 +97,10 @@ int main(void)
 	TCase *tests = tcase_create("hash-table");
 
 	tcase_add_checked_fixture(tests, NULL, teardown);
-	tcase_add_test(tests, a_table_of_zeros_is_empty);
+	tcase_add_test(tests, zero_initialized_table_is_empty);
 	tcase_add_test(tests, items_may_share_a_hash);
-	tcase_add_test(tests, a_walk_meets_each_item_once_and_may_remove_it);
-	tcase_add_loop_test(tests, a_search_passes_few_other_items, 0, ARRAY_LENGTH(steps));
+	tcase_add_test(tests, iteration_visits_each_item_once_and_allows_removal);
+	tcase_add_loop_test(tests, collision_chains_are_short, 0, ARRAY_LENGTH(steps));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -15,7 +15,7 @@ START_TEST(only_one_is_singular)
 }
 END_TEST
 
-START_TEST(what_is_not_shown_is_counted)
+START_TEST(and_more_suffix_counts_the_omitted_items)
 {
 	struct more_words words = plural_and_more(10, 3);
 
@@ -33,7 +33,7 @@ int main(void)
 	TCase *tests = tcase_create("plural");
 
 	tcase_add_test(tests, only_one_is_singular);
-	tcase_add_test(tests, what_is_not_shown_is_counted);
+	tcase_add_test(tests, and_more_suffix_counts_the_omitted_items);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -13,7 +13,7 @@ struct row {
 	size_t *numbers, n_numbers;
 };
 
-START_TEST(texts_of_every_length_stay)
+START_TEST(strings_of_every_length_remain_valid)
 {
 	struct pool pool = {0};
 	const char *texts[1200];
@@ -32,7 +32,7 @@ START_TEST(texts_of_every_length_stay)
 }
 END_TEST
 
-START_TEST(arrays_grow_side_by_side_and_seldom_move)
+START_TEST(interleaved_arrays_grow_with_few_reallocations)
 {
 	struct pool first = {0}, pool;
 	struct row *rows = pool_array(&first, 3, sizeof(*rows));
@@ -68,7 +68,7 @@ START_TEST(an_empty_array_is_not_null_and_can_grow)
 }
 END_TEST
 
-START_TEST(a_failure_is_remembered_and_changes_nothing)
+START_TEST(allocation_failure_is_sticky_and_preserves_existing_data)
 {
 	struct pool pool = {0};
 	struct row *rows = NULL, *spare;
@@ -89,7 +89,7 @@ START_TEST(a_failure_is_remembered_and_changes_nothing)
 }
 END_TEST
 
-START_TEST(a_buffer_brings_its_text_or_its_failure)
+START_TEST(pool_take_transfers_the_text_or_the_failure_of_a_buffer)
 {
 	struct pool pool = {0};
 	struct bytes text = BYTES_INIT;
@@ -110,11 +110,11 @@ int main(void)
 	Suite *suite = suite_create("pool");
 	TCase *tests = tcase_create("pool");
 
-	tcase_add_test(tests, texts_of_every_length_stay);
-	tcase_add_test(tests, arrays_grow_side_by_side_and_seldom_move);
+	tcase_add_test(tests, strings_of_every_length_remain_valid);
+	tcase_add_test(tests, interleaved_arrays_grow_with_few_reallocations);
 	tcase_add_test(tests, an_empty_array_is_not_null_and_can_grow);
-	tcase_add_test(tests, a_failure_is_remembered_and_changes_nothing);
-	tcase_add_test(tests, a_buffer_brings_its_text_or_its_failure);
+	tcase_add_test(tests, allocation_failure_is_sticky_and_preserves_existing_data);
+	tcase_add_test(tests, pool_take_transfers_the_text_or_the_failure_of_a_buffer);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

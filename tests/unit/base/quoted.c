@@ -26,7 +26,7 @@ static const struct {
     {"\xff\xc3", "$'\\xff\\xc3'", "$'\\xff\\xc3'"},
 };
 
-START_TEST(quotes)
+START_TEST(quotes_each_argument)
 {
 	struct bytes line = BYTES_INIT;
 
@@ -39,7 +39,7 @@ START_TEST(quotes)
 }
 END_TEST
 
-START_TEST(joins)
+START_TEST(joins_arguments_and_options)
 {
 	struct bytes line = BYTES_INIT;
 
@@ -78,7 +78,7 @@ static void expect_read_by(const char *shell, const char *locale, const char *wo
 	bytes_done(&script);
 }
 
-START_TEST(shells_read_what_was_written)
+START_TEST(bash_and_zsh_parse_quoted_arguments_correctly)
 {
 	static const char *const shells[] = {"bash", "zsh"};
 
@@ -99,9 +99,10 @@ int main(void)
 	Suite *suite = suite_create("quoted");
 	TCase *cases = tcase_create("quoted");
 
-	tcase_add_loop_test(cases, quotes, 0, ARRAY_LENGTH(words));
-	tcase_add_test(cases, joins);
-	tcase_add_loop_test(cases, shells_read_what_was_written, 0, ARRAY_LENGTH(words));
+	tcase_add_loop_test(cases, quotes_each_argument, 0, ARRAY_LENGTH(words));
+	tcase_add_test(cases, joins_arguments_and_options);
+	tcase_add_loop_test(
+	    cases, bash_and_zsh_parse_quoted_arguments_correctly, 0, ARRAY_LENGTH(words));
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

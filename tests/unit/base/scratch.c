@@ -34,7 +34,7 @@ static void take(const char *directory, const char *file)
 	ck_assert_int_eq(rmdir(directory), 0);
 }
 
-START_TEST(is_private_and_goes_with_all_in_it)
+START_TEST(directory_is_private_and_removed_recursively)
 {
 	struct scratch scratch;
 	struct stat status;
@@ -56,7 +56,7 @@ START_TEST(is_private_and_goes_with_all_in_it)
 }
 END_TEST
 
-START_TEST(a_failure_leaves_nothing)
+START_TEST(failed_creation_sets_errno_and_no_path)
 {
 	struct scratch scratch;
 
@@ -66,7 +66,7 @@ START_TEST(a_failure_leaves_nothing)
 }
 END_TEST
 
-START_TEST(the_next_one_sweeps_what_is_not_in_use)
+START_TEST(creating_a_directory_removes_abandoned_ones)
 {
 	struct scratch living, left, next;
 
@@ -84,7 +84,7 @@ START_TEST(the_next_one_sweeps_what_is_not_in_use)
 }
 END_TEST
 
-START_TEST(those_of_earlier_releases_are_swept)
+START_TEST(sweep_removes_directories_of_earlier_releases)
 {
 	put("ours-abc123", MARKER);
 	put("ours-old-abc123/estate", "/estate.db");
@@ -93,7 +93,7 @@ START_TEST(those_of_earlier_releases_are_swept)
 }
 END_TEST
 
-START_TEST(lookalikes_stay)
+START_TEST(sweep_keeps_unrelated_entries_with_similar_names)
 {
 	static const char *const others[][2] = {{"ours-output", "/file"},
 	    {"ours-old-backup", "/file"}, {"ours-abc123.saved", MARKER}, {"them-abc123", MARKER}};
@@ -110,7 +110,7 @@ START_TEST(lookalikes_stay)
 }
 END_TEST
 
-START_TEST(those_of_other_users_stay)
+START_TEST(sweep_keeps_directories_of_other_users_by_default)
 {
 	const struct scratch_kind in_estate = {.prefix = "ours-", .of_any_user = true};
 	const struct file_owner owner = {OTHER_USER, OTHER_USER};
@@ -143,7 +143,7 @@ static bool bind_privately(const char *source, const char *target)
  * Cleanup must not descend into a bind mount, although the mount has the same device number as its
  * parent directory.
  */
-START_TEST(mounts_are_not_entered)
+START_TEST(sweep_does_not_descend_into_mounts)
 {
 	put("outside", "/kept");
 	put("ours-abc123", MARKER);
@@ -167,13 +167,13 @@ int main(void)
 	TCase *tests = tcase_create("scratch");
 
 	tcase_add_checked_fixture(tests, make_dir, remove_dir);
-	tcase_add_test(tests, is_private_and_goes_with_all_in_it);
-	tcase_add_test(tests, a_failure_leaves_nothing);
-	tcase_add_test(tests, the_next_one_sweeps_what_is_not_in_use);
-	tcase_add_test(tests, those_of_earlier_releases_are_swept);
-	tcase_add_test(tests, lookalikes_stay);
-	tcase_add_test(tests, those_of_other_users_stay);
-	tcase_add_test(tests, mounts_are_not_entered);
+	tcase_add_test(tests, directory_is_private_and_removed_recursively);
+	tcase_add_test(tests, failed_creation_sets_errno_and_no_path);
+	tcase_add_test(tests, creating_a_directory_removes_abandoned_ones);
+	tcase_add_test(tests, sweep_removes_directories_of_earlier_releases);
+	tcase_add_test(tests, sweep_keeps_unrelated_entries_with_similar_names);
+	tcase_add_test(tests, sweep_keeps_directories_of_other_users_by_default);
+	tcase_add_test(tests, sweep_does_not_descend_into_mounts);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

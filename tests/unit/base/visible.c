@@ -32,7 +32,7 @@ static void check(enum visible_form form, const char *text, const char *expected
 	bytes_done(&out);
 }
 
-START_TEST(shows_what_a_text_holds)
+START_TEST(escapes_control_and_invisible_characters)
 {
 	check(VISIBLE_LINE, texts[_i].text, texts[_i].line);
 	check(VISIBLE_LINES, texts[_i].text, texts[_i].lines);
@@ -40,7 +40,7 @@ START_TEST(shows_what_a_text_holds)
 }
 END_TEST
 
-START_TEST(takes_a_nul_for_a_control)
+START_TEST(escapes_nul_as_a_control_character)
 {
 	struct bytes out = BYTES_INIT;
 
@@ -55,8 +55,9 @@ int main(void)
 	Suite *suite = suite_create("visible");
 	TCase *cases = tcase_create("visible");
 
-	tcase_add_loop_test(cases, shows_what_a_text_holds, 0, ARRAY_LENGTH(texts));
-	tcase_add_test(cases, takes_a_nul_for_a_control);
+	tcase_add_loop_test(
+	    cases, escapes_control_and_invisible_characters, 0, ARRAY_LENGTH(texts));
+	tcase_add_test(cases, escapes_nul_as_a_control_character);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

@@ -26,7 +26,7 @@ static const struct {
     {"The admin's key and 'an open quote", "The admin's key and 'an\n  open quote"},
 };
 
-START_TEST(folds)
+START_TEST(wraps_text_to_the_terminal_width)
 {
 	struct bytes out = BYTES_INIT;
 
@@ -41,7 +41,7 @@ int main(void)
 	Suite *suite = suite_create("fold");
 	TCase *cases = tcase_create("fold");
 
-	tcase_add_loop_test(cases, folds, 0, ARRAY_LENGTH(texts));
+	tcase_add_loop_test(cases, wraps_text_to_the_terminal_width, 0, ARRAY_LENGTH(texts));
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

@@ -111,7 +111,7 @@ static void drop_key(const char *word)
 }
 
 /* If the existing HSMs have different versions of a key, the new HSM gets the latest version. */
-START_TEST(keys_are_as_they_were_changed_last)
+START_TEST(new_hsm_gets_the_latest_version_of_each_key)
 {
 	struct hsm_view third;
 
@@ -130,7 +130,7 @@ START_TEST(keys_are_as_they_were_changed_last)
 }
 END_TEST
 
-START_TEST(users_are_as_they_were_changed_last)
+START_TEST(new_hsm_gets_the_latest_version_of_each_user)
 {
 	struct hsm_view third;
 	struct user_row there, here;
@@ -230,7 +230,7 @@ static void expect_anchors(const char *ip, const char *one, const char *other)
 	anchor_rows_free(anchors, count);
 }
 
-START_TEST(trust_anchors_come_along_but_for_those_that_were_taken_away)
+START_TEST(new_hsm_gets_all_trust_anchors_except_deregistered_ones)
 {
 	struct hsm_view third;
 
@@ -257,11 +257,11 @@ int main(void)
 
 	tcase_set_timeout(tests, 60);
 	add_fixtures(tests, prepare, setup_all);
-	tcase_add_test(tests, keys_are_as_they_were_changed_last);
-	tcase_add_test(tests, users_are_as_they_were_changed_last);
+	tcase_add_test(tests, new_hsm_gets_the_latest_version_of_each_key);
+	tcase_add_test(tests, new_hsm_gets_the_latest_version_of_each_user);
 	tcase_add_test(tests, admins_do_not_spread_from_an_hsm_without_the_quorum);
 	tcase_add_test(tests, admins_do_not_spread_from_an_hsm_that_got_a_quorum_later);
-	tcase_add_test(tests, trust_anchors_come_along_but_for_those_that_were_taken_away);
+	tcase_add_test(tests, new_hsm_gets_all_trust_anchors_except_deregistered_ones);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -54,7 +54,7 @@ static int set_word(uint64_t handle, const char *word)
 	return rc;
 }
 
-START_TEST(finding_gives_every_handle_in_order)
+START_TEST(key_find_returns_all_handles_in_ascending_order)
 {
 	const struct key_filter all = KEY_FILTER_INIT;
 	struct key_filter none = filter_of("attr.label=none");
@@ -85,7 +85,7 @@ START_TEST(finding_gives_every_handle_in_order)
 }
 END_TEST
 
-START_TEST(a_handle_signs_and_verifies)
+START_TEST(sign_and_verify_by_handle)
 {
 	struct bytes signature = BYTES_INIT;
 	uint64_t private_key, public_key;
@@ -105,7 +105,7 @@ START_TEST(a_handle_signs_and_verifies)
 }
 END_TEST
 
-START_TEST(a_handle_wraps_and_unwraps)
+START_TEST(wrap_and_unwrap_by_handle)
 {
 	const struct wrap_parameters parameters = {.mechanism = WRAP_AES_ZERO_PAD};
 	const struct key_template template = {.label = "back"};
@@ -130,7 +130,7 @@ START_TEST(a_handle_wraps_and_unwraps)
 }
 END_TEST
 
-START_TEST(a_handle_stays_while_its_key_changes)
+START_TEST(handle_stays_valid_until_the_key_is_deleted)
 {
 	struct key_view key;
 	uint64_t handle;
@@ -222,7 +222,7 @@ START_TEST(the_next_call_sees_what_another_process_changed)
 }
 END_TEST
 
-START_TEST(a_sharee_has_the_handle_as_long_as_the_key_is_shared)
+START_TEST(other_user_can_use_a_handle_only_while_the_key_is_shared)
 {
 	struct bytes signature = BYTES_INIT;
 	uint64_t handle;
@@ -242,7 +242,7 @@ START_TEST(a_sharee_has_the_handle_as_long_as_the_key_is_shared)
 }
 END_TEST
 
-START_TEST(a_key_on_one_hsm_can_be_seen_and_not_used)
+START_TEST(key_on_one_reachable_hsm_is_visible_but_not_usable)
 {
 	struct key_view key;
 	uint64_t handle;
@@ -320,13 +320,13 @@ int main(void)
 
 	tcase_set_timeout(tests, 60);
 	add_fixtures(tests, prepare, setup);
-	tcase_add_test(tests, finding_gives_every_handle_in_order);
-	tcase_add_test(tests, a_handle_signs_and_verifies);
-	tcase_add_test(tests, a_handle_wraps_and_unwraps);
-	tcase_add_test(tests, a_handle_stays_while_its_key_changes);
+	tcase_add_test(tests, key_find_returns_all_handles_in_ascending_order);
+	tcase_add_test(tests, sign_and_verify_by_handle);
+	tcase_add_test(tests, wrap_and_unwrap_by_handle);
+	tcase_add_test(tests, handle_stays_valid_until_the_key_is_deleted);
 	tcase_add_test(tests, the_next_call_sees_what_another_process_changed);
-	tcase_add_test(tests, a_sharee_has_the_handle_as_long_as_the_key_is_shared);
-	tcase_add_test(tests, a_key_on_one_hsm_can_be_seen_and_not_used);
+	tcase_add_test(tests, other_user_can_use_a_handle_only_while_the_key_is_shared);
+	tcase_add_test(tests, key_on_one_reachable_hsm_is_visible_but_not_usable);
 	tcase_add_test(tests, threads_share_a_handle);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);

@@ -106,7 +106,7 @@ static const struct {
 	"the file is in DER format instead of PEM, and is truncated. Copy the file again"},
 };
 
-START_TEST(no_public_key)
+START_TEST(invalid_public_key_files_get_specific_errors)
 {
 	struct bytes file = BYTES_INIT, spki = BYTES_INIT, text = BYTES_INIT;
 	struct error err = ERROR_INIT;
@@ -160,7 +160,7 @@ static const struct {
 	"the CERTIFICATE block is corrupt"},
 };
 
-START_TEST(certificates_are_taken)
+START_TEST(certificate_files_are_parsed_or_rejected)
 {
 	struct bytes file = BYTES_INIT, pem = BYTES_INIT;
 	struct error err = ERROR_INIT;
@@ -204,7 +204,7 @@ static const struct {
     {AS_IT_IS, "", NULL, "the file is empty"},
 };
 
-START_TEST(private_keys_are_taken)
+START_TEST(private_key_files_are_accepted_or_rejected)
 {
 	struct bytes file = BYTES_INIT;
 	struct secret key = SECRET_INIT;
@@ -229,7 +229,7 @@ END_TEST
  * If the path is too long for the error message, the suggested command says FILE instead of a
  * truncated path.
  */
-START_TEST(long_names_are_left_out)
+START_TEST(long_path_is_omitted_from_the_suggested_command)
 {
 	struct bytes spki = BYTES_INIT;
 	struct error err = ERROR_INIT;
@@ -259,7 +259,7 @@ END_TEST
 #endif
 
 /* These files are designed to trigger worst-case parsing time. */
-START_TEST(long_files_are_refused_quickly)
+START_TEST(long_malformed_files_are_rejected_quickly)
 {
 	static const char *const parts[] = {
 	    "-----BEGIN A-----\n", "-----BEGIN ", "\\", "-", "-----END A-----"};
@@ -282,11 +282,14 @@ int main(void)
 	Suite *suite = suite_create("key-file");
 	TCase *tests = tcase_create("key-file");
 
-	tcase_add_loop_test(tests, no_public_key, 0, ARRAY_LENGTH(no_public_keys));
-	tcase_add_loop_test(tests, certificates_are_taken, 0, ARRAY_LENGTH(certificates));
-	tcase_add_loop_test(tests, private_keys_are_taken, 0, ARRAY_LENGTH(private_keys));
-	tcase_add_test(tests, long_names_are_left_out);
-	tcase_add_test(tests, long_files_are_refused_quickly);
+	tcase_add_loop_test(
+	    tests, invalid_public_key_files_get_specific_errors, 0, ARRAY_LENGTH(no_public_keys));
+	tcase_add_loop_test(
+	    tests, certificate_files_are_parsed_or_rejected, 0, ARRAY_LENGTH(certificates));
+	tcase_add_loop_test(
+	    tests, private_key_files_are_accepted_or_rejected, 0, ARRAY_LENGTH(private_keys));
+	tcase_add_test(tests, long_path_is_omitted_from_the_suggested_command);
+	tcase_add_test(tests, long_malformed_files_are_rejected_quickly);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

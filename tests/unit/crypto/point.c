@@ -49,7 +49,7 @@ static void agree(const struct secret *own, const void *point, size_t len, struc
 	ck_assert_int_eq(crypto_derive(own, &parameters, 32, shared, &err), 0);
 }
 
-START_TEST(agreement_takes_both_forms)
+START_TEST(ecdh_accepts_raw_and_der_points)
 {
 	struct secret own = SECRET_INIT, other = SECRET_INIT;
 	struct secret of_bare = SECRET_INIT, of_wrapped = SECRET_INIT;
@@ -70,7 +70,7 @@ START_TEST(agreement_takes_both_forms)
 }
 END_TEST
 
-START_TEST(public_keys_take_both_forms)
+START_TEST(public_key_import_accepts_raw_and_der_points)
 {
 	struct secret other = SECRET_INIT, none = SECRET_INIT;
 	struct crypto_public_info theirs = find_ambiguous(&other);
@@ -98,8 +98,8 @@ int main(void)
 	Suite *suite = suite_create("crypto-point");
 	TCase *tests = tcase_create("crypto-point");
 
-	tcase_add_test(tests, agreement_takes_both_forms);
-	tcase_add_test(tests, public_keys_take_both_forms);
+	tcase_add_test(tests, ecdh_accepts_raw_and_der_points);
+	tcase_add_test(tests, public_key_import_accepts_raw_and_der_points);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

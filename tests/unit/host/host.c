@@ -66,7 +66,7 @@ static void configure(const char *address)
 	host_close(&host);
 }
 
-START_TEST(an_estate_is_made_only_on_request)
+START_TEST(estate_is_created_only_on_request)
 {
 	struct error err = ERROR_INIT;
 	const struct estate *estate;
@@ -87,7 +87,7 @@ START_TEST(an_estate_is_made_only_on_request)
 }
 END_TEST
 
-START_TEST(a_client_goes_on_where_opening_it_failed)
+START_TEST(opening_a_client_can_be_retried_after_a_failure)
 {
 	struct error err = ERROR_INIT;
 	const struct config *config;
@@ -158,8 +158,8 @@ int main(void)
 	TCase *tests = tcase_create("host");
 
 	tcase_add_checked_fixture(tests, make_lab, remove_lab);
-	tcase_add_test(tests, an_estate_is_made_only_on_request);
-	tcase_add_test(tests, a_client_goes_on_where_opening_it_failed);
+	tcase_add_test(tests, estate_is_created_only_on_request);
+	tcase_add_test(tests, opening_a_client_can_be_retried_after_a_failure);
 	tcase_add_test(tests, a_client_needs_a_configured_cluster);
 	tcase_add_test(tests, a_log_that_cannot_be_written_is_a_warning);
 	suite_add_tcase(suite, tests);

@@ -34,7 +34,7 @@ static void remove_lab(void)
 	rmdir(lab);
 }
 
-START_TEST(a_link_to_these_programs_is_ours)
+START_TEST(prefix_with_a_link_to_this_executable_is_accepted)
 {
 	char running[PATH_MAX];
 	ssize_t len = readlink("/proc/self/exe", running, sizeof(running) - 1);
@@ -50,7 +50,7 @@ START_TEST(a_link_to_these_programs_is_ours)
 }
 END_TEST
 
-START_TEST(a_program_of_somebody_else_is_not)
+START_TEST(prefix_with_a_different_executable_is_rejected)
 {
 	FILE *file = fopen(program, "w");
 
@@ -61,14 +61,14 @@ START_TEST(a_program_of_somebody_else_is_not)
 }
 END_TEST
 
-START_TEST(an_empty_prefix_is_not)
+START_TEST(prefix_without_an_executable_is_rejected)
 {
 	ck_assert_ptr_null(host_program_prefix());
 }
 END_TEST
 
 /* No prefix is found, because the test executable isn't in a directory named "bin". */
-START_TEST(without_the_option_the_place_of_the_program_counts)
+START_TEST(default_prefix_requires_an_executable_in_a_bin_directory)
 {
 	client_prefix[0] = '\0';
 	ck_assert_ptr_null(host_program_prefix());
@@ -81,10 +81,10 @@ int main(void)
 	TCase *tests = tcase_create("program");
 
 	tcase_add_checked_fixture(tests, make_lab, remove_lab);
-	tcase_add_test(tests, a_link_to_these_programs_is_ours);
-	tcase_add_test(tests, a_program_of_somebody_else_is_not);
-	tcase_add_test(tests, an_empty_prefix_is_not);
-	tcase_add_test(tests, without_the_option_the_place_of_the_program_counts);
+	tcase_add_test(tests, prefix_with_a_link_to_this_executable_is_accepted);
+	tcase_add_test(tests, prefix_with_a_different_executable_is_rejected);
+	tcase_add_test(tests, prefix_without_an_executable_is_rejected);
+	tcase_add_test(tests, default_prefix_requires_an_executable_in_a_bin_directory);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

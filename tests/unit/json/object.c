@@ -90,7 +90,7 @@ static void teardown(void)
 	bytes_done(&faults);
 }
 
-START_TEST(values_go_to_their_places)
+START_TEST(values_are_stored_in_their_struct_fields)
 {
 	struct server server = {.port = 2223, .enable = true};
 
@@ -144,7 +144,7 @@ static const struct {
 	"type enable, type port, unknown other, missing hostname"},
 };
 
-START_TEST(faults_are_reported)
+START_TEST(errors_are_reported)
 {
 	struct server server = {.port = 2223};
 
@@ -159,7 +159,7 @@ START_TEST(faults_are_reported)
 }
 END_TEST
 
-START_TEST(checks_without_storing)
+START_TEST(validates_without_storing)
 {
 	ck_assert_int_eq(read_text("{\"hostname\": \"a\", \"port\": 1}", JSON_STRICT, 0, NULL), 0);
 	ck_assert_uint_eq(faults.len, 0);
@@ -173,9 +173,9 @@ int main(void)
 	TCase *cases = tcase_create("json-object");
 
 	tcase_add_checked_fixture(cases, NULL, teardown);
-	tcase_add_test(cases, values_go_to_their_places);
-	tcase_add_loop_test(cases, faults_are_reported, 0, ARRAY_LENGTH(wrong));
-	tcase_add_test(cases, checks_without_storing);
+	tcase_add_test(cases, values_are_stored_in_their_struct_fields);
+	tcase_add_loop_test(cases, errors_are_reported, 0, ARRAY_LENGTH(wrong));
+	tcase_add_test(cases, validates_without_storing);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

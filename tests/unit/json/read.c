@@ -55,7 +55,7 @@ static const struct {
 	"\0l\0l\0}\0\n"),
 };
 
-START_TEST(reads_as_saved)
+START_TEST(accepts_common_encodings_and_layouts)
 {
 	struct json *json = parse(saved[_i].data, saved[_i].len, false);
 	struct bytes out = BYTES_INIT;
@@ -207,13 +207,13 @@ static const struct {
 	"line 1, column 23: this field is already defined on line 1. Remove one of the two"},
 };
 
-START_TEST(refuses)
+START_TEST(rejects_invalid_json_with_position_and_cause)
 {
 	refuse(refused[_i].text, strlen(refused[_i].text), refused[_i].reason);
 }
 END_TEST
 
-START_TEST(refuses_a_nul_in_the_text)
+START_TEST(rejects_an_embedded_nul)
 {
 	char reason[20] = "";
 
@@ -228,7 +228,7 @@ START_TEST(refuses_a_nul_in_the_text)
 END_TEST
 
 /* For UTF-16 input, errors report the line and column that an editor would show. */
-START_TEST(refuses_what_is_wrong_in_utf_16)
+START_TEST(reports_error_positions_in_utf16_input)
 {
 	static const char late[] = "\xff\xfe[\0\r\0\n\0\xfc\0]\0";
 	static const char half[] = "\xff\xfe\"\0\x3d\xd8\"\0";
@@ -242,7 +242,7 @@ END_TEST
 
 #define WRAPPED "{\"signature\": \"\nQUJD\r\nRA==\n\", \"n\": 10, \"m\": \"x\"}"
 
-START_TEST(takes_wrapped_base64_where_it_is_expected)
+START_TEST(accepts_line_breaks_in_base64_only_on_request)
 {
 	static const char twins[] = "{\"a\nb\":1,\"a\\nb\":2}";
 	struct json *json = parse(WRAPPED, strlen(WRAPPED), true);
@@ -267,7 +267,7 @@ END_TEST
  * Stored JSON may have duplicate keys, because earlier releases saved the encryption context {"A":
  * 1, "a": 2} with both keys in lowercase.
  */
-START_TEST(a_stored_text_may_have_twins)
+START_TEST(stored_json_may_have_duplicate_keys)
 {
 	struct json *record = json_parse_with_twins("{\"context\": {\"a\": 1, \"a\": 2}}");
 	bool found = true;
@@ -279,7 +279,7 @@ START_TEST(a_stored_text_may_have_twins)
 }
 END_TEST
 
-START_TEST(depth_at_the_limit)
+START_TEST(accepts_the_maximum_nesting_depth)
 {
 	static const char deep[] = DEEP_32("[") DEEP_32("]");
 
@@ -288,7 +288,7 @@ START_TEST(depth_at_the_limit)
 END_TEST
 
 /* Detecting a duplicate key must be fast, even in an object with 100,000 fields. */
-START_TEST(many_members)
+START_TEST(finds_a_duplicate_key_in_a_large_object)
 {
 	struct bytes text = BYTES_INIT;
 
@@ -308,14 +308,15 @@ int main(void)
 	Suite *suite = suite_create("json-read");
 	TCase *cases = tcase_create("json-read");
 
-	tcase_add_loop_test(cases, reads_as_saved, 0, ARRAY_LENGTH(saved));
-	tcase_add_loop_test(cases, refuses, 0, ARRAY_LENGTH(refused));
-	tcase_add_test(cases, refuses_a_nul_in_the_text);
-	tcase_add_test(cases, refuses_what_is_wrong_in_utf_16);
-	tcase_add_test(cases, takes_wrapped_base64_where_it_is_expected);
-	tcase_add_test(cases, a_stored_text_may_have_twins);
-	tcase_add_test(cases, depth_at_the_limit);
-	tcase_add_test(cases, many_members);
+	tcase_add_loop_test(cases, accepts_common_encodings_and_layouts, 0, ARRAY_LENGTH(saved));
+	tcase_add_loop_test(
+	    cases, rejects_invalid_json_with_position_and_cause, 0, ARRAY_LENGTH(refused));
+	tcase_add_test(cases, rejects_an_embedded_nul);
+	tcase_add_test(cases, reports_error_positions_in_utf16_input);
+	tcase_add_test(cases, accepts_line_breaks_in_base64_only_on_request);
+	tcase_add_test(cases, stored_json_may_have_duplicate_keys);
+	tcase_add_test(cases, accepts_the_maximum_nesting_depth);
+	tcase_add_test(cases, finds_a_duplicate_key_in_a_large_object);
 	suite_add_tcase(suite, cases);
 	return unit_run(suite);
 }

@@ -172,7 +172,7 @@ START_TEST(a_replica_rotates_only_with_its_primary_key)
 }
 END_TEST
 
-START_TEST(the_waiting_period_of_a_primary_key_begins_after_its_last_replica)
+START_TEST(primary_waiting_period_starts_after_the_last_replica_is_deleted)
 {
 	struct kms_key primary = add_key((struct kms_key){0}, true),
 		       replica = add_replica(&primary);
@@ -204,7 +204,7 @@ int main(void)
 	tcase_add_test(tests, a_key_is_deleted_with_its_aliases_after_the_waiting_period);
 	tcase_add_test(tests, imported_material_expires);
 	tcase_add_test(tests, a_replica_rotates_only_with_its_primary_key);
-	tcase_add_test(tests, the_waiting_period_of_a_primary_key_begins_after_its_last_replica);
+	tcase_add_test(tests, primary_waiting_period_starts_after_the_last_replica_is_deleted);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -38,7 +38,7 @@ START_TEST(a_key_is_found_only_in_its_region)
 }
 END_TEST
 
-START_TEST(an_alias_is_no_id)
+START_TEST(alias_is_rejected_where_a_key_id_is_required)
 {
 	const struct kms_key key = add_symmetric_key();
 
@@ -57,7 +57,7 @@ START_TEST(another_account_is_denied)
 }
 END_TEST
 
-START_TEST(an_alias_moves_only_to_a_key_of_the_same_kind)
+START_TEST(alias_update_requires_the_same_key_type_and_usage)
 {
 	const struct kms_key key = add_symmetric_key(), next = add_symmetric_key();
 	const struct kms_key others[] = {
@@ -83,9 +83,9 @@ int main(void)
 
 	tcase_add_checked_fixture(tests, open_kms, close_kms);
 	tcase_add_test(tests, a_key_is_found_only_in_its_region);
-	tcase_add_test(tests, an_alias_is_no_id);
+	tcase_add_test(tests, alias_is_rejected_where_a_key_id_is_required);
 	tcase_add_test(tests, another_account_is_denied);
-	tcase_add_test(tests, an_alias_moves_only_to_a_key_of_the_same_kind);
+	tcase_add_test(tests, alias_update_requires_the_same_key_type_and_usage);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

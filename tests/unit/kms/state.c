@@ -17,7 +17,7 @@ static const struct kms_key keys[KMS_STATES] = {
     [KMS_PENDING_REPLICA_DELETION] = {.is_disabled = true, .deletion_days = 7},
 };
 
-START_TEST(other_states_hide_that_a_key_is_disabled)
+START_TEST(other_states_take_precedence_over_disabled)
 {
 	for (enum kms_state state = 0; state < KMS_STATES; state++)
 		ck_assert_str_eq(kms_state_name(kms_state(&keys[state])), kms_state_name(state));
@@ -37,7 +37,7 @@ START_TEST(only_an_enabled_or_updating_key_is_used_or_rotated)
 }
 END_TEST
 
-START_TEST(a_scheduled_key_can_only_be_kept_or_lose_its_material)
+START_TEST(pending_deletion_allows_only_cancel_or_delete_material)
 {
 	for (enum kms_action action = 0; action < KMS_ACTIONS; action++) {
 		const int expected = action == KMS_CANCEL_DELETION || action == KMS_DELETE_MATERIAL
@@ -54,7 +54,7 @@ START_TEST(a_scheduled_key_can_only_be_kept_or_lose_its_material)
 }
 END_TEST
 
-START_TEST(a_key_that_aws_manages_allows_nothing)
+START_TEST(aws_managed_key_denies_every_action)
 {
 	const struct kms_key key = {.has_material = true, .is_managed = true};
 
@@ -68,10 +68,10 @@ int main(void)
 	Suite *suite = suite_create("kms-state");
 	TCase *tests = tcase_create("kms-state");
 
-	tcase_add_test(tests, other_states_hide_that_a_key_is_disabled);
+	tcase_add_test(tests, other_states_take_precedence_over_disabled);
 	tcase_add_test(tests, only_an_enabled_or_updating_key_is_used_or_rotated);
-	tcase_add_test(tests, a_scheduled_key_can_only_be_kept_or_lose_its_material);
-	tcase_add_test(tests, a_key_that_aws_manages_allows_nothing);
+	tcase_add_test(tests, pending_deletion_allows_only_cancel_or_delete_material);
+	tcase_add_test(tests, aws_managed_key_denies_every_action);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -82,7 +82,7 @@ static uint64_t bytes_of(const struct luna_partition *partition)
 	return bytes;
 }
 
-START_TEST(a_host_sees_what_is_assigned_and_answers)
+START_TEST(client_sees_only_assigned_and_reachable_partitions)
 {
 	OK(luna_client_register(store, so.serial, "me", "127.0.0.1", &err));
 	ck_assert_uint_eq(slots_of("localhost"), 0);
@@ -95,7 +95,7 @@ START_TEST(a_host_sees_what_is_assigned_and_answers)
 }
 END_TEST
 
-START_TEST(a_new_partition_inherits_nothing_from_its_namesake)
+START_TEST(recreated_partition_has_no_old_objects_or_clients)
 {
 	struct luna_partition second;
 
@@ -110,7 +110,7 @@ START_TEST(a_new_partition_inherits_nothing_from_its_namesake)
 }
 END_TEST
 
-START_TEST(objects_go_with_their_partition_alone)
+START_TEST(clear_empties_one_partition_and_factory_reset_empties_all)
 {
 	struct luna_partition second;
 
@@ -125,7 +125,7 @@ START_TEST(objects_go_with_their_partition_alone)
 }
 END_TEST
 
-START_TEST(a_size_holds_the_objects_and_fits_the_hsm)
+START_TEST(partition_size_is_bounded_by_its_objects_and_free_storage)
 {
 	struct luna_partition second;
 
@@ -139,7 +139,7 @@ START_TEST(a_size_holds_the_objects_and_fits_the_hsm)
 }
 END_TEST
 
-START_TEST(a_second_init_keeps_the_domain_and_ends_the_login)
+START_TEST(reinitializing_keeps_the_domain_and_ends_the_login)
 {
 	struct luna_partition second;
 
@@ -151,7 +151,7 @@ START_TEST(a_second_init_keeps_the_domain_and_ends_the_login)
 }
 END_TEST
 
-START_TEST(the_crypto_user_is_locked_out_alone)
+START_TEST(crypto_user_lockout_does_not_affect_the_crypto_officer)
 {
 	struct secret wrong = SECRET_INIT;
 
@@ -207,7 +207,7 @@ START_TEST(cloning_copies_all_objects_or_none)
 }
 END_TEST
 
-START_TEST(a_group_has_sixteen_members)
+START_TEST(group_has_at_most_16_distinct_members)
 {
 	struct luna_partition member;
 	struct luna_group group;
@@ -239,14 +239,14 @@ int main(void)
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_set_timeout(tcase, 60);
-	tcase_add_test(tcase, a_host_sees_what_is_assigned_and_answers);
-	tcase_add_test(tcase, a_new_partition_inherits_nothing_from_its_namesake);
-	tcase_add_test(tcase, objects_go_with_their_partition_alone);
-	tcase_add_test(tcase, a_size_holds_the_objects_and_fits_the_hsm);
-	tcase_add_test(tcase, a_second_init_keeps_the_domain_and_ends_the_login);
-	tcase_add_test(tcase, the_crypto_user_is_locked_out_alone);
+	tcase_add_test(tcase, client_sees_only_assigned_and_reachable_partitions);
+	tcase_add_test(tcase, recreated_partition_has_no_old_objects_or_clients);
+	tcase_add_test(tcase, clear_empties_one_partition_and_factory_reset_empties_all);
+	tcase_add_test(tcase, partition_size_is_bounded_by_its_objects_and_free_storage);
+	tcase_add_test(tcase, reinitializing_keeps_the_domain_and_ends_the_login);
+	tcase_add_test(tcase, crypto_user_lockout_does_not_affect_the_crypto_officer);
 	tcase_add_test(tcase, cloning_copies_all_objects_or_none);
-	tcase_add_test(tcase, a_group_has_sixteen_members);
+	tcase_add_test(tcase, group_has_at_most_16_distinct_members);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }

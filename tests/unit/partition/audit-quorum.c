@@ -40,7 +40,7 @@ static void next_refusal(const char *username, enum quorum_service service)
 	    next_of(AUDIT_APPROVE_TOKEN, username, service)->response, AUDIT_QUORUM_REFUSED);
 }
 
-START_TEST(a_value_is_told_with_its_service)
+START_TEST(quorum_value_is_logged_with_its_service)
 {
 	const struct audit_row *row;
 
@@ -54,7 +54,7 @@ START_TEST(a_value_is_told_with_its_service)
 }
 END_TEST
 
-START_TEST(rows_of_older_versions_are_of_no_service)
+START_TEST(rows_from_older_versions_have_an_unknown_service)
 {
 	const struct audit_quorum none = {.is_known = false};
 
@@ -64,7 +64,7 @@ START_TEST(rows_of_older_versions_are_of_no_service)
 }
 END_TEST
 
-START_TEST(tokens_and_who_approved_are_named)
+START_TEST(token_operations_and_approvers_are_logged)
 {
 	struct quorum_approval approval;
 	unsigned char record[TOKEN_RECORD_LEN];
@@ -91,7 +91,7 @@ START_TEST(tokens_and_who_approved_are_named)
 }
 END_TEST
 
-START_TEST(a_token_of_a_key_names_the_key)
+START_TEST(key_usage_token_is_logged_with_the_key_handle)
 {
 	unsigned char record[TOKEN_RECORD_LEN];
 
@@ -107,7 +107,7 @@ END_TEST
  * If no quorum is required, a request succeeds even with invalid signatures. The audit log must not
  * name the claimed signers as approvers.
  */
-START_TEST(nobody_is_named_for_a_signature_that_is_not_theirs)
+START_TEST(invalid_or_repeated_signatures_are_not_logged_as_approvals)
 {
 	struct quorum_approval approval = token_for(&admin, QUORUM_USER, 0);
 
@@ -130,7 +130,7 @@ START_TEST(nobody_is_named_for_a_signature_that_is_not_theirs)
 }
 END_TEST
 
-START_TEST(who_approves_their_own_end_is_named)
+START_TEST(approver_is_logged_even_if_the_request_deregisters_their_key)
 {
 	struct password_verifier v = verifier(9);
 	const struct password_change change = {.verifier = &v, .deregister_quorum = true};
@@ -153,7 +153,7 @@ END_TEST
 
 /* The following tests cover the logging of rejected approvals. */
 
-START_TEST(a_refused_approval_is_written_down_after_its_request)
+START_TEST(rejected_approval_is_logged_after_its_request)
 {
 	struct quorum_approval approval;
 	size_t tokens;
@@ -186,7 +186,7 @@ START_TEST(a_refused_approval_is_written_down_after_its_request)
 }
 END_TEST
 
-START_TEST(refusals_do_not_fill_the_log)
+START_TEST(repeated_rejections_do_not_flood_the_log)
 {
 	struct quorum_approval approval;
 
@@ -221,14 +221,14 @@ int main(void)
 
 	tcase_set_timeout(tests, 60);
 	tcase_add_checked_fixture(tests, setup_log, teardown_log);
-	tcase_add_test(tests, a_value_is_told_with_its_service);
-	tcase_add_test(tests, rows_of_older_versions_are_of_no_service);
-	tcase_add_test(tests, tokens_and_who_approved_are_named);
-	tcase_add_test(tests, a_token_of_a_key_names_the_key);
-	tcase_add_test(tests, nobody_is_named_for_a_signature_that_is_not_theirs);
-	tcase_add_test(tests, who_approves_their_own_end_is_named);
-	tcase_add_test(tests, a_refused_approval_is_written_down_after_its_request);
-	tcase_add_test(tests, refusals_do_not_fill_the_log);
+	tcase_add_test(tests, quorum_value_is_logged_with_its_service);
+	tcase_add_test(tests, rows_from_older_versions_have_an_unknown_service);
+	tcase_add_test(tests, token_operations_and_approvers_are_logged);
+	tcase_add_test(tests, key_usage_token_is_logged_with_the_key_handle);
+	tcase_add_test(tests, invalid_or_repeated_signatures_are_not_logged_as_approvals);
+	tcase_add_test(tests, approver_is_logged_even_if_the_request_deregisters_their_key);
+	tcase_add_test(tests, rejected_approval_is_logged_after_its_request);
+	tcase_add_test(tests, repeated_rejections_do_not_flood_the_log);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

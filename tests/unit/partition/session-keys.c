@@ -48,7 +48,7 @@ static size_t candidates(struct key_query query)
 	return count;
 }
 
-START_TEST(a_handle_a_label_or_an_id_leads_to_its_key_alone)
+START_TEST(search_by_handle_label_or_id_visits_only_the_matching_key)
 {
 	const struct key_object key = key_of(7);
 
@@ -98,7 +98,7 @@ int main(void)
 	TCase *tests = tcase_create("session-keys");
 
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, a_handle_a_label_or_an_id_leads_to_its_key_alone);
+	tcase_add_test(tests, search_by_handle_label_or_id_visits_only_the_matching_key);
 	tcase_add_test(tests, a_removal_moves_no_other_key_and_can_be_undone);
 	tcase_add_test(tests, a_changed_key_is_found_by_its_new_label);
 	suite_add_tcase(suite, tests);

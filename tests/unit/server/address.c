@@ -44,7 +44,7 @@ START_TEST(an_address_may_have_a_port)
 }
 END_TEST
 
-START_TEST(other_texts_are_refused)
+START_TEST(malformed_addresses_are_rejected)
 {
 	static const char *const texts[] = {"", "kms.example", "127.1",
 	    "127.0.0.1:", "127.0.0.1:65536", "127.0.0.1:-1", "127.0.0.1:80x", "[::1", "[::1]80",
@@ -57,7 +57,7 @@ START_TEST(other_texts_are_refused)
 }
 END_TEST
 
-START_TEST(localhost_is_both_loopbacks_once)
+START_TEST(localhost_expands_to_both_loopbacks_without_duplicates)
 {
 	struct server_addresses addresses = {.count = 0};
 
@@ -94,7 +94,7 @@ START_TEST(a_wildcard_overlaps_other_addresses_of_its_port)
 }
 END_TEST
 
-START_TEST(a_client_reaches_a_wildcard_on_the_loopback)
+START_TEST(client_url_for_a_wildcard_uses_the_loopback_address)
 {
 	struct server_addresses addresses = {.count = 0};
 
@@ -122,10 +122,10 @@ int main(void)
 	TCase *tests = tcase_create("server-address");
 
 	tcase_add_test(tests, an_address_may_have_a_port);
-	tcase_add_test(tests, other_texts_are_refused);
-	tcase_add_test(tests, localhost_is_both_loopbacks_once);
+	tcase_add_test(tests, malformed_addresses_are_rejected);
+	tcase_add_test(tests, localhost_expands_to_both_loopbacks_without_duplicates);
 	tcase_add_test(tests, a_wildcard_overlaps_other_addresses_of_its_port);
-	tcase_add_test(tests, a_client_reaches_a_wildcard_on_the_loopback);
+	tcase_add_test(tests, client_url_for_a_wildcard_uses_the_loopback_address);
 	tcase_add_test(tests, the_number_of_addresses_is_limited);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);

@@ -59,7 +59,7 @@ static void expect_refusal(unsigned status, const char *type)
 	begin_signed_request();
 }
 
-START_TEST(a_call_reaches_its_service)
+START_TEST(api_call_is_routed_to_its_service)
 {
 	ck_assert_uint_eq(submit(), 200);
 	ck_assert_str_eq(bytes_text(&answer.body), "{\"Keys\":[],\"Truncated\":false}");
@@ -69,7 +69,7 @@ START_TEST(a_call_reaches_its_service)
 }
 END_TEST
 
-START_TEST(what_is_no_call_is_refused)
+START_TEST(malformed_api_requests_are_rejected)
 {
 	static const struct {
 		const char *header, *value;
@@ -95,7 +95,7 @@ START_TEST(what_is_no_call_is_refused)
 }
 END_TEST
 
-START_TEST(a_body_is_one_whole_object)
+START_TEST(body_must_be_one_valid_json_object)
 {
 	static const char *const bodies[] = {"{", "[]", "{\"Limit\": \"x\"}"};
 
@@ -123,7 +123,7 @@ START_TEST(with_a_secret_only_the_health_check_needs_no_signature)
 }
 END_TEST
 
-START_TEST(signatures_follow_the_clock_of_the_machine)
+START_TEST(signatures_are_checked_against_the_system_clock)
 {
 	rules.secret = &secret_key;
 	succeed(estate_clock_advance(estate, 3600 * SECOND, &err));
@@ -133,7 +133,7 @@ START_TEST(signatures_follow_the_clock_of_the_machine)
 }
 END_TEST
 
-START_TEST(web_pages_are_refused)
+START_TEST(cross_origin_requests_are_rejected)
 {
 	static const char *const paths[] = {"/health", "/metrics", "/", "/other"};
 
@@ -144,7 +144,7 @@ START_TEST(web_pages_are_refused)
 }
 END_TEST
 
-START_TEST(a_reader_must_name_a_known_host)
+START_TEST(metrics_require_an_allowed_host_header)
 {
 	static const char *const known[] = {
 	    "localhost:1", "a.localhost", "[::1]:1", "192.0.2.1", "KMS.internal.:80"};
@@ -173,7 +173,7 @@ static unsigned get_page(const char *token, const char *header, const char *valu
 	return submit();
 }
 
-START_TEST(the_page_needs_its_token_and_its_own_origin)
+START_TEST(status_page_requires_its_token_and_the_same_origin)
 {
 	ck_assert_uint_eq(get_page(TOKEN, "Origin", "http://localhost:4577"), 200);
 	ck_assert(answer.is_page);
@@ -187,7 +187,7 @@ START_TEST(the_page_needs_its_token_and_its_own_origin)
 }
 END_TEST
 
-START_TEST(a_page_is_sent_again_only_after_a_change)
+START_TEST(status_page_returns_304_until_something_changes)
 {
 	const struct create_cluster_request cluster = request_of("hsm2m.medium", "FIPS");
 	char etag[sizeof(answer.etag)], id[RESOURCE_ID_MAX + 1];
@@ -207,15 +207,15 @@ int main(void)
 	TCase *tests = tcase_create("server-routes");
 
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, a_call_reaches_its_service);
-	tcase_add_test(tests, what_is_no_call_is_refused);
-	tcase_add_test(tests, a_body_is_one_whole_object);
+	tcase_add_test(tests, api_call_is_routed_to_its_service);
+	tcase_add_test(tests, malformed_api_requests_are_rejected);
+	tcase_add_test(tests, body_must_be_one_valid_json_object);
 	tcase_add_test(tests, with_a_secret_only_the_health_check_needs_no_signature);
-	tcase_add_test(tests, signatures_follow_the_clock_of_the_machine);
-	tcase_add_test(tests, web_pages_are_refused);
-	tcase_add_test(tests, a_reader_must_name_a_known_host);
-	tcase_add_test(tests, the_page_needs_its_token_and_its_own_origin);
-	tcase_add_test(tests, a_page_is_sent_again_only_after_a_change);
+	tcase_add_test(tests, signatures_are_checked_against_the_system_clock);
+	tcase_add_test(tests, cross_origin_requests_are_rejected);
+	tcase_add_test(tests, metrics_require_an_allowed_host_header);
+	tcase_add_test(tests, status_page_requires_its_token_and_the_same_origin);
+	tcase_add_test(tests, status_page_returns_304_until_something_changes);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -17,7 +17,7 @@ static enum signature_verdict verify_at(const char *service, int64_t age)
 
 #define expect(verdict) ck_assert_int_eq(verify_at(NULL, 0), verdict)
 
-START_TEST(only_the_secret_key_makes_a_signature)
+START_TEST(signature_is_invalid_with_a_different_secret_key)
 {
 	expect(SIGNATURE_VALID);
 	ck_assert_int_eq(secret_set_text(&secret_key, SECRET_KEY "x"), 0);
@@ -50,7 +50,7 @@ START_TEST(each_part_of_a_request_is_signed)
 }
 END_TEST
 
-START_TEST(path_query_and_headers_are_made_canonical)
+START_TEST(path_query_and_headers_are_canonicalized)
 {
 	static const struct field query[] = {
 	    {"z", "1"}, {"a-b", "/"}, {"a", "2"}, {"a", "1"}, {"a:", ""}, {"e", ""}};
@@ -124,7 +124,7 @@ static void presign(const char *expires)
 		add_field(&request.query, query[i].name, query[i].value);
 }
 
-START_TEST(a_presigned_url_lasts_as_long_as_it_says)
+START_TEST(presigned_url_expires_after_x_amz_expires)
 {
 	presign("3600");
 	ck_assert_int_eq(verify_at(NULL, USEC_PER_HOUR), SIGNATURE_VALID);
@@ -142,13 +142,13 @@ int main(void)
 	TCase *tests = tcase_create("server-signature");
 
 	tcase_add_checked_fixture(tests, open_request, close_request);
-	tcase_add_test(tests, only_the_secret_key_makes_a_signature);
+	tcase_add_test(tests, signature_is_invalid_with_a_different_secret_key);
 	tcase_add_test(tests, each_part_of_a_request_is_signed);
-	tcase_add_test(tests, path_query_and_headers_are_made_canonical);
+	tcase_add_test(tests, path_query_and_headers_are_canonicalized);
 	tcase_add_test(tests, a_signature_needs_all_its_parts);
 	tcase_add_test(tests, a_signature_is_for_one_service);
 	tcase_add_test(tests, clocks_may_differ_by_five_minutes);
-	tcase_add_test(tests, a_presigned_url_lasts_as_long_as_it_says);
+	tcase_add_test(tests, presigned_url_expires_after_x_amz_expires);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -115,7 +115,7 @@ static void teardown(void)
  * This test writes enough to trigger a WAL checkpoint, and closing the store triggers another.
  * Neither checkpoint may invalidate the caches.
  */
-START_TEST(logins_and_logs_are_no_change)
+START_TEST(logins_and_log_entries_do_not_invalidate_caches)
 {
 	struct revision before, after;
 
@@ -136,7 +136,7 @@ START_TEST(logins_and_logs_are_no_change)
 }
 END_TEST
 
-START_TEST(a_change_between_logins_is_one)
+START_TEST(change_between_two_logins_invalidates_caches)
 {
 	log_in(other);
 	set(other, "lag", "realistic");
@@ -147,7 +147,7 @@ START_TEST(a_change_between_logins_is_one)
 }
 END_TEST
 
-START_TEST(a_forced_logout_is_a_change)
+START_TEST(forced_logout_invalidates_caches)
 {
 	log_in(store);
 	ck_assert(is_unchanged());
@@ -163,7 +163,7 @@ END_TEST
  * Simulates a process that is killed after it commits a login, but before it records that commit in
  * estate.lock.
  */
-START_TEST(a_login_without_its_note_is_a_change)
+START_TEST(login_missing_from_the_lock_file_invalidates_caches)
 {
 	char *path = path_join(home, "estate.lock");
 
@@ -179,7 +179,7 @@ END_TEST
  */
 static const char *const settings[] = {"lag", "password-cost"};
 
-START_TEST(kept_rows_follow_changes_and_rollbacks)
+START_TEST(cached_settings_reflect_changes_and_rollbacks)
 {
 	const char *name = settings[_i];
 
@@ -204,7 +204,7 @@ START_TEST(kept_rows_follow_changes_and_rollbacks)
 }
 END_TEST
 
-START_TEST(a_log_has_no_gap_after_other_writers_and_rollbacks)
+START_TEST(audit_sequence_has_no_gap_after_other_writers_and_rollbacks)
 {
 	struct audit_row *rows = NULL;
 	size_t count = 0;
@@ -230,13 +230,13 @@ int main(void)
 	TCase *tcase = tcase_create("store-changes");
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, logins_and_logs_are_no_change);
-	tcase_add_test(tcase, a_change_between_logins_is_one);
-	tcase_add_test(tcase, a_forced_logout_is_a_change);
-	tcase_add_test(tcase, a_login_without_its_note_is_a_change);
+	tcase_add_test(tcase, logins_and_log_entries_do_not_invalidate_caches);
+	tcase_add_test(tcase, change_between_two_logins_invalidates_caches);
+	tcase_add_test(tcase, forced_logout_invalidates_caches);
+	tcase_add_test(tcase, login_missing_from_the_lock_file_invalidates_caches);
 	tcase_add_loop_test(
-	    tcase, kept_rows_follow_changes_and_rollbacks, 0, (int)ARRAY_LENGTH(settings));
-	tcase_add_test(tcase, a_log_has_no_gap_after_other_writers_and_rollbacks);
+	    tcase, cached_settings_reflect_changes_and_rollbacks, 0, (int)ARRAY_LENGTH(settings));
+	tcase_add_test(tcase, audit_sequence_has_no_gap_after_other_writers_and_rollbacks);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }

@@ -71,7 +71,7 @@ static void set_offset(int64_t offset)
 	succeed(store_commit(store, &err));
 }
 
-START_TEST(both_clocks_are_one_until_one_is_set_back)
+START_TEST(monotonic_time_equals_wall_time_until_a_clock_is_set_back)
 {
 	const int64_t begin = machine.now;
 
@@ -85,7 +85,7 @@ START_TEST(both_clocks_are_one_until_one_is_set_back)
 }
 END_TEST
 
-START_TEST(the_estates_clock_is_set_back)
+START_TEST(monotonic_time_survives_setting_the_simulated_clock_back)
 {
 	const int64_t begin = machine.now;
 
@@ -105,7 +105,7 @@ START_TEST(the_estates_clock_is_set_back)
 }
 END_TEST
 
-START_TEST(the_machines_clock_is_set_back)
+START_TEST(monotonic_time_survives_setting_the_system_clock_back)
 {
 	const int64_t begin = machine.now;
 
@@ -129,7 +129,7 @@ END_TEST
  * Simulates a machine without a battery-backed clock, whose time is wrong until it synchronizes
  * with the network.
  */
-START_TEST(a_machine_that_starts_with_a_wrong_clock)
+START_TEST(monotonic_time_survives_booting_with_a_wrong_clock)
 {
 	const int64_t begin = machine.now;
 
@@ -159,7 +159,7 @@ END_TEST
  * The database may have been copied from another machine, or be on a shared disk. That machine's
  * uptime must not affect the monotonic clock.
  */
-START_TEST(the_uptime_of_another_machine_counts_for_nothing)
+START_TEST(uptime_of_another_machine_is_ignored)
 {
 	const int64_t begin = machine.now;
 
@@ -173,7 +173,7 @@ START_TEST(the_uptime_of_another_machine_counts_for_nothing)
 }
 END_TEST
 
-START_TEST(without_an_uptime_lives_wait_for_the_clock)
+START_TEST(without_uptime_monotonic_time_pauses_until_the_clock_catches_up)
 {
 	const int64_t begin = machine.now;
 
@@ -189,7 +189,7 @@ START_TEST(without_an_uptime_lives_wait_for_the_clock)
 }
 END_TEST
 
-START_TEST(what_fell_due_earlier_is_done_as_of_then)
+START_TEST(overdue_task_sees_the_time_at_which_it_was_due)
 {
 	const int64_t begin = machine.now;
 
@@ -205,7 +205,7 @@ START_TEST(what_fell_due_earlier_is_done_as_of_then)
 }
 END_TEST
 
-START_TEST(a_clock_is_not_set_back_for_ever)
+START_TEST(total_clock_rollback_is_limited)
 {
 	int rc = 0;
 
@@ -235,7 +235,7 @@ static int64_t stamp(int64_t ahead)
  * Recorded dates must not change when a clock is reset. The uptime is frozen, so clients with
  * different system clocks can get the same value from store_monotonic_now().
  */
-START_TEST(dates_never_move)
+START_TEST(recorded_dates_do_not_change_when_clocks_are_reset)
 {
 	static const int64_t errors[] = {0, 2 * HOUR, 0, -HOUR, 2 * HOUR};
 	static const int64_t offsets[] = {0, YEAR, 0, -YEAR};
@@ -257,7 +257,7 @@ START_TEST(dates_never_move)
 }
 END_TEST
 
-START_TEST(an_estate_that_an_earlier_release_set_back_keeps_its_dates)
+START_TEST(dates_survive_a_clock_rollback_by_an_earlier_release)
 {
 	const int64_t begin = machine.now;
 
@@ -277,16 +277,16 @@ int main(void)
 
 	tcase_add_checked_fixture(tests, setup, teardown);
 	tcase_set_timeout(tests, 60);
-	tcase_add_test(tests, both_clocks_are_one_until_one_is_set_back);
-	tcase_add_test(tests, the_estates_clock_is_set_back);
-	tcase_add_test(tests, the_machines_clock_is_set_back);
-	tcase_add_test(tests, a_machine_that_starts_with_a_wrong_clock);
-	tcase_add_test(tests, the_uptime_of_another_machine_counts_for_nothing);
-	tcase_add_test(tests, without_an_uptime_lives_wait_for_the_clock);
-	tcase_add_test(tests, what_fell_due_earlier_is_done_as_of_then);
-	tcase_add_test(tests, a_clock_is_not_set_back_for_ever);
-	tcase_add_test(tests, dates_never_move);
-	tcase_add_test(tests, an_estate_that_an_earlier_release_set_back_keeps_its_dates);
+	tcase_add_test(tests, monotonic_time_equals_wall_time_until_a_clock_is_set_back);
+	tcase_add_test(tests, monotonic_time_survives_setting_the_simulated_clock_back);
+	tcase_add_test(tests, monotonic_time_survives_setting_the_system_clock_back);
+	tcase_add_test(tests, monotonic_time_survives_booting_with_a_wrong_clock);
+	tcase_add_test(tests, uptime_of_another_machine_is_ignored);
+	tcase_add_test(tests, without_uptime_monotonic_time_pauses_until_the_clock_catches_up);
+	tcase_add_test(tests, overdue_task_sees_the_time_at_which_it_was_due);
+	tcase_add_test(tests, total_clock_rollback_is_limited);
+	tcase_add_test(tests, recorded_dates_do_not_change_when_clocks_are_reset);
+	tcase_add_test(tests, dates_survive_a_clock_rollback_by_an_earlier_release);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -89,7 +89,7 @@ static void expect(uint64_t total, uint64_t asymmetric, uint64_t des3)
 	expect_of(store, hsm, total, asymmetric, des3);
 }
 
-START_TEST(counts_follow_own_changes)
+START_TEST(counts_reflect_changes_by_the_same_store)
 {
 	begin(store);
 	expect(0, 0, 0);
@@ -122,7 +122,7 @@ static bool holds(uint64_t handle)
 	return found;
 }
 
-START_TEST(a_free_handle_is_forgotten_when_it_is_taken)
+START_TEST(cached_lookup_miss_is_invalidated_when_the_key_is_added)
 {
 	begin(store);
 	ck_assert(!holds(1) && !holds(2));
@@ -141,7 +141,7 @@ START_TEST(a_free_handle_is_forgotten_when_it_is_taken)
 }
 END_TEST
 
-START_TEST(counts_forget_what_was_taken_back)
+START_TEST(counts_reflect_rollbacks)
 {
 	begin(store);
 	put(store, 1, KEY_CLASS_SECRET, KEY_AES);
@@ -168,7 +168,7 @@ START_TEST(counts_forget_what_was_taken_back)
 }
 END_TEST
 
-START_TEST(counts_follow_others)
+START_TEST(counts_reflect_changes_by_another_store)
 {
 	begin(store);
 	put(store, 1, KEY_CLASS_SECRET, KEY_AES);
@@ -199,7 +199,7 @@ START_TEST(counts_follow_others)
 }
 END_TEST
 
-START_TEST(a_read_counts_what_was_there_when_it_began)
+START_TEST(counts_are_stable_within_a_read_transaction)
 {
 	succeed(store_begin_read(store, &err));
 	expect(0, 0, 0);
@@ -212,7 +212,7 @@ START_TEST(a_read_counts_what_was_there_when_it_began)
 }
 END_TEST
 
-START_TEST(counts_follow_whole_partitions)
+START_TEST(counts_reflect_partition_copy_clear_and_removal)
 {
 	int64_t copy;
 
@@ -242,7 +242,7 @@ static uint64_t bound(void)
 	return counts.total;
 }
 
-START_TEST(the_bound_is_never_too_low)
+START_TEST(upper_bound_is_never_below_the_exact_count)
 {
 	begin(store);
 	ck_assert_uint_eq(bound(), 0);
@@ -266,13 +266,13 @@ int main(void)
 	TCase *tcase = tcase_create("store-key-count");
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, counts_follow_own_changes);
-	tcase_add_test(tcase, a_free_handle_is_forgotten_when_it_is_taken);
-	tcase_add_test(tcase, counts_forget_what_was_taken_back);
-	tcase_add_test(tcase, counts_follow_others);
-	tcase_add_test(tcase, a_read_counts_what_was_there_when_it_began);
-	tcase_add_test(tcase, counts_follow_whole_partitions);
-	tcase_add_test(tcase, the_bound_is_never_too_low);
+	tcase_add_test(tcase, counts_reflect_changes_by_the_same_store);
+	tcase_add_test(tcase, cached_lookup_miss_is_invalidated_when_the_key_is_added);
+	tcase_add_test(tcase, counts_reflect_rollbacks);
+	tcase_add_test(tcase, counts_reflect_changes_by_another_store);
+	tcase_add_test(tcase, counts_are_stable_within_a_read_transaction);
+	tcase_add_test(tcase, counts_reflect_partition_copy_clear_and_removal);
+	tcase_add_test(tcase, upper_bound_is_never_below_the_exact_count);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }

@@ -76,7 +76,7 @@ static pid_t stop_after(void (*begin)(void))
 	return child;
 }
 
-START_TEST(busy_names_the_holder_after_the_stated_time)
+START_TEST(busy_error_names_the_lock_holder_after_the_timeout)
 {
 	pid_t holder = stop_after(_i == 0 ? begin_with_store : begin_with_sqlite);
 	struct deadline stated = deadline_after(999);
@@ -114,7 +114,7 @@ static off_t log_size_after_a_writer(int lock_operation)
 	return status.st_size;
 }
 
-START_TEST(a_checkpoint_needs_the_lock_of_the_writers)
+START_TEST(checkpoint_requires_the_write_lock)
 {
 	ck_assert_int_gt(log_size_after_a_writer(LOCK_EX), 0);
 	ck_assert_int_eq(log_size_after_a_writer(LOCK_UN), 0);
@@ -143,7 +143,7 @@ START_TEST(writers_exclude_each_other_in_both_journal_modes)
 }
 END_TEST
 
-START_TEST(side_files_get_the_mode_of_the_database)
+START_TEST(wal_and_shm_files_get_the_mode_of_the_database)
 {
 	const char *name = _i == 0 ? "estate.db-wal" : "estate.db-shm";
 	struct stat status;
@@ -157,7 +157,7 @@ START_TEST(side_files_get_the_mode_of_the_database)
 }
 END_TEST
 
-START_TEST(the_list_of_vfss_stays_as_it_was)
+START_TEST(custom_vfs_is_not_left_registered_with_sqlite)
 {
 	for (const sqlite3_vfs *vfs = sqlite3_vfs_find(NULL); vfs; vfs = vfs->pNext)
 		ck_assert_ptr_null(strstr(vfs->zName, "localhsm"));
@@ -171,11 +171,11 @@ int main(void)
 
 	tcase_set_timeout(tcase, 20);
 	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_loop_test(tcase, busy_names_the_holder_after_the_stated_time, 0, 2);
-	tcase_add_test(tcase, a_checkpoint_needs_the_lock_of_the_writers);
+	tcase_add_loop_test(tcase, busy_error_names_the_lock_holder_after_the_timeout, 0, 2);
+	tcase_add_test(tcase, checkpoint_requires_the_write_lock);
 	tcase_add_loop_test(tcase, writers_exclude_each_other_in_both_journal_modes, 0, 2);
-	tcase_add_loop_test(tcase, side_files_get_the_mode_of_the_database, 0, 2);
-	tcase_add_test(tcase, the_list_of_vfss_stays_as_it_was);
+	tcase_add_loop_test(tcase, wal_and_shm_files_get_the_mode_of_the_database, 0, 2);
+	tcase_add_test(tcase, custom_vfs_is_not_left_registered_with_sqlite);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }

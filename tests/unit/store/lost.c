@@ -107,7 +107,7 @@ static void expect_both_to_go_on(bool keeps_first)
 	ck_assert(has(other, "first") == keeps_first);
 }
 
-START_TEST(the_index_and_the_lock_hold_no_data)
+START_TEST(damaging_the_shm_or_lock_file_loses_no_data)
 {
 	set_by_holder("first");
 	harm(_i < N_HARMS ? "estate.db-shm" : "estate.lock", _i % N_HARMS);
@@ -115,7 +115,7 @@ START_TEST(the_index_and_the_lock_hold_no_data)
 }
 END_TEST
 
-START_TEST(a_writer_still_leaves_the_database_whole)
+START_TEST(close_checkpoints_even_if_the_wal_or_shm_file_was_removed)
 {
 	set_by_holder("first");
 	harm(_i == 0 ? "estate.db-shm" : "estate.db-wal", REMOVE);
@@ -137,7 +137,7 @@ static void remove_database(int number)
  * Simulates deleting the directory while a process is exiting, as 'kill; rm -r' does. A timer
  * signal removes the database, because a separate process could be delayed by system load.
  */
-START_TEST(nothing_is_put_back_into_an_estate_that_is_being_removed)
+START_TEST(no_file_is_restored_while_the_estate_is_being_removed)
 {
 	const char *name = _i == 0 ? "estate.db-shm" : "estate.db-wal";
 	const struct itimerval soon = {.it_value = {.tv_usec = 50000}};
@@ -152,7 +152,7 @@ START_TEST(nothing_is_put_back_into_an_estate_that_is_being_removed)
 }
 END_TEST
 
-START_TEST(a_checkpoint_behind_a_reader_moves_nothing)
+START_TEST(checkpoint_writes_nothing_while_an_older_read_is_open)
 {
 	struct bytes before = BYTES_INIT, after = BYTES_INIT;
 
@@ -173,7 +173,7 @@ START_TEST(a_checkpoint_behind_a_reader_moves_nothing)
 }
 END_TEST
 
-START_TEST(a_truncated_index_is_not_touched)
+START_TEST(truncated_shm_file_is_detected_without_a_crash)
 {
 	struct revision revision;
 
@@ -186,7 +186,7 @@ START_TEST(a_truncated_index_is_not_touched)
 }
 END_TEST
 
-START_TEST(others_wait_until_the_log_is_put_back)
+START_TEST(other_stores_cannot_open_until_a_removed_wal_is_restored)
 {
 	const int kind = _i / 2;
 
@@ -204,7 +204,7 @@ START_TEST(others_wait_until_the_log_is_put_back)
 }
 END_TEST
 
-START_TEST(the_estate_goes_on_with_what_is_left_of_the_log)
+START_TEST(database_stays_usable_after_the_wal_is_replaced_or_truncated)
 {
 	set_by_holder("first");
 	harm("estate.db-wal", _i);
@@ -212,7 +212,7 @@ START_TEST(the_estate_goes_on_with_what_is_left_of_the_log)
 }
 END_TEST
 
-START_TEST(a_log_that_others_did_without_stays_away)
+START_TEST(removed_wal_is_not_restored_after_another_store_writes)
 {
 	ck_assert_int_eq(set(holder, "first", STORE_NO_FLUSH), 0);
 	harm("estate.db-wal", REMOVE);
@@ -222,7 +222,7 @@ START_TEST(a_log_that_others_did_without_stays_away)
 }
 END_TEST
 
-START_TEST(a_change_during_which_a_file_went_is_in_doubt)
+START_TEST(commit_is_in_doubt_if_the_wal_or_shm_file_is_removed)
 {
 	ck_assert_int_eq(store_begin(holder, STORE_FLUSH, &err), 0);
 	ck_assert_int_eq(store_setting_set(holder, "first", "set", &err), 0);
@@ -232,7 +232,7 @@ START_TEST(a_change_during_which_a_file_went_is_in_doubt)
 }
 END_TEST
 
-START_TEST(pages_from_before_the_index_was_built_again_are_dropped)
+START_TEST(cached_pages_are_dropped_after_the_shm_file_is_rebuilt)
 {
 	ck_assert(!has(holder, "first"));
 	ck_assert_int_eq(reopen(&other), 0);
@@ -245,7 +245,7 @@ START_TEST(pages_from_before_the_index_was_built_again_are_dropped)
 }
 END_TEST
 
-START_TEST(nothing_is_stored_without_the_key)
+START_TEST(writes_fail_if_the_key_file_is_missing_or_damaged)
 {
 	set_by_holder("first");
 	harm("estate.key", _i);
@@ -260,18 +260,20 @@ int main(void)
 
 	tcase_set_timeout(tcase, 20);
 	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_loop_test(tcase, the_index_and_the_lock_hold_no_data, 0, 2 * N_HARMS);
-	tcase_add_loop_test(tcase, a_writer_still_leaves_the_database_whole, 0, 2);
-	tcase_add_loop_test(tcase, nothing_is_put_back_into_an_estate_that_is_being_removed, 0, 2);
-	tcase_add_test(tcase, a_checkpoint_behind_a_reader_moves_nothing);
-	tcase_add_loop_test(tcase, a_truncated_index_is_not_touched, TRUNCATE, N_HARMS);
-	tcase_add_loop_test(tcase, others_wait_until_the_log_is_put_back, 0, 2 * PUT_COPY);
+	tcase_add_loop_test(tcase, damaging_the_shm_or_lock_file_loses_no_data, 0, 2 * N_HARMS);
+	tcase_add_loop_test(tcase, close_checkpoints_even_if_the_wal_or_shm_file_was_removed, 0, 2);
+	tcase_add_loop_test(tcase, no_file_is_restored_while_the_estate_is_being_removed, 0, 2);
+	tcase_add_test(tcase, checkpoint_writes_nothing_while_an_older_read_is_open);
 	tcase_add_loop_test(
-	    tcase, the_estate_goes_on_with_what_is_left_of_the_log, PUT_COPY, N_HARMS);
-	tcase_add_loop_test(tcase, a_log_that_others_did_without_stays_away, 0, 2);
-	tcase_add_loop_test(tcase, a_change_during_which_a_file_went_is_in_doubt, 0, 2);
-	tcase_add_test(tcase, pages_from_before_the_index_was_built_again_are_dropped);
-	tcase_add_loop_test(tcase, nothing_is_stored_without_the_key, 0, N_HARMS);
+	    tcase, truncated_shm_file_is_detected_without_a_crash, TRUNCATE, N_HARMS);
+	tcase_add_loop_test(
+	    tcase, other_stores_cannot_open_until_a_removed_wal_is_restored, 0, 2 * PUT_COPY);
+	tcase_add_loop_test(
+	    tcase, database_stays_usable_after_the_wal_is_replaced_or_truncated, PUT_COPY, N_HARMS);
+	tcase_add_loop_test(tcase, removed_wal_is_not_restored_after_another_store_writes, 0, 2);
+	tcase_add_loop_test(tcase, commit_is_in_doubt_if_the_wal_or_shm_file_is_removed, 0, 2);
+	tcase_add_test(tcase, cached_pages_are_dropped_after_the_shm_file_is_rebuilt);
+	tcase_add_loop_test(tcase, writes_fail_if_the_key_file_is_missing_or_damaged, 0, N_HARMS);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }

@@ -95,7 +95,7 @@ enum files { DATABASE_ALONE, WITH_LOG, WITH_ALL };
  * A read-only copy may have the database alone, the database and its write-ahead log, or all files.
  * Changes that exist only in the write-ahead log must be visible too.
  */
-START_TEST(an_estate_is_read_where_it_cannot_be_written)
+START_TEST(database_is_readable_on_read_only_media)
 {
 	static const char *const lost[] = {"estate.db-shm", "estate.db-wal", "estate.lock"};
 	char *value = NULL;
@@ -148,7 +148,7 @@ void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)
 	return MAP_FAILED; /* NOLINT(performance-no-int-to-ptr): MAP_FAILED is an integer cast */
 }
 
-START_TEST(a_file_system_that_shares_no_memory_is_told)
+START_TEST(file_system_without_shared_mmap_is_reported)
 {
 	store_close(store);
 	store = NULL;
@@ -168,8 +168,8 @@ int main(void)
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
 	tcase_add_loop_test(
-	    tcase, an_estate_is_read_where_it_cannot_be_written, DATABASE_ALONE, WITH_ALL + 1);
-	tcase_add_test(tcase, a_file_system_that_shares_no_memory_is_told);
+	    tcase, database_is_readable_on_read_only_media, DATABASE_ALONE, WITH_ALL + 1);
+	tcase_add_test(tcase, file_system_without_shared_mmap_is_reported);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }

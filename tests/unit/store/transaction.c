@@ -94,7 +94,7 @@ static bool is_set(const char *name)
 	return there;
 }
 
-START_TEST(a_bundle_is_kept_as_one)
+START_TEST(bundle_commits_atomically)
 {
 	struct store *other = NULL;
 	char *value = NULL;
@@ -124,7 +124,7 @@ START_TEST(a_bundle_is_kept_as_one)
 }
 END_TEST
 
-START_TEST(a_bundle_is_undone_as_one)
+START_TEST(bundle_rolls_back_atomically)
 {
 	set("before");
 	succeed(store_bundle_begin(store, &err));
@@ -139,7 +139,7 @@ START_TEST(a_bundle_is_undone_as_one)
 }
 END_TEST
 
-START_TEST(a_bundle_ends_with_its_store)
+START_TEST(closing_the_store_rolls_back_an_open_bundle)
 {
 	succeed(store_bundle_begin(store, &err));
 	set("first");
@@ -153,7 +153,7 @@ END_TEST
  * When fsync() fails, SQLite has already written the commit to the write-ahead log. The failed
  * change must not reappear when the database is reopened.
  */
-START_TEST(what_is_not_flushed_is_not_there)
+START_TEST(commit_is_discarded_if_fsync_fails)
 {
 	set("before");
 	succeed(store_begin(store, STORE_FLUSH, &err));
@@ -169,7 +169,7 @@ START_TEST(what_is_not_flushed_is_not_there)
 }
 END_TEST
 
-START_TEST(a_bundle_that_is_not_flushed_is_not_there)
+START_TEST(bundle_is_discarded_if_fsync_fails)
 {
 	succeed(store_bundle_begin(store, &err));
 	set("lost");
@@ -188,11 +188,11 @@ int main(void)
 	TCase *tcase = tcase_create("transaction");
 
 	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, a_bundle_is_kept_as_one);
-	tcase_add_test(tcase, a_bundle_is_undone_as_one);
-	tcase_add_test(tcase, a_bundle_ends_with_its_store);
-	tcase_add_test(tcase, what_is_not_flushed_is_not_there);
-	tcase_add_test(tcase, a_bundle_that_is_not_flushed_is_not_there);
+	tcase_add_test(tcase, bundle_commits_atomically);
+	tcase_add_test(tcase, bundle_rolls_back_atomically);
+	tcase_add_test(tcase, closing_the_store_rolls_back_an_open_bundle);
+	tcase_add_test(tcase, commit_is_discarded_if_fsync_fails);
+	tcase_add_test(tcase, bundle_is_discarded_if_fsync_fails);
 	suite_add_tcase(suite, tcase);
 	return unit_run(suite);
 }

@@ -96,7 +96,7 @@ static void expect_totals(size_t created, size_t changed, size_t unchanged)
 #define CLUSTER(contents)                                                                          \
 	"{\"clusters\": [{\"name\": \"blue\", \"admin-password\": \"Passw0rd!\"" contents "}]}"
 
-START_TEST(an_estate_is_made_and_then_left_as_it_is)
+START_TEST(apply_is_idempotent)
 {
 	static const char whole[] = CLUSTER(", \"users\": [" ALICE "], \"keys\": [" KEY("32") "]");
 
@@ -107,7 +107,7 @@ START_TEST(an_estate_is_made_and_then_left_as_it_is)
 }
 END_TEST
 
-START_TEST(what_is_missing_is_added)
+START_TEST(missing_resources_are_added)
 {
 	succeed(apply(CLUSTER("")));
 	expect_totals(1, 0, 0);
@@ -138,7 +138,7 @@ START_TEST(after_an_interrupt_the_report_says_what_was_done)
 }
 END_TEST
 
-START_TEST(a_difference_that_cannot_be_changed_is_refused)
+START_TEST(change_to_an_immutable_attribute_is_rejected)
 {
 	succeed(apply(CLUSTER(", \"users\": [" ALICE "], \"keys\": [" KEY("32") "]")));
 	ck_assert_int_eq(
@@ -151,7 +151,7 @@ START_TEST(a_difference_that_cannot_be_changed_is_refused)
 }
 END_TEST
 
-START_TEST(a_program_can_make_the_document)
+START_TEST(document_built_in_memory_is_validated)
 {
 	struct json *document = json_new_object(), *cluster = json_new_object();
 	struct lab_plan *plan = NULL;
@@ -167,7 +167,7 @@ START_TEST(a_program_can_make_the_document)
 }
 END_TEST
 
-START_TEST(a_variable_that_does_not_exist_is_refused)
+START_TEST(unset_environment_variable_is_rejected)
 {
 	struct lab_plan *plan = NULL;
 
@@ -184,14 +184,14 @@ int main(void)
 	Suite *suite = suite_create("apply");
 	TCase *plans = tcase_create("plans"), *estates = tcase_create("estates");
 
-	tcase_add_test(plans, a_program_can_make_the_document);
-	tcase_add_test(plans, a_variable_that_does_not_exist_is_refused);
+	tcase_add_test(plans, document_built_in_memory_is_validated);
+	tcase_add_test(plans, unset_environment_variable_is_rejected);
 	suite_add_tcase(suite, plans);
 	tcase_add_checked_fixture(estates, setup, teardown);
-	tcase_add_test(estates, an_estate_is_made_and_then_left_as_it_is);
-	tcase_add_test(estates, what_is_missing_is_added);
+	tcase_add_test(estates, apply_is_idempotent);
+	tcase_add_test(estates, missing_resources_are_added);
 	tcase_add_test(estates, after_an_interrupt_the_report_says_what_was_done);
-	tcase_add_test(estates, a_difference_that_cannot_be_changed_is_refused);
+	tcase_add_test(estates, change_to_an_immutable_attribute_is_rejected);
 	suite_add_tcase(suite, estates);
 	return unit_run(suite);
 }

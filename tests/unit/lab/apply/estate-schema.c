@@ -115,7 +115,7 @@ static void walk(const struct json *json, const char *path)
 	}
 }
 
-START_TEST(limits_are_those_of_the_rules)
+START_TEST(numeric_limits_match_the_code)
 {
 	walk(schema, "");
 	ck_assert_uint_eq(found, ARRAY_LENGTH(limits));
@@ -131,7 +131,7 @@ static const char *pattern_of(const char *definition, const char *property)
 	return json_string(json_member(at, "pattern"));
 }
 
-START_TEST(lengths_in_patterns_are_those_of_the_rules)
+START_TEST(lengths_in_patterns_match_the_code)
 {
 	ck_assert_str_eq(
 	    pattern_of("cluster", "name"), "^[A-Za-z0-9_-]{1," DIGITS_OF(CLUSTER_NAME_MAX) "}$");
@@ -142,7 +142,7 @@ START_TEST(lengths_in_patterns_are_those_of_the_rules)
 }
 END_TEST
 
-START_TEST(attributes_are_those_that_a_key_can_be_made_with)
+START_TEST(attributes_match_those_allowed_at_key_creation)
 {
 	const struct json *attributes =
 	    json_member(json_member(json_member(schema, "$defs"), "attributes"), "properties");
@@ -164,9 +164,9 @@ int main(void)
 	TCase *tests = tcase_create("estate-schema");
 
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, limits_are_those_of_the_rules);
-	tcase_add_test(tests, lengths_in_patterns_are_those_of_the_rules);
-	tcase_add_test(tests, attributes_are_those_that_a_key_can_be_made_with);
+	tcase_add_test(tests, numeric_limits_match_the_code);
+	tcase_add_test(tests, lengths_in_patterns_match_the_code);
+	tcase_add_test(tests, attributes_match_those_allowed_at_key_creation);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -35,7 +35,7 @@ END_TEST
 static const char *const labels[] = {
     "plain", "a && b", "it's && so", "'", "\" && \"", "\\' && \\", "new\nline && 'x'", ""};
 
-START_TEST(a_label_does_not_end_a_step)
+START_TEST(separator_inside_a_quoted_label_does_not_split_a_step)
 {
 	struct bytes line = BYTES_INIT;
 	const char *rest;
@@ -60,7 +60,8 @@ int main(void)
 
 	tcase_add_test(tests, steps_are_joined);
 	tcase_add_test(tests, the_last_step_also_runs_after_a_failure);
-	tcase_add_loop_test(tests, a_label_does_not_end_a_step, 0, ARRAY_LENGTH(labels));
+	tcase_add_loop_test(
+	    tests, separator_inside_a_quoted_label_does_not_split_a_step, 0, ARRAY_LENGTH(labels));
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -61,7 +61,7 @@ static const char *table(enum page_form form, const char *const *cells, size_t c
 
 #define HTML_END "</body>\n</html>"
 
-START_TEST(html_has_no_markup_of_users)
+START_TEST(html_escapes_user_text)
 {
 	ck_assert_str_eq(quoted(PAGE_HTML, "<b a=\"1\">&amp;"),
 	    "<p><code>&lt;b a=&quot;1&quot;&gt;&amp;amp;</code></p>\n" HTML_END);
@@ -73,7 +73,7 @@ START_TEST(html_has_no_markup_of_users)
 }
 END_TEST
 
-START_TEST(an_html_file_has_a_plain_title_and_forbids_scripts)
+START_TEST(html_escapes_the_title_and_forbids_scripts)
 {
 	page_begin(&page, (struct page_medium){PAGE_HTML}, "</title><script>", &out);
 	page_end(&page);
@@ -82,7 +82,7 @@ START_TEST(an_html_file_has_a_plain_title_and_forbids_scripts)
 }
 END_TEST
 
-START_TEST(markdown_quotes_in_a_longer_fence)
+START_TEST(markdown_code_span_uses_more_backticks_than_its_content)
 {
 	ck_assert_str_eq(quoted(PAGE_MARKDOWN, "[a](b) *c|d*"), "\n\n`[a](b) *c|d*`");
 	ck_assert_str_eq(quoted(PAGE_MARKDOWN, "`a``b"), "\n\n``` `a``b ```");
@@ -115,7 +115,7 @@ START_TEST(markdown_keeps_punctuation_outside_of_code_spans)
 }
 END_TEST
 
-START_TEST(no_form_has_control_characters_of_users)
+START_TEST(every_format_escapes_control_characters)
 {
 	/*
 	 * The input is a newline, an escape character, a right-to-left override, and an invalid
@@ -143,7 +143,7 @@ START_TEST(text_wraps_at_100_characters_but_not_in_a_quotation)
 }
 END_TEST
 
-START_TEST(a_table_keeps_its_columns)
+START_TEST(table_columns_survive_multibyte_and_pipe_characters)
 {
 	static const char *const cells[] = {"clé|à", "wrap", "a", ""};
 
@@ -186,7 +186,7 @@ START_TEST(html_closes_nested_lists)
 }
 END_TEST
 
-START_TEST(a_banner_in_markdown_is_one_quotation)
+START_TEST(markdown_banner_is_a_single_block_quote)
 {
 	begin(PAGE_MARKDOWN);
 	page_say(&page, "Verdict");
@@ -199,7 +199,7 @@ START_TEST(a_banner_in_markdown_is_one_quotation)
 }
 END_TEST
 
-START_TEST(a_flow_leaves_out_edges_without_keys)
+START_TEST(flow_diagram_omits_edges_without_keys)
 {
 	static const struct page_flow_edge edges[] = {
 	    {.from = "blue", .to = "nowhere", .label = "left", .count = 0},
@@ -226,17 +226,17 @@ int main(void)
 	TCase *tests = tcase_create("document-page");
 
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, html_has_no_markup_of_users);
-	tcase_add_test(tests, an_html_file_has_a_plain_title_and_forbids_scripts);
-	tcase_add_test(tests, markdown_quotes_in_a_longer_fence);
+	tcase_add_test(tests, html_escapes_user_text);
+	tcase_add_test(tests, html_escapes_the_title_and_forbids_scripts);
+	tcase_add_test(tests, markdown_code_span_uses_more_backticks_than_its_content);
 	tcase_add_test(tests, markdown_keeps_punctuation_outside_of_code_spans);
-	tcase_add_test(tests, no_form_has_control_characters_of_users);
+	tcase_add_test(tests, every_format_escapes_control_characters);
 	tcase_add_test(tests, text_wraps_at_100_characters_but_not_in_a_quotation);
-	tcase_add_test(tests, a_table_keeps_its_columns);
+	tcase_add_test(tests, table_columns_survive_multibyte_and_pipe_characters);
 	tcase_add_test(tests, a_long_cell_widens_only_its_own_row);
 	tcase_add_test(tests, html_closes_nested_lists);
-	tcase_add_test(tests, a_banner_in_markdown_is_one_quotation);
-	tcase_add_test(tests, a_flow_leaves_out_edges_without_keys);
+	tcase_add_test(tests, markdown_banner_is_a_single_block_quote);
+	tcase_add_test(tests, flow_diagram_omits_edges_without_keys);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -244,7 +244,7 @@ static void make_new_things(const char *key_id, char cluster[RESOURCE_ID_MAX + 1
 	succeed(user_create(connection, "bob", ROLE_CRYPTO_USER, &password, NULL, &err));
 }
 
-START_TEST(new_ids_and_new_material_are_no_difference)
+START_TEST(generated_ids_and_key_material_are_ignored)
 {
 	char one[RESOURCE_ID_MAX + 1], other[RESOURCE_ID_MAX + 1];
 	struct cluster_view deleted;
@@ -286,7 +286,7 @@ START_TEST(only_generated_ids_are_masked)
 }
 END_TEST
 
-START_TEST(keys_are_missing_doubled_or_left_over)
+START_TEST(missing_duplicated_and_leftover_keys_are_reported)
 {
 	add_key("once");
 	add_key("wanted");
@@ -303,7 +303,7 @@ START_TEST(keys_are_missing_doubled_or_left_over)
 }
 END_TEST
 
-START_TEST(a_change_names_the_properties)
+START_TEST(changed_key_is_reported_with_the_differing_attributes)
 {
 	struct key_filter data = filter_of("attr.label=data");
 
@@ -346,7 +346,7 @@ START_TEST(hsms_that_disagree_are_inconsistent)
 }
 END_TEST
 
-START_TEST(a_repair_reaches_the_clean_end)
+START_TEST(retry_after_lost_writes_matches_the_baseline)
 {
 	struct secret other = SECRET_INIT;
 
@@ -367,7 +367,7 @@ START_TEST(a_repair_reaches_the_clean_end)
 }
 END_TEST
 
-START_TEST(material_that_is_nowhere_is_lost)
+START_TEST(deleted_key_material_is_reported_as_lost)
 {
 	run_again();
 	delete_key("attr.label=data");
@@ -383,7 +383,7 @@ START_TEST(material_that_is_nowhere_is_lost)
 }
 END_TEST
 
-START_TEST(a_public_key_is_no_loss_beside_its_private_key)
+START_TEST(public_key_is_not_lost_while_its_private_key_exists)
 {
 	delete_key("attr.label=data");
 	run_again();
@@ -449,7 +449,7 @@ START_TEST(a_cluster_without_hsms_has_lost_its_keys)
 }
 END_TEST
 
-START_TEST(kms_keys_are_known_by_description_and_material)
+START_TEST(kms_keys_are_compared_by_description_and_material)
 {
 	struct kms_key key = add_kms_key("app", old_material);
 
@@ -469,7 +469,7 @@ START_TEST(kms_keys_are_known_by_description_and_material)
 }
 END_TEST
 
-START_TEST(backups_count_if_a_user_has_copied_or_deleted_them)
+START_TEST(copied_and_deleted_backups_are_reported)
 {
 	struct backup_view view;
 	char backup[RESOURCE_ID_MAX + 1], wanted[256];
@@ -488,7 +488,7 @@ START_TEST(backups_count_if_a_user_has_copied_or_deleted_them)
 }
 END_TEST
 
-START_TEST(backups_that_expire_are_no_difference)
+START_TEST(expired_backups_are_ignored)
 {
 	run_again();
 	machine.now += 100 * USEC_PER_DAY;
@@ -497,7 +497,7 @@ START_TEST(backups_that_expire_are_no_difference)
 }
 END_TEST
 
-START_TEST(a_backup_that_was_deleted_before_the_start_is_no_difference)
+START_TEST(backup_deleted_before_the_drill_is_ignored)
 {
 	struct backup_view view;
 	char backup[RESOURCE_ID_MAX + 1];
@@ -514,7 +514,7 @@ START_TEST(a_backup_that_was_deleted_before_the_start_is_no_difference)
 }
 END_TEST
 
-START_TEST(quorum_values_and_trust_anchors_count)
+START_TEST(quorum_values_and_trust_anchors_are_compared)
 {
 	struct partition_row row;
 	struct hsm_row hsm;
@@ -541,21 +541,21 @@ int main(void)
 
 	tcase_add_unchecked_fixture(tests, prepare_start, discard);
 	tcase_add_checked_fixture(tests, setup_run, teardown_run);
-	tcase_add_test(tests, new_ids_and_new_material_are_no_difference);
+	tcase_add_test(tests, generated_ids_and_key_material_are_ignored);
 	tcase_add_test(tests, only_generated_ids_are_masked);
-	tcase_add_test(tests, keys_are_missing_doubled_or_left_over);
-	tcase_add_test(tests, a_change_names_the_properties);
+	tcase_add_test(tests, missing_duplicated_and_leftover_keys_are_reported);
+	tcase_add_test(tests, changed_key_is_reported_with_the_differing_attributes);
 	tcase_add_test(tests, hsms_that_disagree_are_inconsistent);
-	tcase_add_test(tests, a_repair_reaches_the_clean_end);
-	tcase_add_test(tests, material_that_is_nowhere_is_lost);
-	tcase_add_test(tests, a_public_key_is_no_loss_beside_its_private_key);
+	tcase_add_test(tests, retry_after_lost_writes_matches_the_baseline);
+	tcase_add_test(tests, deleted_key_material_is_reported_as_lost);
+	tcase_add_test(tests, public_key_is_not_lost_while_its_private_key_exists);
 	tcase_add_test(tests, material_on_one_hsm_or_in_kms_is_not_lost);
 	tcase_add_test(tests, a_cluster_without_hsms_has_lost_its_keys);
-	tcase_add_test(tests, kms_keys_are_known_by_description_and_material);
-	tcase_add_test(tests, backups_count_if_a_user_has_copied_or_deleted_them);
-	tcase_add_test(tests, backups_that_expire_are_no_difference);
-	tcase_add_test(tests, a_backup_that_was_deleted_before_the_start_is_no_difference);
-	tcase_add_test(tests, quorum_values_and_trust_anchors_count);
+	tcase_add_test(tests, kms_keys_are_compared_by_description_and_material);
+	tcase_add_test(tests, copied_and_deleted_backups_are_reported);
+	tcase_add_test(tests, expired_backups_are_ignored);
+	tcase_add_test(tests, backup_deleted_before_the_drill_is_ignored);
+	tcase_add_test(tests, quorum_values_and_trust_anchors_are_compared);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

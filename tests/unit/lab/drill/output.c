@@ -108,7 +108,7 @@ static const char *find(const char *text, const char *part)
 	return found;
 }
 
-START_TEST(the_grid_fits_80_columns_and_needs_no_colour)
+START_TEST(grid_fits_80_columns_and_needs_no_color)
 {
 	add_each_verdict();
 	find(page(PAGE_TEXT),
@@ -129,7 +129,7 @@ START_TEST(the_grid_fits_80_columns_and_needs_no_colour)
 }
 END_TEST
 
-START_TEST(findings_come_worst_first_and_once_for_each_cause)
+START_TEST(problems_are_grouped_by_cause_and_sorted_by_severity)
 {
 	const char *text;
 
@@ -153,7 +153,7 @@ START_TEST(findings_come_worst_first_and_once_for_each_cause)
 }
 END_TEST
 
-START_TEST(faults_that_double_one_thing_are_one_finding)
+START_TEST(faults_that_duplicate_the_same_key_are_one_problem)
 {
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SILENT)->differences.items = &second_key;
 	add("CreateHsm:1:lost-answer", 2, TRIAL_LOST_ANSWER, DRILL_STUCK)->differences.items =
@@ -166,7 +166,7 @@ START_TEST(faults_that_double_one_thing_are_one_finding)
 }
 END_TEST
 
-START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
+START_TEST(guess_is_blamed_only_if_it_makes_a_trial_worse)
 {
 	const char *text;
 
@@ -188,7 +188,7 @@ START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 }
 END_TEST
 
-START_TEST(stuck_fails_with_harm_or_without_end)
+START_TEST(stuck_trial_fails_the_drill_only_on_damage_or_a_hang)
 {
 	struct drill_trial *trial = add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK);
 
@@ -208,7 +208,7 @@ START_TEST(stuck_fails_with_harm_or_without_end)
 }
 END_TEST
 
-START_TEST(a_pass_needs_a_fault_at_each_change)
+START_TEST(passing_requires_a_fault_injected_into_each_request)
 {
 	ck_assert(!drill_passes(&view));
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME)->was_injected = false;
@@ -226,7 +226,7 @@ START_TEST(a_pass_needs_a_fault_at_each_change)
 }
 END_TEST
 
-START_TEST(a_finding_is_cut_and_a_single_trial_is_whole)
+START_TEST(details_are_truncated_unless_full_output_is_requested)
 {
 	struct drill_trial *trial = add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_STUCK);
 
@@ -241,7 +241,7 @@ START_TEST(a_finding_is_cut_and_a_single_trial_is_whole)
 }
 END_TEST
 
-START_TEST(a_finding_names_its_guess_and_the_probe)
+START_TEST(problem_names_its_guess_and_the_probe_script)
 {
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME);
 	add_guess(DRILL_STUCK);
@@ -256,7 +256,7 @@ START_TEST(a_finding_names_its_guess_and_the_probe)
 }
 END_TEST
 
-START_TEST(it_says_what_it_did_not_try)
+START_TEST(report_mentions_skipped_missed_and_timed_out_trials)
 {
 	add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_SAME)->was_injected = false;
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK)->runs[1].timed_out = true;
@@ -271,7 +271,7 @@ START_TEST(it_says_what_it_did_not_try)
 }
 END_TEST
 
-START_TEST(text_of_users_stays_text)
+START_TEST(user_text_is_escaped_in_every_format)
 {
 	add_each_verdict();
 	trials[0].runs[1].output = "```\n</pre><b>\033[2J\n";
@@ -324,16 +324,16 @@ int main(void)
 	TCase *tests = tcase_create("drill-output");
 
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, the_grid_fits_80_columns_and_needs_no_colour);
-	tcase_add_test(tests, findings_come_worst_first_and_once_for_each_cause);
-	tcase_add_test(tests, faults_that_double_one_thing_are_one_finding);
-	tcase_add_test(tests, a_repetition_blames_its_guess_only_if_it_ends_worse);
-	tcase_add_test(tests, stuck_fails_with_harm_or_without_end);
-	tcase_add_test(tests, a_pass_needs_a_fault_at_each_change);
-	tcase_add_test(tests, a_finding_is_cut_and_a_single_trial_is_whole);
-	tcase_add_test(tests, a_finding_names_its_guess_and_the_probe);
-	tcase_add_test(tests, it_says_what_it_did_not_try);
-	tcase_add_test(tests, text_of_users_stays_text);
+	tcase_add_test(tests, grid_fits_80_columns_and_needs_no_color);
+	tcase_add_test(tests, problems_are_grouped_by_cause_and_sorted_by_severity);
+	tcase_add_test(tests, faults_that_duplicate_the_same_key_are_one_problem);
+	tcase_add_test(tests, guess_is_blamed_only_if_it_makes_a_trial_worse);
+	tcase_add_test(tests, stuck_trial_fails_the_drill_only_on_damage_or_a_hang);
+	tcase_add_test(tests, passing_requires_a_fault_injected_into_each_request);
+	tcase_add_test(tests, details_are_truncated_unless_full_output_is_requested);
+	tcase_add_test(tests, problem_names_its_guess_and_the_probe_script);
+	tcase_add_test(tests, report_mentions_skipped_missed_and_timed_out_trials);
+	tcase_add_test(tests, user_text_is_escaped_in_every_format);
 	tcase_add_test(tests, json_has_each_trial_with_its_cause);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);

@@ -40,7 +40,7 @@ static void expect(
 	pool_done(&pool);
 }
 
-START_TEST(a_check_value_proves_only_with_the_label_or_the_reference)
+START_TEST(equal_kcvs_match_only_with_the_same_label_or_reference)
 {
 	const struct listed_key key = secret_key(1, KEY_AES);
 	struct listed_key other = secret_key(2, KEY_AES);
@@ -55,7 +55,7 @@ START_TEST(a_check_value_proves_only_with_the_label_or_the_reference)
 }
 END_TEST
 
-START_TEST(nothing_proves_generic_secrets_the_same)
+START_TEST(generic_secrets_cannot_be_confirmed_as_identical)
 {
 	const struct listed_key key = secret_key(1, KEY_GENERIC_SECRET);
 	struct listed_key other = key;
@@ -66,7 +66,7 @@ START_TEST(nothing_proves_generic_secrets_the_same)
 }
 END_TEST
 
-START_TEST(a_generated_key_has_another_reference_only_as_a_wrapped_copy)
+START_TEST(generated_key_may_match_another_reference_only_if_wrapped)
 {
 	struct listed_key key = secret_key(1, KEY_GENERIC_SECRET);
 	struct listed_key other = secret_key(2, KEY_GENERIC_SECRET);
@@ -83,7 +83,7 @@ START_TEST(a_generated_key_has_another_reference_only_as_a_wrapped_copy)
 }
 END_TEST
 
-START_TEST(a_modulus_proves_with_or_without_a_leading_zero)
+START_TEST(rsa_keys_match_by_modulus_ignoring_a_leading_zero)
 {
 	static unsigned char moduli[][3] = {{0xc0, 1}, {0, 0xc0, 1}, {0xc0, 3}};
 	const struct listed_key key = {.view = {.reference = 1,
@@ -103,7 +103,7 @@ START_TEST(a_modulus_proves_with_or_without_a_leading_zero)
 }
 END_TEST
 
-START_TEST(a_check_value_of_zeros_tells_nothing)
+START_TEST(all_zero_kcv_is_treated_as_unknown)
 {
 	const struct listed_key other = secret_key(1, KEY_AES);
 	struct listed_key key = other;
@@ -139,7 +139,7 @@ static void draw_key(unsigned *state, struct pool *pool, struct key_record *reco
 
 #define DRAWN 6
 
-START_TEST(an_index_finds_what_asking_the_rule_about_each_key_finds)
+START_TEST(index_lookup_agrees_with_a_linear_search)
 {
 	unsigned state = 1, hits[MATCH_SAME + 1] = {0};
 
@@ -173,7 +173,7 @@ static bool count_question(
 	return true;
 }
 
-START_TEST(equal_keys_pair_in_their_order_with_one_question_each)
+START_TEST(similar_keys_are_paired_in_order_with_one_callback_each)
 {
 	enum { COUNT = 500 };
 	struct pool pool = {0};
@@ -204,13 +204,13 @@ int main(void)
 	Suite *suite = suite_create("key-material");
 	TCase *tests = tcase_create("key-material");
 
-	tcase_add_test(tests, a_check_value_proves_only_with_the_label_or_the_reference);
-	tcase_add_test(tests, nothing_proves_generic_secrets_the_same);
-	tcase_add_test(tests, a_generated_key_has_another_reference_only_as_a_wrapped_copy);
-	tcase_add_test(tests, a_modulus_proves_with_or_without_a_leading_zero);
-	tcase_add_test(tests, a_check_value_of_zeros_tells_nothing);
-	tcase_add_test(tests, an_index_finds_what_asking_the_rule_about_each_key_finds);
-	tcase_add_test(tests, equal_keys_pair_in_their_order_with_one_question_each);
+	tcase_add_test(tests, equal_kcvs_match_only_with_the_same_label_or_reference);
+	tcase_add_test(tests, generic_secrets_cannot_be_confirmed_as_identical);
+	tcase_add_test(tests, generated_key_may_match_another_reference_only_if_wrapped);
+	tcase_add_test(tests, rsa_keys_match_by_modulus_ignoring_a_leading_zero);
+	tcase_add_test(tests, all_zero_kcv_is_treated_as_unknown);
+	tcase_add_test(tests, index_lookup_agrees_with_a_linear_search);
+	tcase_add_test(tests, similar_keys_are_paired_in_order_with_one_callback_each);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

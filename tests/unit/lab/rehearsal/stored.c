@@ -108,7 +108,7 @@ static void read_rehearsal(size_t guesses, size_t leniencies)
 	ck_assert_uint_eq(rehearsal.leniencies.count, leniencies);
 }
 
-START_TEST(a_new_row_has_names)
+START_TEST(new_rows_store_identifiers)
 {
 	char doubt[256];
 
@@ -142,7 +142,7 @@ START_TEST(an_old_row_is_shown_as_stored)
 }
 END_TEST
 
-START_TEST(a_leniency_that_works_on_aws_is_left_out)
+START_TEST(former_leniency_that_aws_accepts_is_omitted)
 {
 	add_old_row("lenient: CKA_SENSITIVE in the template of C_DeriveKey");
 	add_old_row("lenient: PKCS11_DERIVED_SENSITIVE\nlenient: PKCS11_WRAP_IV");
@@ -151,7 +151,7 @@ START_TEST(a_leniency_that_works_on_aws_is_left_out)
 }
 END_TEST
 
-START_TEST(each_released_leniency_is_known_by_its_sentence)
+START_TEST(descriptions_from_earlier_releases_are_recognized)
 {
 	char line[256];
 
@@ -167,7 +167,7 @@ START_TEST(each_released_leniency_is_known_by_its_sentence)
 }
 END_TEST
 
-START_TEST(old_and_new_rows_of_a_leniency_add_up)
+START_TEST(old_and_new_rows_are_counted_together)
 {
 	add_old_row("lenient: a new hsm1.medium cluster from the API");
 	guess_record_leniency(LENIENCY_NEW_HSM1);
@@ -177,7 +177,7 @@ START_TEST(old_and_new_rows_of_a_leniency_add_up)
 }
 END_TEST
 
-START_TEST(names_of_a_later_release_are_shown)
+START_TEST(unknown_identifiers_are_shown_as_stored)
 {
 	add_old_row("WRAP\nWRAP_PATHS\nlenient: WRAP_PATH");
 	read_rehearsal(2, 1);
@@ -194,12 +194,12 @@ int main(void)
 	TCase *rows = tcase_create("rows");
 
 	tcase_add_checked_fixture(rows, setup, teardown);
-	tcase_add_test(rows, a_new_row_has_names);
+	tcase_add_test(rows, new_rows_store_identifiers);
 	tcase_add_test(rows, an_old_row_is_shown_as_stored);
-	tcase_add_test(rows, a_leniency_that_works_on_aws_is_left_out);
-	tcase_add_test(rows, each_released_leniency_is_known_by_its_sentence);
-	tcase_add_test(rows, old_and_new_rows_of_a_leniency_add_up);
-	tcase_add_test(rows, names_of_a_later_release_are_shown);
+	tcase_add_test(rows, former_leniency_that_aws_accepts_is_omitted);
+	tcase_add_test(rows, descriptions_from_earlier_releases_are_recognized);
+	tcase_add_test(rows, old_and_new_rows_are_counted_together);
+	tcase_add_test(rows, unknown_identifiers_are_shown_as_stored);
 	suite_add_tcase(suite, rows);
 	return unit_run(suite);
 }

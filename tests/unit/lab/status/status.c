@@ -100,7 +100,7 @@ START_TEST(faults_decide_the_health_of_an_active_cluster)
 }
 END_TEST
 
-START_TEST(a_user_whom_an_hsm_lacks_is_created_again)
+START_TEST(repair_for_a_user_missing_on_one_hsm_is_user_create)
 {
 	const struct status_item *item;
 
@@ -114,7 +114,7 @@ START_TEST(a_user_whom_an_hsm_lacks_is_created_again)
 }
 END_TEST
 
-START_TEST(a_missing_key_is_awaited_unless_it_was_deleted)
+START_TEST(repair_for_a_missing_key_is_to_wait_unless_it_was_deleted)
 {
 	uint64_t handle;
 
@@ -136,7 +136,7 @@ START_TEST(a_missing_key_is_awaited_unless_it_was_deleted)
 }
 END_TEST
 
-START_TEST(no_command_changes_a_key_that_one_hsm_has_frozen)
+START_TEST(no_repair_command_for_a_key_unmodifiable_on_one_hsm)
 {
 	const uint64_t handle = add_key("data");
 
@@ -149,7 +149,7 @@ START_TEST(no_command_changes_a_key_that_one_hsm_has_frozen)
 }
 END_TEST
 
-START_TEST(a_later_change_does_not_make_the_repair_undo_a_missed_one)
+START_TEST(repair_reapplies_a_missed_change_despite_later_changes)
 {
 	const struct hsm_view *const hsms[] = {&first, &second};
 
@@ -168,7 +168,7 @@ START_TEST(a_later_change_does_not_make_the_repair_undo_a_missed_one)
 }
 END_TEST
 
-START_TEST(a_search_selects_keys_and_leaves_the_counts)
+START_TEST(search_filters_keys_but_not_the_cluster_key_count)
 {
 	const uint64_t one = add_key("orders-1"), two = add_key("Orders-2");
 
@@ -191,11 +191,11 @@ int main(void)
 	tcase_add_unchecked_fixture(tests, prepare, discard);
 	tcase_add_checked_fixture(tests, setup_status, teardown_status);
 	tcase_add_test(tests, faults_decide_the_health_of_an_active_cluster);
-	tcase_add_test(tests, a_user_whom_an_hsm_lacks_is_created_again);
-	tcase_add_test(tests, a_missing_key_is_awaited_unless_it_was_deleted);
-	tcase_add_test(tests, no_command_changes_a_key_that_one_hsm_has_frozen);
-	tcase_add_test(tests, a_later_change_does_not_make_the_repair_undo_a_missed_one);
-	tcase_add_test(tests, a_search_selects_keys_and_leaves_the_counts);
+	tcase_add_test(tests, repair_for_a_user_missing_on_one_hsm_is_user_create);
+	tcase_add_test(tests, repair_for_a_missing_key_is_to_wait_unless_it_was_deleted);
+	tcase_add_test(tests, no_repair_command_for_a_key_unmodifiable_on_one_hsm);
+	tcase_add_test(tests, repair_reapplies_a_missed_change_despite_later_changes);
+	tcase_add_test(tests, search_filters_keys_but_not_the_cluster_key_count);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
