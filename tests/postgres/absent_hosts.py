@@ -40,7 +40,7 @@ CREATE TRIGGER note AFTER INSERT ON {0}.key_version EXECUTE FUNCTION {0}.note();
 CREATE TRIGGER note AFTER INSERT OR DELETE ON {0}.hsm EXECUTE FUNCTION {0}.note()"""
 
 
-class AbsentTest(SharedTest):
+class UnresponsiveHostTest(SharedTest):
     server_options = {"address": network.SERVERS[0]} if IS_ISOLATED else {}
 
     def session(self, host, login=LOGIN_ALICE):
@@ -130,12 +130,12 @@ class AbsentTest(SharedTest):
         self.assertIn("Incorrect authentication credentials", "".join(bob.watch(LOGIN_BOB)))
         bob.must(LOGIN_ALICE)
 
-    def test_the_others_go_on(self):
+    def test_unresponsive_host_does_not_block_other_writers(self):
         together(self.stopped, self.stopped_while_it_sends, *([self.cut_off] if IS_ISOLATED else []))
         if not IS_ISOLATED:
             self.skipTest(f"no host was cut off: {network.NO_NAMESPACES}")
 
-    def test_the_server_has_the_limits_of_the_manual(self):
+    def test_database_sessions_use_the_documented_timeouts(self):
         def limits_of(*words, env=None):
             host.run(*words, env=env, check=True)
             rows = self.server.sql(f"DELETE FROM {self.team.schema}.limits RETURNING *")
@@ -166,7 +166,7 @@ class AbsentTest(SharedTest):
                                store["CustomKeyStoreId"]))
 
     @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "faketime cannot be loaded beside a sanitizer")
-    def test_a_fast_clock_moves_nothing(self):
+    def test_fast_host_clock_does_not_affect_dates_or_backups(self):
         def key_date(key):
             return other.lab_command("kms", "describe-key", "--key-id", key).answer["KeyMetadata"]["CreationDate"]
 

@@ -61,7 +61,7 @@ class KeyTest(SharedTest):
     def assert_keys(self, *labels):
         self.assertEqual(keys_of(self.witness), [(label, "full") for label in sorted(labels)])
 
-    def test_a_cut_at_each_round_trip(self):
+    def test_disconnect_at_each_round_trip_reports_the_true_outcome(self):
         made, refusals = [], []
         for how in (Link.lose_request, Link.lose_answer):
             for number in itertools.count():
@@ -77,13 +77,13 @@ class KeyTest(SharedTest):
         self.assertGreater(len(refusals), 4)
         self.assert_keys(*made)
 
-    def test_a_commit_that_is_lost_has_changed_nothing(self):
+    def test_lost_commit_request_changes_nothing(self):
         cut = Cut(self.cutter, 0, Link.lose_request, commit_of(NEW_KEY))
         self.assertIn(LOST, said(self.host.cli(*make_key("key"), as_user=ALICE)))
         self.assertTrue(cut.end())
         self.assert_keys()
 
-    def test_a_commit_without_an_answer_is_found(self):
+    def test_commit_outcome_is_determined_after_a_lost_response(self):
         for how in (Link.lose_answer, Link.deliver_late):
             cut = Cut(self.cutter, 0, how, commit_of(NEW_KEY))
             result = self.host.cli(*make_key(how.__name__), as_user=ALICE)
@@ -92,7 +92,7 @@ class KeyTest(SharedTest):
             self.assertEqual(result.status == 0, is_there, str(result))
             self.assertTrue(is_there or (how is Link.deliver_late and LOST in said(result)), str(result))
 
-    def test_a_receipt_outlasts_the_changes_of_others(self):
+    def test_commit_is_confirmed_after_writes_by_other_hosts(self):
         def let_others_write(link, request):
             link.is_muted = True
             link.forward(request)
@@ -105,7 +105,7 @@ class KeyTest(SharedTest):
         self.assertTrue(cut.end())
         self.assert_keys("key", *others)
 
-    def test_a_receipt_outlasts_an_upgrade(self):
+    def test_commit_is_confirmed_after_a_schema_upgrade(self):
         def upgrade_meanwhile(link, request):
             link.is_muted = True
             link.forward(request)
@@ -119,7 +119,7 @@ class KeyTest(SharedTest):
         self.assertTrue(cut.end())
         self.assert_keys("key")
 
-    def test_a_session_forgets_what_it_has_not_committed(self):
+    def test_session_discards_uncommitted_keys_after_a_disconnect(self):
         session = self.keep(LiveSession(self.host))
         for how, total in ((Link.lose_request, 0), (Link.lose_answer, 1)):
             session.must(LOGIN_ALICE)
@@ -133,14 +133,14 @@ class KeyTest(SharedTest):
             self.assertEqual(session.must("key list")["total_key_count"], total)
             session.must("logout")
 
-    def test_a_cut_after_a_change_does_not_deny_it(self):
+    def test_disconnect_after_commit_still_reports_the_change(self):
         commits = commit_of("INTO receipt")
         cut = Cut(self.cutter, 1, Link.lose_request, lambda request: commits(request) or cut.seen > 0, for_good=True)
         self.assertIn("The clock was changed", said(self.host.run("localhsm", "clock", "advance", "--by", "1h")))
         self.assertTrue(cut.end())
         self.assertEqual(self.witness.lab_command("clock", "show").data["seconds-ahead"], 3600)
 
-    def test_a_lost_entry_of_the_journal_does_not_deny_the_change(self):
+    def test_failed_journal_write_does_not_fail_the_command(self):
         self.witness.lab_command("set", "journal", "on")
         commits, writes = commit_of(NEW_KEY), statement_with("INTO journal")
         cut = Cut(self.cutter, 1, Link.lose_request, lambda request: (writes if cut.seen else commits)(request))
@@ -150,7 +150,7 @@ class KeyTest(SharedTest):
         self.assertNotRegex(warning, "Try again|Nothing was changed")
         self.assert_keys("key")
 
-    def test_an_application_makes_a_key_once_or_not_at_all(self):
+    def test_pkcs11_creates_a_key_once_or_not_at_all(self):
         application = self.keep(Application(self.host))
         for how, is_made in ((Link.lose_request, False), (Link.lose_answer, True)):
             cut = Cut(self.cutter, 0, how, commit_of(NEW_KEY))
@@ -158,7 +158,7 @@ class KeyTest(SharedTest):
             self.assertTrue(cut.end())
         self.assert_keys("key")
 
-    def test_the_endpoint_makes_a_key_once_or_not_at_all(self):
+    def test_kms_endpoint_creates_a_key_once_or_not_at_all(self):
         endpoint, made = self.keep(Endpoint(self.host)), []
         for how in (Link.lose_request, Link.lose_answer):
             for number in itertools.count():
@@ -349,7 +349,7 @@ class Sharing(Trial):
         return is_there
 
 
-class WholeTest(SharedTest):
+class LargeChangeTest(SharedTest):
     def attempt(self, kind, how, counts, for_good, expected, is_whole):
         cuts = []
         with Cutter(self.server) as cutter:
@@ -362,7 +362,7 @@ class WholeTest(SharedTest):
                 self.assertEqual(said(result).count(DOUBT if for_good else kind.refusal), 1, where)
             self.assertEqual(trial.is_whole(), is_whole, where)
 
-    def test_large_changes_and_no_way_back(self):
+    def test_large_changes_stay_consistent_even_if_reconnecting_fails(self):
         """Runs all cases in parallel, because a program that can't reconnect keeps retrying for 10 seconds."""
         attempts = []
         for kind in (MakingKey, Up, Twinning, Loading, Sharing):

@@ -129,7 +129,7 @@ class SharingTest(lab.LabTest):
         self.assertEqual((second.read("copy.json"), mode_of(second.path("copy.json"))), (text, 0o600))
         self.assertFails(second, "share", "--name", "other", "--invitation", "x.json", saying="already shared")
 
-    def test_share_keeps_another_file(self):
+    def test_share_overwrites_an_existing_file_only_with_replace(self):
         self.make_cluster()
         self.first.write("team.json", "mine")
         self.assertFails(self.first, *self.share, saying="add --replace")
@@ -138,7 +138,7 @@ class SharingTest(lab.LabTest):
         self.first.lab_command(*self.share, "--replace")
         self.assertUsers(self.joined())
 
-    def test_a_failed_share_leaves_nothing(self):
+    def test_failed_share_leaves_no_files(self):
         self.make_shared()
         other = self.host()
         words = ["share", "--invitation", "other.json", "--name", self.name, "--database"]
@@ -147,7 +147,7 @@ class SharingTest(lab.LabTest):
             self.assertEqual((files_of(other), os.listdir(other.work)), ([], []))
         other.lab_command("join", self.invitation)
 
-    def test_share_without_room(self):
+    def test_share_changes_nothing_if_it_cannot_write_its_files(self):
         self.make_cluster()
         self.assertFails(self.first, *self.share[:-1], "missing/team.json", saying="No such file")
         self.assertStillLocal()
@@ -157,13 +157,13 @@ class SharingTest(lab.LabTest):
         self.assertFalse(os.path.exists(self.invitation))
         self.assertStillLocal()
 
-    def test_share_refuses_an_altered_estate(self):
+    def test_share_rejects_a_tampered_estate(self):
         self.make_cluster()
         self.first.sql("UPDATE setting SET value = 'standard' WHERE name = 'password-cost'")
         self.assertFails(self.first, *self.share, saying="altered from outside")
         self.assertFalse(self.is_in_database() or os.path.exists(self.invitation))
 
-    def test_share_is_killed(self):
+    def test_share_can_be_rerun_after_it_is_killed(self):
         """Kills 'localhsm share' after each step that changes a file, and checks that a rerun succeeds."""
         steps = {"before-share-*": True, "estate.shared": True, "estate.db": False}
         for pattern, exists in steps.items():
@@ -195,7 +195,7 @@ class SharingTest(lab.LabTest):
         self.assertUsers(second)
         self.assertFalse(second.lab_command("join", self.invitation).data["changed"])
 
-    def test_join_reads_invitations_as_they_arrive(self):
+    def test_join_accepts_other_encodings_stdin_and_symlinks(self):
         self.make_shared()
         text = self.first.read("team.json").decode()
         for encoding in "utf-8-sig", "utf-16":
@@ -212,7 +212,7 @@ class SharingTest(lab.LabTest):
         self.assertEqual(pod.lab_command("join", "team.json").stderr, "")
         self.assertUsers(pod)
 
-    def test_join_by_another_address(self):
+    def test_join_can_override_the_database_url(self):
         self.make_shared()
         path = self.changed_invitation(database=f"host={self.first.work}")
         second = self.host()
@@ -222,7 +222,7 @@ class SharingTest(lab.LabTest):
         self.assertNotIn(SECRET.encode(), pathlib.Path(second.home, "estate.shared").read_bytes())
         self.assertUsers(second)
 
-    def test_a_failed_join_leaves_nothing(self):
+    def test_failed_join_leaves_no_files(self):
         self.make_shared()
         second = self.host()
         self.assertFails(second, "join", self.changed_invitation(key=base64.b64encode(bytes(32)).decode()),
@@ -235,7 +235,7 @@ class SharingTest(lab.LabTest):
         self.assertFails(second, "join", self.invitation, saying="not in this simulated account")
         self.assertEqual(files_of(second), [])
 
-    def test_join_keeps_a_local_estate(self):
+    def test_join_does_not_overwrite_a_local_estate(self):
         self.make_shared()
         second = self.host()
         second.lab_command("set", "password-cost", "fast")
@@ -258,7 +258,7 @@ class SharingTest(lab.LabTest):
         second.lab_command("leave", "--yes")
         self.assertEqual(files_of(second), [])
 
-    def test_down_removes_a_cluster_for_all(self):
+    def test_down_removes_a_cluster_for_all_hosts(self):
         self.make_shared()
         second, old = self.joined(), self.first.clusters["source"]
         self.assertFails(second, "down", saying="affects all hosts that share")
@@ -273,7 +273,7 @@ class SharingTest(lab.LabTest):
         self.assertUsers(self.first)
         self.first.lab_command("doctor")
 
-    def test_hints_of_join_can_be_followed(self):
+    def test_following_the_hints_fixes_join_errors(self):
         self.make_shared()
         second = self.host()
         second.lab_command("set", "password-cost", "fast")
@@ -304,7 +304,7 @@ class SharingTest(lab.LabTest):
         self.assertFails(self.first, "status", saying="localhsm leave")
         self.assertIn("clusters weren't removed", self.first.lab_command("leave", "--yes").stderr)
 
-    def test_snapshot_load_replaces_it_for_all(self):
+    def test_snapshot_load_replaces_the_estate_for_all_hosts(self):
         snapshot = self.make_shared()["snapshot"]
         second = self.joined()
         second.make_users("alice")
@@ -344,7 +344,7 @@ class SharingTest(lab.LabTest):
         for words in ["--fresh"], ["--snapshot", snapshot]:
             self.assertNotIn("shared", self.first.lab_command("run", *words, "--", "localhsm", "status").data)
 
-    def test_a_drill_never_reaches_the_database(self):
+    def test_drill_cannot_access_the_shared_database(self):
         self.make_shared()
         state = self.first.path("..", "state")
         os.mkdir(state)
@@ -362,7 +362,7 @@ class SharingTest(lab.LabTest):
             self.assertIn("can't connect to a shared estate", result.stdout + result.stderr)
         self.assertUsers(self.first)
 
-    def test_examples_of_the_manual(self):
+    def test_documented_examples_succeed(self):
         commands = {command.path: command for command in tables.programs()["localhsm"][0]}
         self.make_cluster()
         for path in "share", "join", "upgrade", "leave":
@@ -372,7 +372,7 @@ class SharingTest(lab.LabTest):
 
     # Tests that passwords and keys aren't exposed
 
-    def test_the_password_is_shown_and_stored_nowhere(self):
+    def test_database_password_appears_only_in_connection_files(self):
         self.make_cluster()
         self.first.lab_command("set", "journal", "on")
         gone = self.url.replace(self.server.dir, self.first.work)
@@ -435,7 +435,7 @@ class SharingTest(lab.LabTest):
         repair(second, "has no estate")
         self.assertEqual(first_finding(second)["check"], "estate")
 
-    def test_a_dump_has_neither_key_nor_password(self):
+    def test_database_dump_contains_no_encryption_key_or_password(self):
         self.first.lab_command("set", "journal", "on")
         self.make_shared()
         self.joined().lab_command("join", self.invitation, "--database", self.url)

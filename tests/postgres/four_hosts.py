@@ -340,7 +340,7 @@ class FourHostsTest(unittest.TestCase):
         uses = collections.Counter((server, name.partition("host")[0]) for server, name in users)
         self.assertEqual(set(uses.values()), {1}, f"a token was spent twice: {sorted(users)}")
 
-    def test_nothing_is_lost_or_doubled(self):
+    def test_no_change_is_lost_or_duplicated_during_outages(self):
         away = self.workers[-2].place
         with self.working():
             self.phase("calm", 8)

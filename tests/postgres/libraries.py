@@ -102,7 +102,7 @@ class RestartTest(SharedTest):
         self.assertEqual(program.ask("make key"), "made")
         self.assertEqual(program.ask("count key"), "2")
 
-    def test_a_session(self):
+    def test_interactive_session(self):
         session = self.keep(LiveSession(self.host))
         session.must(LOGIN_ALICE)
         session.must("key generate-symmetric aes --label passing --key-length-bytes 16 --session")
@@ -119,7 +119,7 @@ class RestartTest(SharedTest):
         for is_up in self.restarts():
             self.assertIn("alice" if is_up else "the database", "".join(session.watch("user list")))
 
-    def test_the_endpoint(self):
+    def test_http_endpoint(self):
         endpoint = self.keep(Endpoint(self.host))
         key = endpoint.kms("CreateKey")[1]["KeyMetadata"]["KeyId"]
         for is_up in self.restarts():
@@ -155,8 +155,8 @@ class RestartTest(SharedTest):
         self.assertEqual(program.ask(""), "1")
 
 
-class BreaksTest(SharedTest):
-    def test_two_breaks_hide_no_key(self):
+class BrokenConnectionTest(SharedTest):
+    def test_disconnect_while_reconnecting_does_not_hide_keys(self):
         """Breaks the connection, and then breaks it again at each request that the library sends to reconnect."""
         def decide(link, request):
             (link.lose_request if cuts and cuts.pop(0) else link.forward)(request)
@@ -175,7 +175,7 @@ class BreaksTest(SharedTest):
                 self.assertIn("1", (program.ask("count key") for _ in range(5)))
 
 
-class StaleTest(SharedTest):
+class StaleCacheTest(SharedTest):
     """Tests that an application that only reads still notices when its key is deleted."""
 
     def reader(self, host, env=None):
@@ -187,7 +187,7 @@ class StaleTest(SharedTest):
         host.ask("key", "delete", "--filter", "attr.label=key", as_user=ALICE)
 
     @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "faketime cannot be loaded beside a sanitizer")
-    def test_false_clocks(self):
+    def test_deleted_key_is_noticed_despite_a_wrong_clock(self):
         host = self.team.share(self.server.url, self.snapshot)
         for first, then in ("2030-01-01 00:00:00", None), ("+0 x0.00001", None), ("+0", "-3600"):
             with self.subTest(first):
@@ -196,7 +196,7 @@ class StaleTest(SharedTest):
                 host.write("clock", then or first)
                 self.assertRegex(program.ask("name key"), f"^refused .* {ck.OBJECT_HANDLE_INVALID:#x}$")
 
-    def test_a_switchover_leaves_the_old_primary_read_only(self):
+    def test_library_follows_a_switchover_to_the_new_primary(self):
         old = self.keep(postgres.Server({"fsync": "off"}))
         self.team.share(old.url, self.snapshot)
         new = self.keep(old.replica(synchronous=False))
@@ -218,7 +218,7 @@ class StaleTest(SharedTest):
         self.assertRegex(program.ask("name key"), "^refused")
         self.assertEqual([program.ask(line) for line in ("count key", "make other")], ["0", "made"])
 
-    def test_a_database_that_is_read_only_for_new_sessions(self):
+    def test_library_notices_that_the_database_became_read_only(self):
         self.server.sql("CREATE DATABASE old")
         host = self.team.share(self.server.url.replace(f"/{postgres.DATABASE}?", "/old?"), self.snapshot)
         program = self.reader(host)
@@ -254,7 +254,7 @@ class ForkTest(SharedTest):
                 self.assertEqual(unread, [b"right", b"left"])
 
     @application
-    def test_children_make_keys_while_a_thread_of_the_parent_does(self):
+    def test_children_and_a_parent_thread_create_keys_concurrently(self):
         def child():
             own = log_in()
             make_key(own)
@@ -268,7 +268,7 @@ class ForkTest(SharedTest):
         self.assert_keys(6 + len(made))
 
     @application
-    def test_a_daemon_closes_everything_after_it_forks(self):
+    def test_daemon_closes_all_descriptors_after_fork(self):
         def daemon():
             with self.own_sockets():
                 own = log_in()
@@ -281,7 +281,7 @@ class ForkTest(SharedTest):
         self.assert_keys(2)
 
     @application
-    def test_a_daemon_closes_everything_before_it_forks(self):
+    def test_daemon_closes_all_descriptors_before_fork(self):
         def daemon():
             make_key(log_in())
             sockets.close()
@@ -293,7 +293,7 @@ class ForkTest(SharedTest):
         self.assert_keys(1)
 
     @application
-    def test_closing_everything_without_a_fork_ends_the_login(self):
+    def test_closing_all_descriptors_without_a_fork_ends_the_login(self):
         session = log_in()
         with self.own_sockets():
             self.assertRaises(ck.Refused, make_key, session)
@@ -302,7 +302,7 @@ class ForkTest(SharedTest):
         self.assert_keys(1)
 
     @application
-    def test_a_child_without_fork_handlers_leaves_the_connection_of_its_parent(self):
+    def test_fork_without_handlers_keeps_the_parent_connection_intact(self):
         def child():
             self.assertRaises(ck.Refused, make_key, session)
             finalize(session)
@@ -322,7 +322,7 @@ class ForkTest(SharedTest):
         self.assertEqual(taken, [])
         make_key(session)
 
-    def test_an_idle_child_keeps_no_login_of_its_dead_parent(self):
+    def test_login_ends_when_the_parent_dies_despite_an_idle_child(self):
         def idle():
             os.write(ready, b"%d" % os.getpid())
             signal.pause()
@@ -393,7 +393,7 @@ class TlsTest(SharedTest):
         self.server.stop()
         self.server.start()
 
-    def test_answers_that_end_with_a_full_record(self):
+    def test_all_data_in_a_final_full_tls_record_is_read(self):
         """Tests responses that end with a full 16 KiB TLS record, which libpq reads only partly in each call."""
         def relay(plain):
             with contextlib.suppress(OSError), plain, socket.socket(socket.AF_UNIX) as server:

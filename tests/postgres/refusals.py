@@ -52,7 +52,7 @@ class RefusalTest(SharedTest):
 
 
 class AddressTest(RefusalTest):
-    def test_malformed(self):
+    def test_malformed_url(self):
         for url in (f"postgresql://team:{SECRET}@[::1/lab", f"postgresql://team:{SECRET}%zz@/lab",
                     f"postgresql://team:{SECRET}@/lab?colour=red", f"mysql://team:{SECRET}@/lab",
                     f"host=/nonexistent password={SECRET} lab"):
@@ -63,10 +63,10 @@ class AddressTest(RefusalTest):
         self.refuses_address(CONNECT.format("No such file"), f"postgresql://team:{SECRET}@/lab?host=/nonexistent")
 
     @unittest.skipUnless(IS_ISOLATED, network.NO_NAMESPACES)
-    def test_refused(self):
+    def test_connection_refused(self):
         self.refuses_address(CONNECT.format("Connection refused"), f"postgresql://team:{SECRET}@127.0.0.1:5499/lab")
 
-    def test_silent(self):
+    def test_unresponsive_server_times_out(self):
         folder = self.keep(tempfile.TemporaryDirectory())
         self.keep(socket.create_server(os.path.join(folder, ".s.PGSQL.5432"), family=socket.AF_UNIX))
         self.refuses_address(CONNECT.format("timeout"), f"postgresql://team:{SECRET}@/lab?host={folder}")
@@ -93,7 +93,7 @@ class AddressTest(RefusalTest):
                     session.must(LOGIN_ALICE)
                 self.refuses(full, host.cli("user", "list"))
 
-    def test_a_role_without_rights(self):
+    def test_role_without_privileges(self):
         self.server.sql("CREATE ROLE guest LOGIN")
         url, local = self.url_of("guest"), self.team.host(self.snapshot)
         self.refuses("rejected a request: permission denied for database.* Check the role.s privileges",
@@ -144,13 +144,13 @@ class AddressTest(RefusalTest):
                 finally:
                     process.kill()
 
-    def test_a_pooler_in_transaction_mode(self):
+    def test_transaction_pooling_is_rejected(self):
         with self.pooler("transaction") as url:
             for _ in range(2):
                 self.refuses_address("through a pooler in transaction mode.* set pool_mode = session", url)
             self.assertEqual(self.server.sql("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"), "0")
 
-    def test_a_pooler_in_transaction_mode_with_other_clients(self):
+    def test_transaction_pooling_is_rejected_with_concurrent_clients(self):
         """Transaction pooling must also be detected when concurrent clients affect which backend is assigned."""
         with self.pooler("transaction") as url:
             hosts = [self.team.host() for _ in range(3)]
@@ -159,7 +159,7 @@ class AddressTest(RefusalTest):
                                                            "--database", url) for host in hosts)):
                     self.refuses("through a pooler in transaction mode", result)
 
-    def test_a_full_pooler(self):
+    def test_exhausted_connection_pool_is_reported(self):
         for more, cause in (("default_pool_size = 1\nquery_wait_timeout = 1\n",
                              "query_wait_timeout.*pool is full.*default_pool_size"),
                             ("max_client_conn = 1\n", "too many connections")):
@@ -175,7 +175,7 @@ class AddressTest(RefusalTest):
                     self.refuses(cause, host.cli("user", "list"))
                     self.assertIn("too many connections", said(host.run("localhsm", "doctor")))
 
-    def test_a_pooler_in_session_mode(self):
+    def test_session_pooling_works(self):
         with self.pooler("session") as url:
             host = self.team.join(url)
             with LiveSession(host) as session:
@@ -216,7 +216,7 @@ class EstateTest(RefusalTest):
     def add_to_version(self, step):
         return int(self.server.sql(f"UPDATE {self.team.schema}.head SET version = version + {step} RETURNING version"))
 
-    def test_a_newer_schema(self):
+    def test_newer_schema_is_rejected(self):
         version = self.add_to_version(1)
         newer = f"has schema version {version}, but this version of localhsm uses schema version {version - 1}. .*newer"
         self.all_refuse(newer)
@@ -224,7 +224,7 @@ class EstateTest(RefusalTest):
         self.add_to_version(-1)
         self.all_work(1)
 
-    def test_an_older_schema(self):
+    def test_older_schema_is_rejected_until_upgraded(self):
         """An old database schema must stay unchanged until someone runs 'localhsm upgrade'."""
         self.server.sql(f"UPDATE {self.team.schema}.head SET version = 9")
         self.all_refuse("has schema version 9, but this version of localhsm uses schema version .* 'localhsm upgrade'")
@@ -233,20 +233,20 @@ class EstateTest(RefusalTest):
         self.assertGreater(self.add_to_version(0), 9)
         self.all_work(1)
 
-    def test_destroyed(self):
+    def test_programs_fail_after_the_estate_is_destroyed(self):
         self.host.lab_command("destroy", "--yes", "--name", self.team.name)
         gone = NO_ESTATE.format(self.team.name)
         self.all_refuse(gone, f"{gone}|{REPLACED}")
         self.other.lab_command("leave", "--yes")
 
-    def test_destroyed_and_shared_again_with_another_key(self):
+    def test_programs_reject_a_recreated_estate_with_another_key(self):
         self.host.lab_command("destroy", "--yes", "--name", self.team.name)
         os.remove(self.team.invitation)
         new = self.team.share(self.server.url)
         self.all_refuse("key", f"key|{REPLACED}")
         self.assertEqual(new.lab_command("kms", "list-keys").answer["Keys"], [])
 
-    def test_replaced(self):
+    def test_programs_recover_after_a_snapshot_replaces_the_estate(self):
         self.host.lab_command("snapshot", "load", "--replace", self.snapshot)
         self.assertIn(REPLACED, "".join(self.session.watch(" ".join(make_key("refused")))))
         self.all_work(0)

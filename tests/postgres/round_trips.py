@@ -39,7 +39,7 @@ class RoundTripsTest(lab.LabTest):
     def test_signing_while_others_log_in(self):
         self.assertAtMost(self.counter.signing(self.counter.log_in_elsewhere), 1)
 
-    def test_session_keys_that_are_not_logged(self):
+    def test_session_keys_need_no_extra_queries_if_not_logged(self):
         def requests(trips):
             """Returns the distinct requests, ignoring the periodic query for the database's settings."""
             return {tuple(text for text in trip if "pg_db_role_setting" not in text) for trip in trips}
@@ -67,12 +67,12 @@ class RoundTripsTest(lab.LabTest):
         self.assertAtMost(self.counter.encrypting(), 3)
 
     @unittest.skipIf(sanitizers.IS_TSAN, "ThreadSanitizer turns vfork into fork, which waits for the library's call")
-    def test_the_lock_while_others_make_keys(self):
+    def test_write_lock_is_held_briefly_while_others_create_keys(self):
         trips = self.counter.making_key()
         self.assertTrue(any("INSERT INTO key " in statement for trip in trips for statement in trip), trips)
         self.assertAtMost(trips, 6)
 
-    def test_a_large_estate_has_statistics_at_once(self):
+    def test_analyze_runs_when_a_large_estate_is_shared(self):
         """'localhsm share' must create planner statistics, or each query of 'key list' would scan all keys."""
         estate = self.lab.estate("nonfips")
         estate.session(lab.LOGIN_ALICE, *[" ".join(pg_trace.GENERATE)] * 500, check=True)

@@ -51,7 +51,7 @@ def preparation(text, form):
 
 
 class StatementsTest(lab.LabTest):
-    def test_each_one_is_prepared(self):
+    def test_postgresql_can_prepare_every_statement(self):
         found = sorted(set(statements()))
         self.assertGreater(len(found), 120)
         with postgres.Server({"fsync": "off"}) as server:

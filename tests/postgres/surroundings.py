@@ -29,7 +29,7 @@ print(library.C_Initialize(None), library.C_GetSlotList(1, None, ctypes.byref(co
 """
 
 
-class SurroundingsTest(SharedTest):
+class EnvironmentTest(SharedTest):
     """The role 'lab' owns the database 'lab', and 'ann' and 'bob' are members. Only 'guarded' needs a password."""
 
     @classmethod
@@ -67,7 +67,7 @@ class SurroundingsTest(SharedTest):
 
     # Tests for libpq environment variables
 
-    def test_variables_of_the_application_are_ignored(self):
+    def test_libpq_variables_meant_for_the_application_are_ignored(self):
         host = self.team.share(f"host={self.server.dir} user=lab", self.snapshot)
         host.write("services", f"[app]\nhost={host.work}\nport=1\ndbname=app\noptions=-crole=app\nkeepalives=0\n")
         for env in ({"PGPORT": "1"}, {"PGHOSTADDR": "no-address"}, {"PGDATABASE": "postgres"},
@@ -82,7 +82,7 @@ class SurroundingsTest(SharedTest):
                 self.assertEqual(joined.status, 0, str(joined))
                 other.ask("key", "list", as_user=ALICE)
 
-    def test_variables_complete_the_address_when_a_host_joins(self):
+    def test_share_saves_connection_settings_from_libpq_variables(self):
         host = self.team.host(self.snapshot)
         self.assertEqual(host.run("localhsm", *self.team.share_words(f"host={self.server.dir}"),
                                   env={"PGUSER": "ann", "PGDATABASE": "lab"}).status, 0)
@@ -96,7 +96,7 @@ class SurroundingsTest(SharedTest):
         self.assertIn("warning: The database connection depends on environment variables (PGUSER, PGDATABASE",
                       self.findings(host, env))
 
-    def test_a_worker_without_variables(self):
+    def test_forked_worker_connects_after_clearing_libpq_variables(self):
         self.team.share(self.address(), self.snapshot)
         host = self.team.host()
         host.write(".pgpass", "*:*:*:guarded:" + SECRET.replace("\\", "\\\\") + "\n")
@@ -115,7 +115,7 @@ class SurroundingsTest(SharedTest):
                                         capture_output=True, text=True)
                 self.assertEqual(worker.stdout, "0 0 1\n", worker.stderr)
 
-    def test_our_defaults_come_last(self):
+    def test_user_connection_settings_override_localhsm_defaults(self):
         self.team.share(self.address(), self.snapshot)
         host = self.team.join(self.address("bob"))
         self.sql("ALTER ROLE bob SET default_transaction_read_only = on")
@@ -132,7 +132,7 @@ class SurroundingsTest(SharedTest):
 
     # Tests for the configuration of the PostgreSQL server
 
-    def test_settings(self):
+    def test_only_harmless_role_settings_stay_in_effect(self):
         settings = {
             "statement_timeout": "7min", "lock_timeout": "7min", "idle_session_timeout": "7min",
             "idle_in_transaction_session_timeout": "7min", "transaction_timeout": "7min", "exit_on_error": "on",
@@ -158,7 +158,7 @@ class SurroundingsTest(SharedTest):
                     "transform_null_equals", "array_nulls", "enable_indexscan"}
         self.assertEqual(set(self.sql("SELECT name FROM public.seen").split()), harmless)
 
-    def test_a_replica_session_would_not_cascade(self):
+    def test_replica_session_role_is_overridden_or_rejected(self):
         host = self.team.share(self.address(), self.snapshot)
         self.sql("ALTER DATABASE lab SET session_replication_role = replica")
         self.addCleanup(self.sql, "ALTER DATABASE lab RESET ALL")
@@ -183,7 +183,7 @@ class SurroundingsTest(SharedTest):
                 self.assertEqual(self.sql("SELECT DISTINCT encode(convert_to(label, getdatabaseencoding()), 'hex') "
                                           f"FROM {team.schema}.key", name), stored)
 
-    def test_messages_in_another_script(self):
+    def test_non_ascii_server_error_is_shown_intact(self):
         host = self.team.share(self.address(), self.snapshot)
         self.sql(f"""CREATE FUNCTION {self.team.schema}.refuse() RETURNS trigger LANGUAGE plpgsql AS
                      $$ BEGIN RAISE 'нет места' USING ERRCODE = '53100'; END $$;
@@ -212,16 +212,16 @@ class SurroundingsTest(SharedTest):
         threading.Thread(target=serve, daemon=True).start()
         return f"host={folder} user=lab target_session_attrs=any"
 
-    def test_an_old_server(self):
+    def test_postgresql_11_is_rejected(self):
         address = self.stand_in([(b"R", bytes(4)), (b"S", b"server_version\x0011.22\0"), (b"Z", b"I")])
         self.refuses("runs on PostgreSQL 11, which is too old. Use PostgreSQL 12 or later",
                      self.team.host().run("localhsm", *self.team.share_words(address)))
 
-    def test_a_full_server_in_another_language(self):
+    def test_too_many_connections_is_recognized_in_any_language(self):
         address = self.stand_in([(b"E", "SВАЖНО\0C53300\0Mслишком много клиентов\0\0".encode())])
         self.refuses("has too many connections", self.team.host().run("localhsm", *self.team.share_words(address)))
 
-    def test_a_publication(self):
+    def test_missing_replica_identity_is_reported_and_repaired(self):
         host = self.team.share(self.address(), self.snapshot)
         as_released = "".join(f"ALTER TABLE {self.team.schema}.{table} REPLICA IDENTITY DEFAULT;"
                               for table in ("head", "receipt", "fault", "cluster_subnet"))
@@ -246,7 +246,7 @@ class SurroundingsTest(SharedTest):
             host.lab_command("upgrade")
             self.assertIn('"error_code": 0', "".join(session.watch(" ".join(make_key("k")))))
 
-    def test_members_keep_each_other_in(self):
+    def test_upgrade_by_one_member_keeps_access_for_the_others(self):
         schema = self.team.schema
         ann = self.team.share(self.address("ann"), self.snapshot)
         bob = self.team.join(self.address("bob"))

@@ -151,7 +151,7 @@ class Archive:
     def test_files_answer_as_they_did(self):
         self.compare_all(self.of_files)
 
-    def test_snapshots_answer_as_they_did(self):
+    def test_snapshots_produce_the_recorded_output(self):
         self.compare_all(self.of_snapshot)
 
 
@@ -175,7 +175,7 @@ class Version030Test(Archive, LabTest):
     ARCHIVE = "version-0.3.0.tar.xz"
     ANSWERS = 13
 
-    def test_its_runbook_makes_a_clone(self):
+    def test_released_runbook_creates_a_clone(self):
         """The 0.3.0 runbook and plan must still work, although a clone was then UNINITIALIZED until it had an HSM."""
         estate = self.of_files("migration")
         os.mkdir(estate.path("clone"))
@@ -193,7 +193,7 @@ class Schema10Test(Archive, LabTest):
     ARCHIVE = "schema-10.tar.xz"
     ANSWERS = 22
 
-    def test_its_runbook_finishes_the_migration(self):
+    def test_released_runbook_finishes_the_migration(self):
         def material(side):
             cluster = estate.read(side).decode().strip()
             keys = estate.ask("key", "list", "--verbose", "--cluster-id", cluster, as_user=ALICE)["matched_keys"]
@@ -212,7 +212,7 @@ class Schema9Test(Archive, LabTest):
     ARCHIVE = "schema-9.tar.xz"
     ANSWERS = 132
 
-    def test_a_named_grant_is_found(self):
+    def test_repeated_create_grant_returns_the_stored_grant(self):
         estate = self.of_files("kms")
         key = estate.lab_command("kms", "describe-key", "--key-id", "alias/rotated").answer["KeyMetadata"]["KeyId"]
         stored, = estate.lab_command("kms", "list-grants", "--key-id", key).answer["Grants"]
@@ -220,7 +220,7 @@ class Schema9Test(Archive, LabTest):
         again = estate.lab_command("kms", "create-grant", "--cli-input-json", json.dumps(terms)).answer
         self.assertEqual(again["GrantId"], stored["GrantId"])
 
-    def test_old_keys_stand_beside_multi_region_keys(self):
+    def test_old_keys_coexist_with_multi_region_keys(self):
         estate = self.of_files("kms")
         key = estate.lab_command("kms", "create-key", "--multi-region").answer["KeyMetadata"]["KeyId"]
         estate.lab_command("kms", "replicate-key", "--key-id", key, "--replica-region", "eu-west-1")
@@ -236,7 +236,7 @@ class Schema4Test(Archive, LabTest):
     ARCHIVE = "schema-4.tar.xz"
     ANSWERS = 46
 
-    def test_users_get_ids_that_stay(self):
+    def test_existing_users_get_stable_ids(self):
         def ids_after(estate, *lines):
             answer = estate.run("cloudhsm_mgmt_util", "/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg", check=True,
                                 stdin="\n".join([f"loginHSM CO admin {PASSWORD}", *lines, "listUsers"])).stdout
@@ -248,7 +248,7 @@ class Schema4Test(Archive, LabTest):
             self.assertEqual(ids_after(estate, "changePswd CU alice password", "y", "createUser CU carol password", "y",
                                        "deleteUser CU bob"), ["1 admin", "2 app_user", "3 alice", "5 carol"] * 2)
 
-    def test_keys_are_whole(self):
+    def test_stored_keys_still_verify_and_unwrap(self):
         """The stored keys must still verify the signatures and unwrap the keys that the earlier release produced."""
         estate = self.of_files("nonfips_registered")
         for mechanism, key, signature, *more in (
@@ -271,7 +271,7 @@ class Schema4Test(Archive, LabTest):
         values = {key["attributes"]["label"]: key["attributes"]["check-value"] for key in keys}
         self.assertEqual(values["by-rsa-oaep"], values["data"])
 
-    def test_a_second_factor_still_opens(self):
+    def test_mfa_login_still_works(self):
         estate = self.of_files("mfa")
         pair = StoredPair(estate.work, "alice")
         self.assertRefused(estate.cli("key", "list", as_user=ALICE), signing.NEEDS_MFA)
@@ -279,7 +279,7 @@ class Schema4Test(Archive, LabTest):
             self.assertEqual(alice.login_mfa(pair)["error_code"], 0)
             self.assertEqual(alice.data("key", "list")["total_key_count"], 0)
 
-    def test_a_registered_admin_still_approves(self):
+    def test_registered_quorum_keys_still_approve_tokens(self):
         estate = self.of_files("mtls_quorum")
         with Member(estate, "admin") as admin:
             admin.enter()
@@ -291,7 +291,7 @@ class Schema4Test(Archive, LabTest):
                                      for name in ("admin", "officer1")))
             self.assertEqual(admin.data(*create, "--approval", token)["username"], "dora")
 
-    def test_audit_logs_go_on(self):
+    def test_audit_logs_still_verify_and_accept_new_entries(self):
         """Audit log entries from the earlier release must still verify, and new entries must be appended after them."""
         for name in self.names:
             estate = self.of_files(name)
@@ -308,7 +308,7 @@ class Schema4Test(Archive, LabTest):
             self.assertEqual([event.fields["LOCALHSM_QUORUM_VALUE"] for event in new
                               if event.opcode == "CN_SET_M_VALUE"], ["2"])
 
-    def test_backups_are_whole(self):
+    def test_every_stored_backup_can_create_a_cluster(self):
         """Every stored backup must restore to a cluster that contains the admin user."""
         estate = self.of_files("hsm1_clones")
         backups = estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"]
@@ -322,7 +322,7 @@ class Schema4Test(Archive, LabTest):
                 users = estate.ask("user", "list", "--cluster-id", made)["users"]
                 self.assertIn("admin", [user["username"] for user in users])
 
-    def test_a_deleted_backup_comes_back(self):
+    def test_backup_pending_deletion_can_be_restored(self):
         estate = self.of_files("pending")
         backups = estate.lab_command("cloudhsmv2", "describe-backups").answer["Backups"]
         deleted = [backup["BackupId"] for backup in backups if backup["BackupState"] == "PENDING_DELETION"]
@@ -330,7 +330,7 @@ class Schema4Test(Archive, LabTest):
         restored = estate.lab_command("cloudhsmv2", "restore-backup", "--backup-id", deleted[0]).answer["Backup"]
         self.assertEqual(restored["BackupState"], "READY")
 
-    def test_a_crypto_user_of_then_makes_keys_today(self):
+    def test_existing_crypto_user_can_create_keys(self):
         estate = self.of_snapshot("nonfips_registered")
         before = estate.ask("key", "list", as_user=BOB)["total_key_count"]
         estate.ask("key", "generate-symmetric", "aes", "--label", "new", "--key-length-bytes", "32", as_user=BOB)

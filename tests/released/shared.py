@@ -53,10 +53,10 @@ class Shared(released.Archive):
     def test_files_answer_as_they_did(self):
         self.compare_all(self.of_shared_files)
 
-    def test_they_answer_as_they_did_after_the_way_back(self):
+    def test_unshared_estates_produce_the_recorded_output(self):
         self.compare_all(self.of_way_back)
 
-    def test_snapshots_answer_as_they_did(self):
+    def test_snapshots_produce_the_recorded_output(self):
         if not os.environ.get("LOCALHSM_TEST_FULL_SIZE"):
             self.skipTest("it needs LOCALHSM_TEST_FULL_SIZE=1")
         self.compare_all(self.of_shared_snapshot)
@@ -77,7 +77,7 @@ class Dumped(Shared):
         self.assertFalse(os.path.exists(estate.database()))
         return estate
 
-    def test_dumps_answer_as_they_did(self):
+    def test_dumps_produce_the_recorded_output(self):
         self.server.sql("CREATE ROLE lab LOGIN")
         self.compare_all(self.of_dump)
 

@@ -48,7 +48,7 @@ class Broken:
         self.data = json.loads(done.stdout).get("data") if done.stdout else None
 
 
-class TrueAnswersTest(LabTest):
+class InterruptedCommandTest(LabTest):
     def run_broken(self, how, at, words):
         env = self.estate.environment({
             "LD_PRELOAD": BREAKER, "BREAK_AT": str(at), "BREAK_WITH": how, "BREAK_TRACE": self.trace(),
@@ -138,7 +138,7 @@ class TrueAnswersTest(LabTest):
 
         self.check_breaks("hsm2m", ("kill", "full", "dead", "flush", "interrupt"), ["up"], check)
 
-    def test_up_leaves_keys_only_with_their_cluster(self):
+    def test_failed_up_leaves_no_orphaned_key_files(self):
         def check(broken):
             new = self.check_up(broken, {self.estate.clusters["source"]})
             keys = os.path.join(self.estate.home, "user-keys")
@@ -147,7 +147,7 @@ class TrueAnswersTest(LabTest):
 
         self.check_breaks("hsm2m", ("full",), ["up", "--admins", "2"], check)
 
-    def test_up_makes_the_estate(self):
+    def test_up_without_an_existing_estate(self):
         def check(broken):
             self.check_up(broken, set())
             self.estate.up("next")

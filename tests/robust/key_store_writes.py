@@ -55,7 +55,7 @@ class KeyStoreWritesTest(lab.LabTest):
             for sample in range(SAMPLES):
                 yield self.run_broken(how, 1 + writes * sample // SAMPLES, words)
 
-    def test_connect_keeps_the_password(self):
+    def test_failed_connect_does_not_lose_the_kmsuser_password(self):
         for status in self.breaks("connect-custom-key-store"):
             if status == 0:
                 self.assertEqual(self.describe()["ConnectionState"], "CONNECTED")

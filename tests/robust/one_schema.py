@@ -26,7 +26,7 @@ def describe(estate):
 
 
 class SchemaTest(lab.LabTest):
-    def test_the_migrations_lead_to_the_current_schema(self):
+    def test_upgraded_schema_matches_a_new_schema(self):
         self.maxDiff = None
         migrated, new = lab.Estate(self.lab, "migrated"), lab.Estate(self.lab, "new")
         with tarfile.open(RELEASED) as archive:

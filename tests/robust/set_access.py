@@ -49,11 +49,11 @@ class SetAccessTest(lab.LabTest):
         self.assertEqual(self.rights(), before)
         self.run_as(OWNER, USE)
 
-    def test_failure_to_open(self):
+    def test_failure_to_grant_group_access_changes_nothing(self):
         self.estate.shell("touch ../client/run/roots.log")
         self.assertFailsWhole(OPEN, "roots.log")
 
-    def test_failure_to_move_or_close(self):
+    def test_failure_to_change_or_revoke_the_group_changes_nothing(self):
         self.run_as(OWNER, OPEN)
         self.estate.shell("chown 0 ../client/run")
         self.assertFailsWhole(MOVE, "run")
@@ -64,7 +64,7 @@ class SetAccessTest(lab.LabTest):
         self.estate.shell(f"chgrp -R {FOREIGN_GROUP} ..")
         self.assertFailsWhole(f"localhsm set access --group {FOREIGN_GROUP}", "etc")
 
-    def test_files_of_members(self):
+    def test_owner_only_works_after_group_members_write_files(self):
         for closer, command in ((OWNER, "touch ../client/run/members.log"), (0, "configure-cli --log-level warn")):
             self.run_as(OWNER, OPEN)
             self.run_as(MEMBER, f"sh -c 'umask 007; {command}'")

@@ -47,7 +47,7 @@ class ShortOfMemoryTest(LabTest):
                 refused += "Out of memory" in said
         self.assertGreater(refused, SAMPLE // 10)
 
-    def test_commands(self):
+    def test_allocation_failure_is_not_reported_as_corruption(self):
         self.estate = self.lab.estate("keys")
         self.check_command("localhsm", "status")
         self.check_command("cloudhsm-cli", "user", "list")

@@ -40,7 +40,7 @@ class StatementsTest(lab.LabTest):
         with sql_trace.Application(self.lab.estate("hsm2m")) as application:
             self.assertAtMost(application.of_signing_after(application.log_in_elsewhere), SIGNING)
 
-    def test_a_session_key_is_made_and_destroyed_without_a_flush(self):
+    def test_session_key_is_created_and_destroyed_without_a_flush(self):
         with sql_trace.Application(self.lab.estate("hsm2m")) as application:
             def once():
                 key = application.session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32})
@@ -51,7 +51,7 @@ class StatementsTest(lab.LabTest):
         self.assertEqual(sum(line.startswith("INSERT INTO audit") for line in statements), 2)
         self.assertNotIn("PRAGMA synchronous = FULL", statements)
 
-    def test_session_keys_that_are_not_logged_take_no_more_than_a_signature(self):
+    def test_unlogged_session_keys_cost_no_more_than_a_signature(self):
         estate = self.lab.estate("hsm2m")
         estate.lab_command("set", "logs", "changes")
         with sql_trace.Application(estate) as application:
@@ -64,7 +64,7 @@ class StatementsTest(lab.LabTest):
                 with self.subTest(way):
                     self.assertAtMost(min((once() for _ in range(sql_trace.TRIES)), key=len), SIGNING)
 
-    def test_the_keys_of_a_session_end_together(self):
+    def test_closing_a_session_destroys_its_keys_in_few_commits(self):
         with sql_trace.Application(self.lab.estate("hsm2m")) as application:
             application.session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32})
             session = application.module.open()
@@ -76,7 +76,7 @@ class StatementsTest(lab.LabTest):
         self.assertEqual(sum(line.startswith("INSERT INTO audit") for line in statements), 600)
         self.assertAtMost([line for line in statements if line == "COMMIT"], 5)
 
-    def test_a_search_by_id_opens_no_other_key(self):
+    def test_search_by_id_reads_no_encrypted_key_rows(self):
         with sql_trace.Application(self.lab.estate("hsm2m")) as application:
             session, found = application.session, []
             keys = [session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32, ck.TOKEN: True, ck.ID: b"%d" % number})
@@ -95,7 +95,7 @@ class StatementsTest(lab.LabTest):
         self.assertEqual(sum(line.startswith("INSERT INTO token") for line in statements), 6)
         self.assertEqual([line for line in statements if "FROM token JOIN" in line], [])
 
-    def test_keys_that_an_hsm_has_missed_take_one_search_of_the_logs(self):
+    def test_key_synchronization_searches_the_audit_log_once(self):
         estate = self.lab.estate("hsm2m")
         hsm = estate.lab_command("status").data["clusters"][0]["hsms"][-1]["hsm-id"]
         estate.run("configure-cli", "--disable-key-availability-check", check=True)
@@ -107,7 +107,7 @@ class StatementsTest(lab.LabTest):
         self.assertEqual(sum(line.startswith("INSERT INTO key ") for line in statements), 20)
         self.assertAtMost([line for line in statements if "JOIN audit_stream" in line], 1)
 
-    def test_a_page_of_backups_a_deletion_and_a_new_hsm_read_no_old_backup(self):
+    def test_backup_and_hsm_operations_do_not_read_old_backups(self):
         """The test corrupts the oldest backup's row, so any operation that reads that row fails."""
         estate = self.lab.estate("hsm2m")
         estate.lab_command("clock", "advance", "--by", "10d")
@@ -123,7 +123,7 @@ class StatementsTest(lab.LabTest):
         estate.lab_command("cloudhsmv2", "create-hsm", "--cluster-id", estate.clusters["source"],
                            "--availability-zone", estate.zone())
 
-    def test_a_session_key_that_is_not_logged_meets_each_change(self):
+    def test_unlogged_session_key_operations_notice_deletions(self):
         estate = self.lab.estate("hsm2m")
         estate.lab_command("set", "logs", "changes")
         with sql_trace.Application(estate) as application:
@@ -138,7 +138,7 @@ class StatementsTest(lab.LabTest):
             estate.sql("DELETE FROM login")
             self.assertRaises(ck.Refused, ways["generate"])
 
-    def test_a_change_between_logins_is_seen(self):
+    def test_library_notices_a_change_between_two_logins(self):
         """The library must notice a change made with plain SQL, even if logins occur just before and after it."""
         changes = {
             "DELETE FROM key WHERE label = 'signer'": ck.KEY_HANDLE_INVALID,
@@ -152,13 +152,13 @@ class StatementsTest(lab.LabTest):
                 application.log_in_elsewhere()
                 self.assertCannotSign(application, code)
 
-    def test_a_command_that_logs_in_and_deletes_the_key_is_seen(self):
+    def test_library_notices_a_key_deleted_by_another_process(self):
         with sql_trace.Application(self.lab.estate("hsm2m")) as application:
             application.estate.ask("key", "delete", "--filter", "attr.label=signer", as_user=lab.ALICE)
             application.log_in_elsewhere()
             self.assertCannotSign(application, ck.KEY_HANDLE_INVALID)
 
-    def test_a_database_that_goes_without_a_commit_is_missed(self):
+    def test_library_notices_a_removed_or_moved_database(self):
         ways = {
             "removed": lambda estate: os.remove(estate.database()),
             "moved": lambda estate: os.rename(estate.home, estate.home + "-moved"),

@@ -29,14 +29,14 @@ class SuperviseTest(unittest.TestCase):
         server, worker, file = line.split()
         self.assertEqual([], list(filter(os.path.exists, (f"/proc/{server}", f"/proc/{worker}", file))))
 
-    def test_nothing_outlives_a_test(self):
+    def test_processes_and_files_are_cleaned_up_after_a_test(self):
         for ending, status in {"exit 0": 0, "exit 1": 1, "exit 77": 77, "kill -KILL $$": 137}.items():
             with self.subTest(ending):
                 done = supervise(f"{DAEMON}; {ending}")
                 self.assertEqual(status, done.returncode)
                 self.assertCleanedUp(done.stdout)
 
-    def test_nothing_outlives_a_timeout(self):
+    def test_processes_and_files_are_cleaned_up_after_a_timeout(self):
         with subprocess.Popen([*SUPERVISE, f"{DAEMON}; sleep 900"], stdout=subprocess.PIPE, text=True) as process:
             line = process.stdout.readline()
             process.terminate()
@@ -64,10 +64,10 @@ class SanitizerTest(unittest.TestCase):
         self.assertEqual(1, done.returncode)
         self.assertIn(text, done.stderr)
 
-    def test_a_leak(self):
+    def test_memory_leak_fails_the_test(self):
         self.assertFound("detected memory leaks", "address", "int main(void) { for (int i = 9; i--;) malloc(9); }")
 
-    def test_a_race(self):
+    def test_data_race_fails_the_test(self):
         self.assertFound("data race", "thread", """
             int count, is_done;
             void *add(void *unused) { count++; __atomic_store_n(&is_done, 1, __ATOMIC_RELAXED); return unused; }
@@ -104,7 +104,7 @@ class UndeclaredTest(unittest.TestCase):
                 self.assertEqual(1, done.returncode)
                 self.assertIn("the test called curl", done.stderr)
 
-    def test_ways_around_the_path_are_found(self):
+    def test_dependencies_that_bypass_path_are_detected(self):
         for line in ("/usr/bin/curl -V", 'run(["/bin/curl"])', "#!/bin/zsh", "-cp a:/usr/share/java/bcpkix.jar",
                      "import os, boto3", "from boto3.session import Session", "PATH=/usr/bin:$PATH",
                      '{"PATH": f"{ours}:/usr/bin:/bin"}'):
@@ -124,7 +124,7 @@ class SummaryTest(unittest.TestCase):
                               text=True, check=False)
         return done.returncode, done.stdout.splitlines()
 
-    def test_skips_are_named(self):
+    def test_skipped_tests_are_listed_with_reasons(self):
         self.assertEqual(
             (0, ["Skipped: a: no root", "Skipped in part: b: 1 case(s): no fish", "1 passed, 0 failed, 1 skipped"]),
             self.summary(("localhsm:unit / a", "SKIP", "no root\n"), ("b", "OK", "test_x ... skipped 'no fish'\n")))
@@ -135,7 +135,7 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual(["3.5 8.0 all tests", "3.5 8.0 suite unit", "1.0 5.0 suite long", "2.5 3.0 b", "1.0 5.0 a", "",
                           "Skipped: b: no root"], [" ".join(line.split()) for line in lines[1:-1]])
 
-    def test_each_part_has_its_minutes(self):
+    def test_duration_of_each_part_is_shown(self):
         results = {"part": "gcc"}, ("a", "OK"), {"seconds": 90}, {"part": "static"}, {"seconds": 6}
         self.assertEqual((0, ["Minutes: gcc 1.5, static 0.1", "1 passed, 0 failed, 0 skipped"]), self.summary(*results))
 
@@ -143,12 +143,12 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual((1, ["Failed: a", "1 passed, 1 failed, 0 skipped"]),
                          self.summary(("a", "TIMEOUT"), ("b", "OK")))
 
-    def test_a_failure_has_the_end_of_its_output(self):
+    def test_failure_shows_the_last_lines_of_output(self):
         _, lines = self.summary(("a", "FAIL", "".join(f"line {number}\n" for number in range(100))))
         self.assertEqual(["Failed: a", "    line 70"], lines[:2])
         self.assertEqual(["    line 99", "0 passed, 1 failed, 0 skipped"], lines[-2:])
 
-    def test_no_results_are_a_failure(self):
+    def test_empty_results_count_as_a_failure(self):
         self.assertEqual((1, ["0 passed, 0 failed, 0 skipped"]), self.summary())
 
 

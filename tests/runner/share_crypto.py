@@ -13,7 +13,7 @@ class SharingTest(lab.LabTest):
         self.shared.mkdir()
         self.env = {"LOCALHSM_TEST_CRYPTO": str(self.shared)}
 
-    def test_six_keys_of_four_primes_differ(self):
+    def test_four_cached_primes_yield_six_distinct_rsa_keys(self):
         moduli = set()
         for number in range(6):
             pair = self.estate.ask("key", "generate-asymmetric-pair", "rsa", "--public-label", f"public{number}",
@@ -24,7 +24,7 @@ class SharingTest(lab.LabTest):
         self.assertEqual((len(moduli), len(primes)), (6, 4))
         self.assertEqual(moduli, {first * second for first in primes for second in primes if first < second})
 
-    def test_a_known_hash_lets_no_other_password_in(self):
+    def test_cached_hash_does_not_accept_a_wrong_password(self):
         for _ in range(2):
             self.estate.ask("key", "list", as_user=lab.ALICE, env=self.env)
         self.assertEqual(len(list(self.shared.glob("hash-*"))), 1)

@@ -29,7 +29,7 @@ class DialectTest(lab.LabTest):
                 for hidden in PASSWORD, "Secret":
                     self.assertNotIn(hidden, result.stdout)
 
-    def test_early_is_the_default(self):
+    def test_early_dialect_is_the_default(self):
         self.estate = self.lab.estate("sdk3")
         default = self.answers()
         self.estate.lab_command("set", "sdk3-dialect", "late")
@@ -38,7 +38,7 @@ class DialectTest(lab.LabTest):
         self.estate.lab_command("set", "sdk3-dialect", "early")
         self.assertEqual(self.answers(), default)
 
-    def test_user_0_stands_for_all(self):
+    def test_find_all_keys_for_user_0_lists_keys_of_all_users(self):
         self.estate = self.lab.estate("sdk3")
         made = "".join(self.estate.shell(f"key_mgmt_util singlecmd loginHSM -u CU -s {user} -p '{PASSWORD}' "
                                          f"genSymKey -t 31 -s 32 -l {user}").stdout for user in ("alice", "bob"))

@@ -21,7 +21,7 @@ LOGIN = ("singlecmd", "loginHSM", "-u", "CU", "-s", "alice", "-p", PASSWORD)
 QUESTION = r"Do you want to continue\(y/n\)\?"
 
 
-class LookTest(lab.LabTest):
+class UserInterfaceTest(lab.LabTest):
     def setUp(self):
         self.estate = self.lab.estate("sdk3")
 
@@ -34,7 +34,7 @@ class LookTest(lab.LabTest):
     def users(self):
         return [user["username"] for user in self.estate.ask("user", "list")["users"]]
 
-    def test_every_command_has_help_a_usage_error_and_a_place_on_the_man_page(self):
+    def test_every_command_has_help_a_usage_error_and_a_man_section(self):
         for tool in KMU, CMU:
             listed = self.session(tool, "help").stdout
             page = self.estate.run(tool[0], "__man").stdout.replace("\\&", "")
@@ -73,12 +73,12 @@ class LookTest(lab.LabTest):
                                  *"genSymKey -s 16 -t 31 -l -findKey".split(), check=True)
         self.assertIn("Key Handle", result.stdout)
 
-    def test_only_unique_prefixes(self):
+    def test_only_cloudhsm_mgmt_util_accepts_unique_prefixes(self):
         self.assertIn("alice", self.session(CMU, "listU").stdout)
         self.assertIn("unknown command", self.session(CMU, "list").stderr)
         self.assertIn("unknown command", self.session(KMU, "listU").stderr)
 
-    def test_answers_from_a_pipe(self):
+    def test_prompts_read_responses_from_a_pipe(self):
         result = self.session(CMU, "loginHSM CO admin -hpswd", PASSWORD + "\r", f"createUser CU carol {PASSWORD}",
                               "", " y\r", f"createUser CU dave {PASSWORD}")
         self.assertEqual(result.stdout.count("Invalid option"), 1)
@@ -86,7 +86,7 @@ class LookTest(lab.LabTest):
         self.assertEqual({"carol", "dave"} & set(self.users()), {"carol"})
         self.estate.run(*KMU, *LOGIN[:-2], "-hpswd", "findKey", stdin=PASSWORD, check=True)
 
-    def test_hsm2m_is_refused(self):
+    def test_hsm2m_is_rejected(self):
         estate = self.lab.estate("hsm2m")
         estate.run("configure", "-m", check=True)
         for words in KMU, CMU, (*KMU, *LOGIN, "findKey"):
@@ -101,7 +101,7 @@ class LookTest(lab.LabTest):
                                ([*LOGIN, "genSymKey", "-n"], ["-nex"]), (["singlecmd", "help", "wr"], ["wrapKey"])):
             self.assertEqual(self.estate.run(*KMU, "__complete", *words).stdout.split(), offered)
 
-    def test_questions_on_a_terminal(self):
+    def test_prompts_on_a_terminal(self):
         with self.terminal(*CMU) as terminal:
             terminal.expect("aws-cloudhsm>")
             terminal.line("loginH\tCO admin -hpswd")
@@ -122,7 +122,7 @@ class LookTest(lab.LabTest):
             self.assertTrue(terminal.echoes())
         self.assertEqual({"carol", "dave", "erin"} & set(self.users()), {"carol"})
 
-    def test_a_single_command_hides_the_password_and_explains_a_refusal(self):
+    def test_singlecmd_hides_the_password_and_shows_a_hint_on_error(self):
         with self.terminal(*KMU, *LOGIN[:-2], "-hpswd", "deleteKey", "-k", "6") as terminal:
             terminal.expect("Enter password: ")
             terminal.line(PASSWORD)
@@ -130,7 +130,7 @@ class LookTest(lab.LabTest):
             self.assertEqual(terminal.wait(), 1)
             self.assertNotIn(PASSWORD, terminal.everything)
 
-    def test_what_needs_no_login_fails_when_the_hsms_are_gone(self):
+    def test_commands_without_login_fail_when_hsms_are_unreachable(self):
         with self.terminal(*KMU) as kmu, self.terminal(*CMU) as cmu:
             kmu.expect("Command:")
             cmu.expect("aws-cloudhsm>")
@@ -142,7 +142,7 @@ class LookTest(lab.LabTest):
                 cmu.line(command)
                 cmu.expect(f"{command} failed on server 0.*{command} failed on server 1.*aws-cloudhsm>")
 
-    def test_hints_name_the_configuration_of_sdk3(self):
+    def test_hints_refer_to_the_sdk3_configuration(self):
         os.remove(self.estate.client + "/etc/customerCA.crt")
         for address, hint in ("10.9.9.9", "bin/configure -a"), ("10.0.1.4", "owner_cert_path"):
             self.estate.run("configure", "-a", address, check=True)
@@ -178,7 +178,7 @@ class LookTest(lab.LabTest):
             self.assertIn("listUsers", text)
             self.assertNotIn(PASSWORD[:-1], text)
 
-    def test_other_switches_of_a_look(self):
+    def test_syntax_and_prompt_options_of_a_sample_program(self):
         def toy(*words, stdin=""):
             result = subprocess.run([TOY, *words], input=stdin, capture_output=True, text=True, check=False)
             return result.returncode, result.stdout

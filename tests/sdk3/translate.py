@@ -189,7 +189,7 @@ exit
         self.assertIn("loginHSM success", states[0])
         self.assertEqual(*states)
 
-    def test_copies_to_a_clone(self):
+    def test_sync_user_and_sync_key_to_a_clone(self):
         source = self.estate.clusters["source"]
         backup = self.estate.newest_backup()
         self.cmu(LOGIN_ADMIN, f"createUser CU carol {PASSWORD}", "y")
@@ -214,19 +214,19 @@ exit
             del keys["matched_keys"][0]["key-reference"]
         self.assertEqual(states[1:], [states[0]] * 2)
 
-    def test_text_stays_text(self):
+    def test_shell_metacharacters_in_labels_are_quoted(self):
         label = "$(touch made); `x` \"'"
         self.new("genSymKey -t 31 -s 16 -l " + shlex.quote(label))
         line = self.estate.lab_command("translate", *"genSymKey -t 31 -s 16 -l".split(), label).stdout
         self.estate.session(lab.LOGIN_ALICE, line)
         self.assertEqual(len(self.take_keys(label)), 2)
 
-    def test_what_is_not_understood_stays(self):
+    def test_untranslatable_lines_are_left_unchanged(self):
         for line in (SINGLE + "genSymKey -t $type -s 16 -l x", SINGLE + "findKey -l 'open", SINGLE, SINGLE + "x " * 99,
                      f'echo "; {SINGLE} findKey"', "KMU=/opt/cloudhsm/bin/key_mgmt_util", SINGLE + "$(" * 99):
             self.assertEqual(self.translate(line + "\n", status=1), line + "\n")
 
-    def test_each_call_of_a_line(self):
+    def test_every_command_on_a_line_is_translated(self):
         old = SINGLE + "listUsers"
         new = self.translate(old).strip()
         for line, status in (("{0}; " * 500, 0), ("if ! {0} && sudo {0}; then \\\n {0}; fi", 0),
@@ -235,7 +235,7 @@ exit
         for argument in (f"echo \\; {old}\n", f"echo `date` {old}\n"):
             self.assertEqual(self.translate(argument, status=1), argument)
 
-    def test_answers_that_the_script_reads(self):
+    def test_warns_if_the_script_reads_the_output(self):
         for script in ('{0} >"$out"\ngrep -q x "${{out}}"', "{0} >>$dir/keys.txt 2>&1\ncd $dir; tail keys.txt",
                        "out=/tmp/keys\n{0} &>$out\nwc /tmp/keys", "{0} >keys\nwhile read a; do echo; done <keys",
                        "{0} 2>/dev/null | tail", "{0} | tee log", "a=$({0} 2>/dev/null)", "a=$(\n{0}\n)",
@@ -251,7 +251,7 @@ exit
                 self.assertEqual(result.status, 1)
                 self.assertIn("The script reads the output", result.stderr)
 
-    def test_answers_that_nobody_reads(self):
+    def test_no_warning_if_the_output_is_never_read(self):
         for script in ("{0} >/dev/null; cat </dev/null", '{0} >>"$log"\ndate >>$log 2>>$log\nrm "$log"\n# the $log',
                        "{0} 2>errors\ncat errors", "{0} >keys\ncat monkeys", "{0} || ls | tail",
                        "f() {{\n{0}\nf\n}}\nf >log\nls | tail", "f() {{ {0} >/dev/null; }}\na=$(f)",
@@ -259,7 +259,7 @@ exit
             with self.subTest(script):
                 self.translate(script.format(SINGLE + "findKey") + "\n")
 
-    def test_scripts_that_wait_for_old_words(self):
+    def test_warns_about_scripts_that_expect_sdk3_output(self):
         for script, warning in (("spawn key_mgmt_util", "expect script"),
                                 ("grep 'Handles of matching keys:' $1", "searches for Client SDK 3 output"),
                                 ('[[ $a == *"Cluster Error Status"* ]]', "searches for Client SDK 3 output")):
@@ -267,18 +267,18 @@ exit
             self.assertEqual((result.status, result.stdout), (1, script + "\n"))
             self.assertIn(warning, result.stderr)
 
-    def test_answers_to_hpswd(self):
+    def test_passwords_typed_at_hpswd_prompts_are_dropped(self):
         for passwords in ("Secret-1\n", "Secret-1\n" * 2):
             result = self.estate.run("localhsm", "translate", stdin=f"createUser CU carol -hpswd\n{passwords}y\n")
             self.assertEqual((result.status, result.stdout), (1, "user create --username carol --role crypto-user\n"))
             self.assertNotIn("Secret-1", result.stderr)
             self.assertEqual(self.translate(f"createUser CU carol -hpswd\n{passwords}n\nlistUsers\n"), "user list\n")
 
-    def test_a_pasted_session_shows_no_password(self):
+    def test_pasted_session_needs_no_password_line_after_hpswd(self):
         self.assertEqual(self.translate("aws-cloudhsm>loginHSM CO admin -hpswd\n\taws-cloudhsm>listUsers\n"),
                          "login --username admin --role admin\nuser list\n")
 
-    def test_the_table(self):
+    def test_table_lists_every_command_with_valid_translations(self):
         page = self.estate.lab_command("translate", "--table").stdout
         programs = tables.programs(with_look=True)
         for tool in ("key_mgmt_util", "cloudhsm_mgmt_util"):

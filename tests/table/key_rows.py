@@ -38,7 +38,7 @@ class KeyRowsTest(unittest.TestCase):
         missing = [name for constant, name in table.items() if not {constant.lower(), name.lower()} & known]
         self.assertCountEqual(missing, absent.split())
 
-    def test_stored_values_stay(self):
+    def test_stored_numeric_values_are_unchanged(self):
         for table, released in [
             (TYPES, "aes des3 generic-secret rsa ec ml-dsa dsa"),
             (CURVES, "secp224r1 secp256r1 secp384r1 secp256k1 secp521r1 ed25519"),

@@ -112,7 +112,7 @@ class MisplacedPasswordTest(lab.LabTest):
     def assertNotRepeated(self, result):
         self.assertEqual(re.findall(".*xyzzy.*", (result.stdout + result.stderr).lower()), [], result.command)
 
-    def test_joined_to_its_option_in_sessions(self):
+    def test_password_joined_to_its_option_in_sessions(self):
         for recipe, start, login, commands in (
                 ("sdk3", ("cloudhsm-cli", "interactive"), LOGIN_ALICE,
                  ["", "user", "login --username alice --role admin", "user list", "key list --filter attr.class=x"]),
@@ -127,7 +127,7 @@ class MisplacedPasswordTest(lab.LabTest):
                 self.assertNotRepeated(result)
                 self.assertNothingStored(len(lines) // 2)
 
-    def test_joined_to_its_option_in_single_commands(self):
+    def test_password_joined_to_its_option_in_single_commands(self):
         self.begin("sdk3")
         address = f"postgresql://bob:{SECRET}@host/db"
         lines = [[line.split()[0], *words] for line, name, secret in (
@@ -154,7 +154,7 @@ class MisplacedPasswordTest(lab.LabTest):
                 self.assertNotRepeated(self.estate.run(*words, env={"LOCALHSM_ERROR_DETAIL": "1"}))
         self.assertNothingStored(len(lines) // 2)
 
-    def test_the_option_is_still_named(self):
+    def test_redacted_error_still_names_the_option(self):
         self.begin("sdk3")
         for word, said in ((f"--password:{SECRET}", "'--password...' found\n\n  tip: a similar argument exists: "),
                            (f"\u2013password={SECRET}", "'\u2013password=...' found"),
@@ -165,7 +165,7 @@ class MisplacedPasswordTest(lab.LabTest):
             self.assertIn(said, self.estate.cli("cluster", "activate", word).stderr)
         self.assertIn("my-password.json: ", self.estate.run("localhsm", "apply", "my-password.json").stdout)
 
-    def test_secrets_of_any_characters_and_with_blanks(self):
+    def test_secrets_with_special_characters_or_spaces_are_redacted(self):
         self.begin("sdk3")
         for secret in "\u043f\u0430\u0440\u043e\u043b\u044c123", "#$%&!?*+", "#$%Secret":
             result = self.estate.run("localhsm", "apply", f"a --admin-password:{secret}")
@@ -174,7 +174,7 @@ class MisplacedPasswordTest(lab.LabTest):
         self.assertNotRepeated(result)
         self.assertNotRepeated(self.estate.run("localhsm", "up", f"crypto-user=app:{SECRET}"))
 
-    def test_other_values_and_our_words_stay(self):
+    def test_values_that_resemble_secret_options_are_not_redacted(self):
         self.begin("sdk3")
         for label in "card--pin-key", "caf\u00e9-pin-criteria", "a --pin criteria":
             result = self.estate.cli("key", "delete", "--filter", f"attr.label={label}", as_user=lab.ALICE)
@@ -183,7 +183,7 @@ class MisplacedPasswordTest(lab.LabTest):
         for path in "caf\u00e9-pinned/key.json", "prod--database.json", "team--pin-encryption":
             self.assertIn(f"{path}: ", self.estate.run("localhsm", "apply", path).stdout)
 
-    def test_swapped_with_another_value(self):
+    def test_password_swapped_with_another_value(self):
         self.begin("sdk3")
         for secret in SECRET, "Xyzzy_77", "Xyzzy\t\"xyzzy:\u00e4xyzzy":
             word = shlex.quote(secret)
@@ -198,7 +198,7 @@ class MisplacedPasswordTest(lab.LabTest):
             self.estate.run("localhsm", "kms", "encrypt", "--key-id", secret, "--plaintext", "AAAA")
         self.assertNothingStored(36)
 
-    def test_in_documents(self):
+    def test_password_in_a_json_input_file(self):
         self.begin("sdk3")
         self.estate.write("estate.json", '{"clusters": [{"name": "a", "admin-password-env": "Xyzzy"}]}')
         self.assertIn("Xyzzy", self.estate.run("localhsm", "apply", "estate.json").stdout)
@@ -222,7 +222,7 @@ class MisplacedPasswordTest(lab.LabTest):
                          "login --username alice --role crypto-user\n")
         self.assertNothingStored(5)
 
-    def test_what_was_understood_stays(self):
+    def test_journal_keeps_the_recognized_arguments(self):
         self.begin("sdk3")
         result = self.estate.session(f"key list --max-items 3 {SECRET}", LOGIN_ADMIN,
                                      f"user create --username bob --role crypto-user --password {PASSWORD}")
@@ -233,7 +233,7 @@ class MisplacedPasswordTest(lab.LabTest):
         self.assertEqual((twice["line"], twice["refusal"]),
                          ("user create --username bob --role crypto-user", result.answers[-1]["data"]))
 
-    def test_ordinary_refusals_and_apply_stay(self):
+    def test_journal_keeps_ordinary_errors_and_apply_output(self):
         self.begin("sdk3")
         create = "user create --username carol --role crypto-user"
         generate = "key generate-symmetric aes --label key --key-length-bytes 33"

@@ -45,14 +45,14 @@ class OwnCommandsTest(LabTest):
         result = estate.run("localhsm", *line(command, *words))
         self.assertNotEqual(result.status, 2, str(result))
 
-    def test_options_of_one_name_are_declared_alike(self):
+    def test_options_with_the_same_name_are_declared_consistently(self):
         shapes = collections.defaultdict(dict)
         for command, option in options(".+"):
             shapes[option["name"]][command.path] = (option["type"], option["min"], option["max"], *option["choices"])
         for name in shapes.keys() - OWN_VALUES.keys():
             self.assertEqual(len(set(shapes[name].values())), 1, f"--{name}: {shapes[name]}")
 
-    def test_judges_have_one_answer(self):
+    def test_pass_fail_commands_have_consistent_fields_and_options(self):
         for command in COMMANDS.values():
             self.assertEqual("passed" in command.members, command.path in JUDGES, command.path)
         for path in JUDGES:
@@ -61,7 +61,7 @@ class OwnCommandsTest(LabTest):
             self.assertIn("never", option["choices"], command.path)
         self.assertEqual({command.path for command, _ in options("check")}, {"compare", "plan"})
 
-    def test_formats(self):
+    def test_output_formats(self):
         estate = self.lab.estate("none")
         formats = {command.path: option["choices"] for command, option in options("output")}
         self.assertLessEqual(JUDGES | {"status", "twin", "api-log", "audit-log", "report"}, formats.keys())
@@ -70,7 +70,7 @@ class OwnCommandsTest(LabTest):
             for value in "text", "table", "json":
                 self.assertTaken(estate, COMMANDS[path], "--output", value)
 
-    def test_spans(self):
+    def test_duration_options(self):
         estate = self.lab.estate("none")
         for command, option in options(".+"):
             self.assertNotIn(option["metavar"], ("SECONDS", "DURATION"), command.path)
@@ -96,7 +96,7 @@ class OwnCommandsTest(LabTest):
         self.assertStartError(estate.run("localhsm", "metrics"))
         self.assertStartError(estate.run("localhsm", "serve", "--port", "0", "--apply", "absent"))
 
-    def test_a_cluster_has_an_id_and_a_name(self):
+    def test_cluster_id_options_accept_a_cluster_name(self):
         estate = self.lab.estate("saved")
         made = estate.lab_command("up", "--name", "blue", "--admin-password", PASSWORD).data
         names = {each["cluster-id"]: each.get("name") for each in estate.lab_command("status").data["clusters"]}
@@ -124,7 +124,7 @@ class OwnCommandsTest(LabTest):
                 self.assertEqual(result.status, int(command.path == "approve"), str(result))
                 self.assertNotIn("There is no cluster", result.stdout)
 
-    def test_a_setting_without_a_value_shows_itself(self):
+    def test_set_without_a_value_shows_the_current_setting(self):
         estate = self.lab.estate("none")
         settings = {command.words[1] for command in COMMANDS.values() if command.words[0] == "set"}
         for setting in settings:
@@ -151,7 +151,7 @@ class OwnCommandsTest(LabTest):
         # Discard progress messages, which are overwritten after a carriage return.
         return [text.rsplit("\r", 1)[-1] for text in terminal.everything.split("\r\n")]
 
-    def test_text_is_folded_to_the_terminal(self):
+    def test_text_is_wrapped_to_the_terminal_width(self):
         rehearsed, migrated = self.lab.estate("rehearsed"), self.lab.estate("migrated")
         rehearsed.lab_command("snapshot", "save", "before")
         rehearsed.make_users("carol")
@@ -168,7 +168,7 @@ class OwnCommandsTest(LabTest):
                 self.assertEqual([text for text in lines if len(text) > 60 and not TO_COPY.match(text)], [])
         self.assertIn(max(map(len, self.screen(rehearsed, 130, "plan", "--to", "kms"))), range(101, 131))
 
-    def test_a_question_is_folded_too(self):
+    def test_confirmation_prompt_is_wrapped_to_the_terminal_width(self):
         estate = self.lab.estate("hsm2m")
         with Terminal(["env", "-u", "COLUMNS", "localhsm", "down", "--cluster-id", estate.clusters["source"]],
                       estate.environment(), estate.work, columns=60, is_sized=True) as terminal:

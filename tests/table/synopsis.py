@@ -98,20 +98,20 @@ class SynopsisTest(LabTest):
             faults += self.misread(program, forms, "-" if with_look else "--")
         self.assertFalse(faults, "\n" + "\n".join(faults))
 
-    def test_the_synopsis_of_each_page(self):
+    def test_man_page_synopses_parse_correctly(self):
         self.check(lambda command: re.search(rf"(?m)^SYNOPSIS\n +{command.program}(.*)", page(command.page))[1])
 
-    def test_the_usage_line_of_each_help(self):
+    def test_help_usage_lines_parse_correctly(self):
         estate = self.lab.estate("none")
         self.check(lambda command: re.search(rf"(?s)Usage: {command.program}(.*?)\n\n",
                                              estate.run(command.program, *command.words, "-h").stdout)[1])
 
-    def test_the_syntax_of_each_command_of_the_old_tools(self):
+    def test_legacy_tool_syntax_lines_parse_correctly(self):
         pages = {program: page(program) for program in tables.programs(with_look=True)}
         self.check(lambda command: re.search(rf"(?s)Syntax: ({re.escape(command.path)}(?!\S).*?)\n\n",
                                              pages[command.program])[1], with_look=True)
 
-    def test_an_option_after_the_command_of_run_is_found_out(self):
+    def test_synopsis_with_misplaced_options_is_detected(self):
         [run] = [command for command in tables.programs()["localhsm"][0] if command.path == "run"]
         options = " ".join(f"[--{option['name']} {option['placeholder']}]" for option in run.options if option["name"])
         self.assertTrue(self.misread("localhsm", [(run, f"run COMMAND {options}")]))

@@ -211,7 +211,7 @@ class HintTest(LabTest):
         self.must(case.session or (CLI if inside else None),
                   [*case.before, *inside, *filter(None, [case.retry])], case.user)
 
-    def test_an_only_hsm_gets_a_second_one(self):
+    def test_hint_to_add_a_second_hsm_can_be_followed(self):
         self.follow("KEY_AVAILABILITY", Case("single", "cloudhsm-cli " + AES, user=ALICE, only=[0]))
 
     def test_hints_can_be_followed(self):
@@ -239,7 +239,7 @@ class HintTest(LabTest):
             self.assertRegex(script.steps, ".*".join(map(re.escape, typed)), hint)
         self.assertWorks(result)
 
-    def test_hints_that_take_more_than_typing_can_be_followed(self):
+    def test_hints_that_need_a_script_can_be_followed(self):
         for key, script in hint_scripts.SCRIPTS.items():
             with self.subTest(key):
                 self.follow_script(key, script)
@@ -289,7 +289,7 @@ class HintTest(LabTest):
             for name, role, key in signers]})
         return session.ask(line + " --approval approval")["error"]["hint"]
 
-    def test_a_refused_approval_names_the_approver(self):
+    def test_rejected_admin_approval_names_the_approver(self):
         self.estate = self.lab.estate("quorum")
         first, late = ("admin", "admin", "admin"), ("late", "admin", "bob")
         with lab.LiveSession(self.estate, env=DETAIL) as session:
@@ -317,7 +317,7 @@ class HintTest(LabTest):
                       {**ADMIN, "CLOUDHSM_PIN": f"late:{PASSWORD}"})
             self.assertNotIn("late", session.ask(lower)["error"]["hint"])
 
-    def test_a_refused_approval_of_a_key_names_the_approver(self):
+    def test_rejected_key_approval_names_the_approver(self):
         self.estate = self.lab.estate("quorum")
         owner, bob = ((name, "crypto-user", name) for name in ("alice", "bob"))
         change = "key set-attribute --filter attr.label=k --name id --value 0x01"
@@ -335,7 +335,7 @@ class HintTest(LabTest):
                      "QUORUM_NO_SIGNATURES", "QUORUM_TOO_FEW"}
         self.assertEqual(sorted(needed - {*CASES, *hint_scripts.SCRIPTS, *approvals}), [])
 
-    def test_each_advice_with_a_command_has_a_case(self):
+    def test_each_error_advise_call_with_a_command_has_a_case(self):
         calls = [(file, text) for file, text in advice.situational_hints() if any(advice.commands_in(text))]
         listed = hint_scripts.ADVISED
         self.assertEqual([(file, text) for file, text in calls
@@ -356,13 +356,13 @@ class HintTest(LabTest):
         faults = [(where, advice.fault_of(program, words)) for where, program, words in quoted if program != "openssl"]
         self.assertEqual([fault for fault in faults if fault[1]], [])
 
-    def test_derived_commands_are_checked(self):
+    def test_quoted_aws_api_commands_are_validated(self):
         self.assertIsNone(advice.fault_of("localhsm", "kms replicate-key --key-id k --region r"))
         self.assertEqual(advice.fault_of("localhsm", "kms replicate"), "localhsm kms has no command replicate")
         self.assertEqual(advice.fault_of("localhsm", "cloudhsm list-hsms --key-id k"),
                          "localhsm cloudhsm list-hsms has no option key-id")
 
-    def test_tips_quote_words_that_can_be_typed(self):
+    def test_tips_suggest_valid_commands(self):
         for program, file in (CLI, "commands/cloudhsm-cli/mistakes.c"), ("localhsm", "commands/localhsm/table.c"):
             self.assertGreater(len(advice.tips(file)), 30)
             for words, instead in advice.tips(file):
@@ -394,7 +394,7 @@ class HintTest(LabTest):
             for word in {path.split()[0] for path in advice.programs()[other]} - {"verify"}:
                 self.assertIn(f"use '{other} ", self.tip(f"{program} {word}"), word)
 
-    def test_first_guesses(self):
+    def test_common_wrong_commands_get_an_alias_or_a_tip(self):
         self.estate = self.lab.estate("none")
         for word in "version", "-v":
             self.assertEqual(self.estate.lab_command(word).stdout, self.estate.lab_command("--version").stdout)
@@ -403,7 +403,7 @@ class HintTest(LabTest):
             self.assertIn(f"use '{offer}'", self.tip(f"localhsm {line}"))
         self.assertEqual(self.tip("localhsm down --nonsense"), "")
 
-    def test_a_file_in_place_of_standard_input(self):
+    def test_file_argument_instead_of_standard_input(self):
         self.estate = self.lab.estate("none")
         for name in "old.txt", "listUsers":
             self.estate.write(name, "getHSMInfo\n")
@@ -415,14 +415,14 @@ class HintTest(LabTest):
         for program in "key_mgmt_util", "ckdemo", "lunash":
             self.assertIn(f"'{program} < FILE'", self.estate.run(program, "old.txt").stderr)
 
-    def test_removals_advise_no_new_estate(self):
+    def test_destroy_and_down_do_not_suggest_creating_an_estate(self):
         self.estate = self.lab.estate("none")
         for command in "destroy", "down":
             refusal = self.estate.run("localhsm", command, "--yes", env=DETAIL)
             self.assertEqual(self.error_of(refusal), ("ESTATE_MISSING", ""))
             self.assertIn("Nothing was removed. If the simulated account is stored in another", refusal.stderr)
 
-    def test_detail_follows_the_line_of_aws(self):
+    def test_error_detail_follows_the_aws_error_line(self):
         self.estate = self.lab.estate("hsm2m")
         self.estate.run("configure-cli", "-a", "10.9.9.9", check=True)
         plain, detailed = (self.estate.cli("user", "list", env=env) for env in ({}, DETAIL))

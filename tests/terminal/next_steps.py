@@ -93,7 +93,7 @@ class NextStepTest(LabTest):
         self.take([["localhsm", "up"]], LIST, None)
         self.assertTrue(os.path.exists(ca))
 
-    def test_a_template(self):
+    def test_configuration_has_a_placeholder_hostname(self):
         cluster = self.begin("hsm2m")
         self.estate.run("configure-cli", "remove-cluster", "--cluster-id", cluster, check=True)
         self.follow(*LIST, text="Config key hostname has invalid value", values={"<HSM IP>": "10.0.1.4"},
@@ -104,7 +104,7 @@ class NextStepTest(LabTest):
         self.estate.run("configure-cli", "-a", "10.0.1.77", check=True)
         self.follow(*LIST, text="There is no estate at")
 
-    def test_the_configuration_is_of_another_estate(self):
+    def test_configuration_belongs_to_another_estate(self):
         self.begin("hsm2m")
         other = {"LOCALHSM_HOME": os.path.join(self.estate.dir, "other")}
         self.estate.run("localhsm", "up", "--region", "eu-west-1", "--admin-password", PASSWORD, check=True,
@@ -181,7 +181,7 @@ class NextStepTest(LabTest):
         self.take(self.steps_of(result, {}), ("cloudhsm-cli", "user", "list", "--cluster-id", ids[0]), None)
         self.assertNotIn(NO_CLUSTER, str(self.estate.config()))
 
-    def test_a_file_without_its_scheme(self):
+    def test_file_name_without_the_file_prefix(self):
         self.begin("hsm2m")
         self.estate.write("input.json", "{}")
         call = ("localhsm", "cloudhsmv2", "describe-clusters", "--cli-input-json")
@@ -190,7 +190,7 @@ class NextStepTest(LabTest):
         self.assertEqual(self.on_terminal(*call, "file://input.json").status, 0)
         self.assertNotIn("file://", self.on_terminal(*call, "{").stderr)
 
-    def test_the_ca_of_another_cluster(self):
+    def test_ca_certificate_of_another_cluster(self):
         """When the CA certificates of two clusters are both present, the hint must name the correct one."""
         first = self.begin("hsm2m")
         self.estate.up("second")
@@ -214,7 +214,7 @@ class NextStepTest(LabTest):
         self.follow(*LIST, "--cluster-id", cluster, text="HSM is disconnected",
                     values={"<FILE>": self.estate.path("right.pem")})
 
-    def test_a_cluster_by_address(self):
+    def test_cluster_configured_only_by_ip_address(self):
         cluster = self.begin("hsm2m")
         self.estate.run("configure-cli", "-a", "10.0.1.4", check=True)
         self.follow(*LIST, "--cluster-id", cluster, text="has no cluster_id", values={"<CLUSTER ID>": cluster})
@@ -224,7 +224,7 @@ class NextStepTest(LabTest):
         self.assertEqual([cluster, second],
                          [entry["cluster"]["cluster_id"] for entry in self.estate.config()["clusters"]])
 
-    def test_an_id_that_looks_like_commands(self):
+    def test_cluster_id_cannot_inject_shell_commands(self):
         """A cluster ID in someone else's configuration file must not inject shell commands through the hint.
 
         The suggested command must be harmless whether the user copies it with or without the surrounding quotes.
@@ -243,7 +243,7 @@ class NextStepTest(LabTest):
         self.assertEqual(len(self.estate.config()["clusters"]), 1)
         self.assertFalse(os.path.exists(self.estate.path("pwned")))
 
-    def test_a_file_that_is_not_valid(self):
+    def test_invalid_configuration_file(self):
         cluster = self.begin("hsm2m")
         with open(self.estate.config_path(), "w", encoding="utf-8") as file:
             file.write("{}")
@@ -252,7 +252,7 @@ class NextStepTest(LabTest):
         os.remove(self.estate.config_path())
         self.take(self.steps_of(result, {"<CLUSTER ID>": cluster}), LIST, None)
 
-    def test_removing_what_is_not_there(self):
+    def test_removing_an_unconfigured_cluster(self):
         cluster = self.begin("hsm2m")
         result = self.on_terminal("configure-cli", "remove-cluster", "--cluster-id", NO_CLUSTER)
         self.assertIn(f"Hint: The configuration file lists these clusters: {cluster}.\n", result.stderr)

@@ -53,11 +53,11 @@ class InputTest(lab.LabTest):
         self.paste(CLI, f"\x1b[200~{LOGIN_ALICE}\r{GENERATE} --label a\x15b\t\x1b[201~\rquit\r")
         self.assertEqual(self.labels(), ["a\x15b"])
 
-    def test_the_shell_gets_what_follows_quit(self):
+    def test_input_after_quit_is_left_for_the_shell(self):
         self.assertIn("[next]", self.paste(("bash", "-c", "cloudhsm-cli interactive; read -n 4 x; echo [$x]"),
                                            "quit\rnext\r"))
 
-    def test_refusals_name_the_character(self):
+    def test_errors_name_the_offending_character(self):
         self.add_appliance()
         for start, end in (CLI, "quit"), (("key_mgmt_util",), "exit"), (CMU, "quit"), (("lunash",), "exit"):
             text = "".join(f"he{character}lp\n" for character in NAMES) + f"help \\ \n{end}\n"
@@ -69,7 +69,7 @@ class InputTest(lab.LabTest):
         self.assertIn("U+2019", self.estate.session("key list --filter 'attr.label=a\u2019").stderr)
         self.assertIn("U+00A0", self.estate.run("ckdemo", stdin="1\u00a0\n0\n").stderr)
 
-    def test_old_tools_refuse_endless_lines(self):
+    def test_legacy_tools_reject_overlong_lines(self):
         self.add_appliance()
         scripts = [f"{tool} </dev/zero" for tool in ("key_mgmt_util", " ".join(CMU), "lunash", "ckdemo", "cmu list")]
         for script in *scripts, "yes 'a \\' | key_mgmt_util":
@@ -78,7 +78,7 @@ class InputTest(lab.LabTest):
             self.assertIn("the limit is 262144 bytes", result.stdout + result.stderr, script)
         self.assertIn("alice", self.estate.run("key_mgmt_util", stdin="listUsers".ljust(262144), check=True).stdout)
 
-    def test_a_line_that_the_terminal_cuts_is_refused(self):
+    def test_line_truncated_by_the_terminal_is_rejected(self):
         with self.terminal("cloudhsm-cli", *LOGIN.split()) as terminal:
             terminal.expect("Enter password:")
             terminal.line("x" * 5000)

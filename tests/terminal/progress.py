@@ -41,7 +41,7 @@ class ProgressTest(LabTest):
         """Asserts that 'text' ends by erasing the progress line with at least 'width' spaces."""
         self.assertRegex(text, r"\r {%d,}\r\Z" % width)
 
-    def test_a_line_that_counts_seconds_and_goes(self):
+    def test_progress_line_counts_seconds_and_is_erased(self):
         for words, line in ((PAIR, "Generating the key pair"), (UP, "Creating the cluster")):
             with self.subTest(line=line):
                 with self.busy():
@@ -55,7 +55,7 @@ class ProgressTest(LabTest):
                     self.assertWiped(before, len(line))
                     self.assertEqual(terminal.wait(), 0)
 
-    def test_what_is_counted(self):
+    def test_apply_shows_an_item_count_and_a_progress_bar(self):
         users = [{"username": f"u{i}", "role": "crypto-user", "password": PASSWORD} for i in range(100)]
         self.estate.write("estate.json", json.dumps({"clusters": [
             {"name": "big", "hsms": 2, "admin-password": PASSWORD, "users": users}]}))
@@ -65,7 +65,7 @@ class ProgressTest(LabTest):
             terminal.expect('"error_code": 0')
             self.assertEqual(terminal.wait(), 0)
 
-    def test_none_where_standard_error_is_no_terminal(self):
+    def test_no_progress_if_standard_error_is_not_a_terminal(self):
         with self.busy():
             terminal = self.terminal("sh", "-c", f"{' '.join(UP)} 2>errors")
             time.sleep(2)
@@ -74,7 +74,7 @@ class ProgressTest(LabTest):
             self.assertRegex(terminal.everything, r"(?s)\A\{.*\}\r\n\Z")
         self.assertNotIn(b"Creating", self.estate.read("errors"))
 
-    def test_none_from_the_background(self):
+    def test_no_progress_from_a_background_job(self):
         with self.busy():
             terminal = self.terminal("bash", "-c", f"set -m; {' '.join(UP)} & wait")
             time.sleep(2)
@@ -82,7 +82,7 @@ class ProgressTest(LabTest):
             self.assertEqual(terminal.wait(), 0)
             self.assertNotIn("Creating", terminal.everything)
 
-    def test_a_narrow_terminal(self):
+    def test_progress_line_is_truncated_on_a_narrow_terminal(self):
         with self.busy():
             terminal = self.terminal(*UP, columns=10, is_sized=True)
             terminal.expect(r"\rCreating \r")
@@ -90,7 +90,7 @@ class ProgressTest(LabTest):
             terminal.expect('"error_code": 0')
             self.assertEqual(terminal.wait(), 0)
 
-    def test_a_terminal_that_knows_no_escapes(self):
+    def test_no_escape_sequences_on_a_dumb_terminal_or_with_no_color(self):
         for env in {"TERM": "dumb"}, {"TERM": None}, {"NO_COLOR": "1"}:
             with self.subTest(env=env), self.busy():
                 terminal = self.terminal(*UP, env=env)
@@ -98,14 +98,14 @@ class ProgressTest(LabTest):
                 terminal.__exit__()
                 self.assertNotIn(ESCAPE, terminal.everything)
 
-    def test_ctrl_c_leaves_nothing_behind(self):
+    def test_ctrl_c_erases_the_progress_line(self):
         with self.busy(), self.terminal(*UP) as terminal:
             terminal.expect(r"\(1 s\) *\r")
             terminal.send("\x03")
             self.assertEqual(terminal.wait(), -signal.SIGINT)
             self.assertWiped(terminal.everything, len("Creating the cluster"))
 
-    def test_a_prompt_is_not_written_over(self):
+    def test_progress_does_not_overwrite_a_prompt(self):
         with self.terminal("localhsm", "up") as terminal:
             terminal.expect("Enter password:")
             time.sleep(2)
@@ -119,7 +119,7 @@ class ProgressTest(LabTest):
             prompts = terminal.everything[:terminal.everything.index("Confirm")]
             self.assertNotIn("Creating", prompts)
 
-    def test_in_a_session(self):
+    def test_progress_and_ctrl_c_in_an_interactive_session(self):
         with self.terminal("cloudhsm-cli", "interactive") as terminal:
             terminal.expect(PROMPT)
             terminal.line(LOGIN_ALICE)

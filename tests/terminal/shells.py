@@ -90,16 +90,16 @@ class ShellTest:
         self.assertFalse(os.path.exists(self.path("ran")), "what was completed was carried out")
         return words
 
-    def test_labels_stay_text(self):
+    def test_completed_labels_are_quoted_and_not_executed(self):
         for key, label in LABELS.items():
             for begin in ("attr.label=", "'attr.label=", '"attr.label='):
                 with self.subTest(key=key, begin=begin):
                     self.assertEqual(self.type(f"cloudhsm-cli x {begin}{key}\t"), ["x", label])
 
-    def test_goes_on_in_a_quoted_word(self):
+    def test_completion_continues_after_an_escaped_space(self):
         self.assertEqual(self.type("cloudhsm-cli 'a b' attr.label=blank\\ an\t"), ["a b", LABELS["b"]])
 
-    def test_names_of_files(self):
+    def test_completed_file_names_are_quoted(self):
         for name in ("here 'pem' $(touch ran).pem", "tilde 'pem' #1.pem"):
             with open(self.path(name), "w", encoding="utf-8"):
                 pass
