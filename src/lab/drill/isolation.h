@@ -23,6 +23,10 @@
 #include <sys/types.h>
 
 #define TRIAL_FILES "files"
+/* The file that receives the output of the tested command's current run. */
+#define TRIAL_OUTPUT "output"
+/* The directory that contains the complete output of the test case's earlier runs. */
+#define TRIAL_EARLIER_OUTPUT "earlier-output"
 
 /*
  * Describes a directory, other than the working directory, that is copied or overlaid for each test

@@ -234,7 +234,7 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 	const struct isolation *isolation = setup->isolation;
 	struct obstacles found = {.explanation = NULL};
 	char path[PATH_MAX], *line = NULL;
-	FILE *output = fopen(trial_path(setup, number, "output", path), "re");
+	FILE *output = fopen(trial_path(setup, number, TRIAL_OUTPUT, path), "re");
 	size_t size = 0, searched = 0;
 	ssize_t len;
 

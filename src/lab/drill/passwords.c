@@ -12,7 +12,6 @@
 struct password_check {
 	const struct setup *setup;
 	size_t number;
-	const struct drill_trial *trial;
 	struct password_notes notes;
 	/*
 	 * True if the command's last run failed, and the last admin login in that run was rejected.
@@ -71,7 +70,7 @@ static bool search_for_password(const struct password_check *c, const struct dri
 	 * The password counts as safe if the tested command never used it. It is also safe if it
 	 * appears in the command's arguments, environment, output, or files.
 	 */
-	if (!password || trace_is_in_command(c->setup, c->trial, password) ||
+	if (!password || trace_is_in_command(c->setup, c->number, password) ||
 	    trace_is_in_files(c->setup, c->number, password))
 		return true;
 	if (password->use != PASSWORD_SET)
@@ -191,7 +190,7 @@ static void add_name(struct pool *pool, struct drill_names *names, const char *s
 int passwords_learn(struct setup *setup, struct error *err)
 {
 	struct baseline_passwords *baseline = &setup->passwords;
-	struct password_check c = {setup, 0, &baseline->first};
+	struct password_check c = {setup, 0};
 	struct drill_differences found = {.count = 0};
 	size_t count = 0;
 	const struct drill_login *logins = drill_state_logins(setup->baseline, &count);
@@ -207,7 +206,7 @@ int passwords_learn(struct setup *setup, struct error *err)
 		if (!is_saved(&c, &logins[i]))
 			add_name(setup->pool, &baseline->untraced_users, logins[i].subject);
 	}
-	c = (struct password_check){setup, 0, &baseline->first, baseline->runs[0]};
+	c = (struct password_check){setup, 0, baseline->runs[0]};
 	check_state(&c, setup->baseline, &found);
 	for (size_t i = 0; i < found.count; i++)
 		add_name(setup->pool, &baseline->locked_clusters, found.items[i].subject);
@@ -226,7 +225,7 @@ static bool last_login_failed(const struct password_notes *notes, size_t from)
 int passwords_check(const struct setup *setup, size_t number, size_t last_run,
     const struct drill_state *state, struct drill_trial *trial, struct error *err)
 {
-	struct password_check c = {setup, number, trial};
+	struct password_check c = {setup, number};
 	const int rc = traces_read(setup, number, TRIAL_PASSWORDS, &c.notes, err);
 
 	if (rc != 0)

@@ -192,12 +192,9 @@ MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char 
  * its temporary files.
  */
 bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
-/*
- * Returns true if the password appears in the tested command's environment, arguments, or output.
- * Only the end of each run's output is saved, so earlier output isn't searched.
- */
+/* Returns true if the password appears in the command's environment, arguments, or output. */
 bool trace_is_in_command(
-    const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note);
+    const struct setup *setup, size_t number, const struct trial_password *note);
 /* Returns true if the password appeared in the user's files before any run. */
 bool trace_was_in_original_files(const struct setup *setup, const struct trial_password *note);
 

@@ -142,7 +142,7 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 		changed = size == changes ? changed : now;
 		changes = size;
 		run->timed_out = now - began - paused > setup->limit_ms ||
-				 size_of(setup, number, "output") > OUTPUT_MAX;
+				 size_of(setup, number, TRIAL_OUTPUT) > OUTPUT_MAX;
 		rc = feed_step(feed, err);
 		if (rc == 0 &&
 		    poll(events, 2, end < 0 || feed->writer >= 0 ? POLL_MS : IDLE_POLL_MS) > 0 &&
@@ -190,7 +190,7 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
     const char *guess, struct drill_run *run, struct error *err)
 {
 	char path[PATH_MAX];
-	const int output = open(trial_path(setup, number, "output", path),
+	const int output = open(trial_path(setup, number, TRIAL_OUTPUT, path),
 	    O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
 	struct feed feed;
 	const pid_t child = feed_open(&feed, setup->isolation->input) && output >= 0 ? fork() : -1;

@@ -85,17 +85,20 @@ bool trace_is_in_files(const struct setup *setup, size_t number, const struct tr
 }
 
 bool trace_is_in_command(
-    const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note)
+    const struct setup *setup, size_t number, const struct trial_password *note)
 {
 	const struct drill_request *request = setup->request;
 	struct scan search = search_for(note);
+	char path[PATH_MAX];
 
 	for (char *const *variable = request->environment; variable && *variable; variable++)
 		search_text(&search, *variable);
 	for (size_t i = 0; i < request->argc; i++)
 		search_text(&search, request->argv[i]);
-	for (size_t i = 0; i < trial->n_runs; i++)
-		search_text(&search, trial->runs[i].output);
+	(void)trial_path(setup, number, TRIAL_OUTPUT, path);
+	search_tree(&search, path);
+	(void)trial_path(setup, number, TRIAL_EARLIER_OUTPUT, path);
+	search_tree(&search, path);
 	return search.is_found;
 }
 

@@ -8,10 +8,13 @@
 #include "base/guess.h"
 #include "base/scratch.h"
 #include "base/time.h"
+#include "lab/drill/isolation.h"
 #include "localhsm/estate.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 /*
@@ -87,6 +90,20 @@ static int wait_until(struct execution *execution, unsigned minutes, struct erro
 	return step > 0 ? trial_catch_up(execution->setup, execution->number, step, err) : 0;
 }
 
+/* Moves the previous run's output aside, because it may contain the only copy of a password. */
+static int save_output(const struct execution *execution, struct error *err)
+{
+	char name[64], output[PATH_MAX], directory[PATH_MAX], saved[PATH_MAX];
+
+	(void)snprintf(name, sizeof(name), TRIAL_EARLIER_OUTPUT "/%zu", execution->trial->n_runs);
+	(void)trial_path(execution->setup, execution->number, TRIAL_OUTPUT, output);
+	(void)trial_path(execution->setup, execution->number, TRIAL_EARLIER_OUTPUT, directory);
+	(void)trial_path(execution->setup, execution->number, name, saved);
+	if ((mkdir(directory, 0700) == 0 || errno == EEXIST) && rename(output, saved) == 0)
+		return 0;
+	return error_raisef(err, ERR_RUN, "Cannot save the command's output: %s", strerror(errno));
+}
+
 /*
  * Runs the tested command once. The test case's fault is injected only on the first call, so that a
  * retry can succeed. If the test case changes an assumption about AWS, the change applies on every
@@ -99,6 +116,12 @@ static int run_once(struct execution *execution, struct error *err)
 	const char *target = NULL;
 
 	assert(trial->n_runs < DRILL_RUNS_MAX);
+	if (trial->n_runs > 0) {
+		const int rc = save_output(execution, err);
+
+		if (rc != 0)
+			return rc;
+	}
 	if (trial->change && trial->n_runs == 0)
 		target = pool_format(execution->setup->pool, "%s:%u:%s", trial->change->kind,
 		    trial->change->ordinal, trial_fault_name(trial->fault));

@@ -110,6 +110,7 @@ class KnownFaultsTest(DrillCase):
         for script, password, fault, is_locked_out in (
                 (f"{draw}; {plain} && echo $new >pw", PASSWORD, "killed", True),
                 (f"{draw}; echo $new >>next; {plain} && echo $new >pw", PASSWORD, "killed", False),
+                (f"{draw}; echo $new; seq 200000; {plain} && echo $new >pw", PASSWORD, "killed", False),
                 (f"new=Fixed-pass; {plain} && echo $new >pw", PASSWORD, "killed", False),
                 (f"{draw}; {plain}; s=$?; echo $new >pw; exit $s", PASSWORD, "throttled", True),
                 (f"{draw}; {hidden} && base64 <<<$new >pw", encoded, "killed", True),
