@@ -228,10 +228,12 @@ void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
 {
 	const unsigned bit = 1U << service;
 
-	if (value < QUORUM_OFF || value > QUORUM_MAX)
+	if (value < QUORUM_OFF || value > QUORUM_MAX) {
 		lists_gap(lists, cluster, quorum_service_name(service),
 		    "the quorum value was ignored because it is outside the valid range");
-	else if (!(cluster->evidence->quorum_services & bit))
+		return;
+	}
+	if (!(cluster->evidence->quorum_services & bit))
 		cluster->quorum[service] = (unsigned)value;
 	else if (cluster->quorum[service] != value)
 		lists_gap(lists, cluster, quorum_service_name(service),

@@ -184,6 +184,11 @@ class Compare(TwinTest):
             ("torn", "unknown", "key-coverage", "")])
         self.assertFalse(self.compared["equal"])
 
+    def test_invalid_quorum_value_is_unknown(self):
+        self.twin({**cluster_files(BLUE, [], "one", values=answer(user=99, quorum=1, cluster=1)),
+                   **cluster_files(GREEN, [], "one", values=answer(user=1, quorum=1, cluster=1))}, complete=False)
+        self.assertIn((BLUE, "unknown", "quorum-value", ""), self.compare())
+
     def test_a_twin_of_an_earlier_version_deletes_nothing(self):
         self.pair([aes(1, "renamed")], [aes(11, "new name", 1), aes(12, "short", **{"key-length-bytes": 16})])
         self.forget_facts()
