@@ -81,7 +81,7 @@ static bool shows(const struct listed_key *key, enum key_attribute attribute)
 	return key_knows(&record, FACT(attribute));
 }
 
-START_TEST(whole_lists_have_no_gap)
+START_TEST(complete_inventory_has_no_missing_data)
 {
 	const struct listed_cluster *cluster;
 
@@ -113,7 +113,7 @@ START_TEST(pages_may_overlap_but_none_may_be_missing)
 }
 END_TEST
 
-START_TEST(each_crypto_user_needs_a_list)
+START_TEST(each_crypto_user_needs_a_key_list)
 {
 	save_cluster(&lists);
 	save_page("alice.json", 0, 3, 3);
@@ -132,7 +132,7 @@ START_TEST(a_key_of_an_unknown_type_is_omitted)
 }
 END_TEST
 
-START_TEST(lists_that_disagree_about_a_key_are_a_gap)
+START_TEST(conflicting_entries_for_a_key_make_the_inventory_incomplete)
 {
 	save_lists(&lists);
 	set_members(attributes_of(3), "'extractable': true");
@@ -141,7 +141,7 @@ START_TEST(lists_that_disagree_about_a_key_are_a_gap)
 }
 END_TEST
 
-START_TEST(what_is_presumed_is_no_fact)
+START_TEST(missing_fields_are_marked_as_unknown)
 {
 	const struct listed_cluster *cluster;
 
@@ -198,12 +198,12 @@ int main(void)
 	TCase *tests = tcase_create("twin-read");
 
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, whole_lists_have_no_gap);
+	tcase_add_test(tests, complete_inventory_has_no_missing_data);
 	tcase_add_test(tests, pages_may_overlap_but_none_may_be_missing);
-	tcase_add_test(tests, each_crypto_user_needs_a_list);
+	tcase_add_test(tests, each_crypto_user_needs_a_key_list);
 	tcase_add_test(tests, a_key_of_an_unknown_type_is_omitted);
-	tcase_add_test(tests, lists_that_disagree_about_a_key_are_a_gap);
-	tcase_add_test(tests, what_is_presumed_is_no_fact);
+	tcase_add_test(tests, conflicting_entries_for_a_key_make_the_inventory_incomplete);
+	tcase_add_test(tests, missing_fields_are_marked_as_unknown);
 	tcase_add_test(tests, the_certificate_decides_which_clusters_are_clones);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);

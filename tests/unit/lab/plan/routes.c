@@ -169,7 +169,7 @@ static void lock_user(const char *cluster_id, const char *name, size_t n_hsms)
 	succeed(store_commit(store, &err));
 }
 
-START_TEST(each_kind_of_key_has_its_route)
+START_TEST(each_key_type_gets_the_expected_migration_method)
 {
 	for (enum column column = 0; column < COLUMNS; column++) {
 		make(requests[column]);
@@ -180,7 +180,7 @@ START_TEST(each_kind_of_key_has_its_route)
 }
 END_TEST
 
-START_TEST(only_3des_and_trusted_wrapping_rest_on_guesses)
+START_TEST(only_3des_and_trusted_wrapping_depend_on_guesses)
 {
 	make(requests[TO_FIPS]);
 	for (size_t i = 0; i < plan.n_keys; i++) {
@@ -193,7 +193,7 @@ START_TEST(only_3des_and_trusted_wrapping_rest_on_guesses)
 }
 END_TEST
 
-START_TEST(a_backup_carries_every_key)
+START_TEST(new_clone_restores_every_key_from_a_backup)
 {
 	make(to_new_clone);
 	ck_assert_int_eq(plan.kind, DESTINATION_NEW_CLONE);
@@ -202,7 +202,7 @@ START_TEST(a_backup_carries_every_key)
 }
 END_TEST
 
-START_TEST(each_field_of_a_cluster_has_a_fate)
+START_TEST(plan_covers_each_cluster_field_once)
 {
 	make(to_new_clone);
 	for (size_t i = 0; i < CLUSTER_FIELDS; i++) {
@@ -216,7 +216,7 @@ START_TEST(each_field_of_a_cluster_has_a_fate)
 }
 END_TEST
 
-START_TEST(a_clone_gets_replicas_of_what_it_lacks)
+START_TEST(missing_keys_and_users_are_replicated_to_a_clone)
 {
 	make(to_clone);
 	ck_assert_int_eq(plan.kind, DESTINATION_CLONE);
@@ -233,7 +233,7 @@ static void expect_kms_key(const char *label, const char *spec, const char *usag
 	ck_assert_pstr_eq(key_of(label)->kms_usage, usage);
 }
 
-START_TEST(a_kms_key_has_one_usage_and_one_hash)
+START_TEST(kms_key_spec_and_usage_follow_the_key_and_options)
 {
 	make(requests[TO_KMS]);
 	expect_kms_key("agrees", "ECC_NIST_P256", "KEY_AGREEMENT");
@@ -282,7 +282,7 @@ START_TEST(an_owner_who_is_locked_on_the_source_cannot_wrap_keys)
 }
 END_TEST
 
-START_TEST(a_user_on_whom_hsms_disagree_keeps_the_keys_back)
+START_TEST(inconsistent_owner_blocks_key_migration)
 {
 	lock_user(OTHER, "alice", 1);
 	make(requests[TO_NON_FIPS]);
@@ -300,7 +300,7 @@ START_TEST(trusted_wrapping_needs_an_admin)
 }
 END_TEST
 
-START_TEST(with_a_filter_only_the_users_of_its_keys_move)
+START_TEST(filter_migrates_only_the_users_of_matching_keys)
 {
 	const char *word = "attr.label=aes";
 
@@ -322,17 +322,17 @@ int main(void)
 
 	tcase_add_unchecked_fixture(tests, prepare, remove_scratch);
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, each_kind_of_key_has_its_route);
-	tcase_add_test(tests, only_3des_and_trusted_wrapping_rest_on_guesses);
-	tcase_add_test(tests, a_backup_carries_every_key);
-	tcase_add_test(tests, a_clone_gets_replicas_of_what_it_lacks);
-	tcase_add_test(tests, a_kms_key_has_one_usage_and_one_hash);
+	tcase_add_test(tests, each_key_type_gets_the_expected_migration_method);
+	tcase_add_test(tests, only_3des_and_trusted_wrapping_depend_on_guesses);
+	tcase_add_test(tests, new_clone_restores_every_key_from_a_backup);
+	tcase_add_test(tests, missing_keys_and_users_are_replicated_to_a_clone);
+	tcase_add_test(tests, kms_key_spec_and_usage_follow_the_key_and_options);
 	tcase_add_test(tests, an_owner_who_is_locked_on_the_destination_cannot_receive_keys);
 	tcase_add_test(tests, an_owner_who_is_locked_on_the_source_cannot_wrap_keys);
-	tcase_add_test(tests, a_user_on_whom_hsms_disagree_keeps_the_keys_back);
+	tcase_add_test(tests, inconsistent_owner_blocks_key_migration);
 	tcase_add_test(tests, trusted_wrapping_needs_an_admin);
-	tcase_add_test(tests, with_a_filter_only_the_users_of_its_keys_move);
-	tcase_add_test(tests, each_field_of_a_cluster_has_a_fate);
+	tcase_add_test(tests, filter_migrates_only_the_users_of_matching_keys);
+	tcase_add_test(tests, plan_covers_each_cluster_field_once);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

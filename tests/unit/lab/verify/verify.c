@@ -164,7 +164,7 @@ static void change_key(struct list_files *lists, enum key key, const char *attri
 	    json_member_mutable(json_at_mutable(lists->keys, key), "attributes"), attributes);
 }
 
-START_TEST(a_good_run_is_complete)
+START_TEST(successful_migration_passes)
 {
 	ck_assert(verify());
 	expect_key("orders", "same", NULL);
@@ -191,7 +191,7 @@ START_TEST(a_copy_with_other_material_differs)
 }
 END_TEST
 
-START_TEST(a_weaker_copy_differs_even_if_the_original_is_gone)
+START_TEST(less_protected_copy_differs_even_if_the_original_is_deleted)
 {
 	change_key(&destination, ORDERS, "'wrap-with-trusted': false");
 	json_remove_at(source.keys, ORDERS);
@@ -200,7 +200,7 @@ START_TEST(a_weaker_copy_differs_even_if_the_original_is_gone)
 }
 END_TEST
 
-START_TEST(a_transport_key_must_not_be_left)
+START_TEST(leftover_transport_key_fails_verification)
 {
 	list_key(&destination, 0x200, RUNBOOK_MARK "-alice", "");
 	ck_assert(!verify());
@@ -208,7 +208,7 @@ START_TEST(a_transport_key_must_not_be_left)
 }
 END_TEST
 
-START_TEST(lists_from_before_the_plan_prove_nothing)
+START_TEST(inventory_older_than_the_plan_fails_verification)
 {
 	save_side(&source, AFTER);
 	save_side(&destination, BEFORE);
@@ -217,7 +217,7 @@ START_TEST(lists_from_before_the_plan_prove_nothing)
 }
 END_TEST
 
-START_TEST(a_file_that_is_no_plan_is_refused)
+START_TEST(file_that_is_not_a_plan_is_rejected)
 {
 	const struct verify_request request = {
 	    .plan = "lists/" CLUSTER_ID("a") "/users.json", .lists = "lists"};
@@ -235,13 +235,13 @@ int main(void)
 
 	tcase_add_unchecked_fixture(tests, prepare, remove_scratch);
 	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, a_good_run_is_complete);
+	tcase_add_test(tests, successful_migration_passes);
 	tcase_add_test(tests, a_key_without_a_copy_is_missing);
 	tcase_add_test(tests, a_copy_with_other_material_differs);
-	tcase_add_test(tests, a_weaker_copy_differs_even_if_the_original_is_gone);
-	tcase_add_test(tests, a_transport_key_must_not_be_left);
-	tcase_add_test(tests, lists_from_before_the_plan_prove_nothing);
-	tcase_add_test(tests, a_file_that_is_no_plan_is_refused);
+	tcase_add_test(tests, less_protected_copy_differs_even_if_the_original_is_deleted);
+	tcase_add_test(tests, leftover_transport_key_fails_verification);
+	tcase_add_test(tests, inventory_older_than_the_plan_fails_verification);
+	tcase_add_test(tests, file_that_is_not_a_plan_is_rejected);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
