@@ -139,7 +139,7 @@ class Guards(Case):
         self.assertEqual(result.status, status, str(result))
         return result
 
-    def test_a_cluster_in_use(self):
+    def test_level_2_rejects_a_cluster_that_is_in_use(self):
         anchor = ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -keyout k -out c; "
                   "admin cluster mtls register-trust-anchor --path c")
         lock = "for _ in {1..11}; do ! CLOUDHSM_ROLE=admin CLOUDHSM_PIN=morgana:incorrect cloudhsm-cli key list; done"
@@ -154,12 +154,12 @@ class Guards(Case):
                 self.begin(commands)
                 self.assertGuarded(text)
 
-    def test_clean_has_guards_too(self):
+    def test_clean_also_runs_the_safety_checks(self):
         self.begin(f"create mallory crypto-user; {LEAVE_KEY}")
         self.assertGuarded("(?s)has crypto users.*key delete.*\n  cloudhsm-cli user delete --username lhprobe_old "
                            "--role crypto-user\n$", "--clean")
 
-    def test_the_model_alone_does_not_excuse_the_list_of_anchors(self):
+    def test_hsm_model_alone_does_not_skip_the_trust_anchor_check(self):
         self.begin()
         wrapper = """case $2 in
             hsm-info) cloudhsm-cli "$@" | jq '.data.hsms[].model = "NITROX"'; exit;;
@@ -171,14 +171,14 @@ class Guards(Case):
         self.wrap(wrapper + """[ "$1" != quorum ] || { cloudhsm-cli "$@" | jq 'del(.data.cluster)'; exit; }""")
         self.probe(*self.level_2, "--clean")
 
-    def test_a_real_client_does_not_read_the_configuration_of_localhsm(self):
+    def test_localhsm_configuration_is_ignored_with_a_real_client(self):
         self.begin("configure-cli --disable-key-availability-check", "empty_single")
         self.wrap('[ "$1" != --version ] || exec echo cloudhsm-cli 5.18.1')
         os.mkdir(self.estate.path("etc"))
         self.estate.write("etc/cloudhsm-cli.cfg", '{"clusters": []}')
         self.assertGuarded("--disable-key-availability-check")
 
-    def test_a_quorum_and_a_second_factor(self):
+    def test_cluster_with_a_quorum_or_mfa_is_rejected(self):
         for command, change, text in (("quorum token-sign", ".data.user = 2", "must show 1"),
                                       ("user list", '.data.users[1].mfa = [{strategy: "token-sign"}]', "MFA")):
             with self.subTest(text):
@@ -186,7 +186,7 @@ class Guards(Case):
                 self.wrap(f"""[ "$1 $2" != '{command}' ] || {{ cloudhsm-cli "$@" | jq '{change}'; exit; }}""")
                 self.assertFalse([line for line in self.assertGuarded(text) if line.startswith("key")])
 
-    def test_one_hsm(self):
+    def test_single_hsm_requires_disabling_the_availability_check(self):
         self.begin(recipe="empty_single")
         self.assertGuarded("--disable-key-availability-check")
 
@@ -196,7 +196,7 @@ class Guards(Case):
         self.assertGuarded("cannot log in")
         self.assertEqual(self.estate.read("logins"), b"\n")
 
-    def test_answers_that_it_cannot_read(self):
+    def test_unreadable_safety_check_output_stops_the_probe(self):
         commands = ("cluster hsm-info", "user list", "quorum token-sign", "cluster mtls", "key list")
         spoilers = ("""echo '{"error_code": 0, "data": {}}'""", "echo", 'cloudhsm-cli "$@" | head -n -2',
                     """echo '{"error_code": 1, "data": "No"}'""", """cloudhsm-cli "$@" | jq '.data[] = null'""")
@@ -232,7 +232,7 @@ class Recording(Case):
         self.assertEqual([each["username"] for each in json.loads(self.steps["user-list"]["out"])["data"]["users"]],
                          ["admin", "lhprobe_old", "app_user"])
 
-    def test_masks_need_no_word_boundary(self):
+    def test_private_data_is_masked_without_word_boundaries(self):
         self.begin("create mallory crypto-user")
         line = '{"%s": 1, "%s": 2} \x1b[1m%s \\n%s x%s \x1b[31m%s \\n%s {"mallory": "mallorys"}\n'
         self.estate.write("log", line % ("10.0.1.5", "hsm-abcdefghijk", "10.0.1.55", "10.0.1.6", "cluster-abcdefghijk",
@@ -242,7 +242,7 @@ class Recording(Case):
         self.assertEqual(self.steps["hsm-info"]["err"],
                          line % ("<address>", "<hsm-id>", "<address>", "<address>", "<cluster-id>", "<user>", "<user>"))
 
-    def test_masks_of_accounts_interfaces_hosts_and_users_in_any_case(self):
+    def test_accounts_interfaces_hosts_and_users_are_masked_in_any_case(self):
         self.begin("create mallory crypto-user")
         masks = {"123456789012": "<account-id>", "1234-5678-9012": "<account-id>", "ENI-0A1B2C3D": "<interface-id>",
                  "eni-0a1b2c3d4e5f67890": "<interface-id>", "subnet-0a1b2c3d": "<resource-id>",
@@ -258,7 +258,7 @@ class Recording(Case):
         self.assertEqual(self.steps["hsm-info"]["err"],
                          "".join(form.format(each, "<user>") for each in masks.values()) + kept)
 
-    def test_a_mask_does_not_give_the_password_away(self):
+    def test_masking_does_not_reveal_a_password_that_is_a_common_word(self):
         self.begin("admin user change-password --username morgana --role admin --password cloudhsm; "
                    "echo 'admin morgana:cloudhsm' >people")
         # The probe stops after three timeouts.
@@ -291,7 +291,7 @@ class Recording(Case):
                          ([], 0, 0))
         self.assertNothingLeft()
 
-    def test_a_contrary_client_that_hangs_and_refuses(self):
+    def test_probe_cleans_up_after_a_client_that_hangs_and_fails(self):
         self.begin()
         self.wrap("""case $* in *'--label lhprobe-kek '*) echo '{"error_code": 1, "data": "No"}'; exit 0; esac
                      case $* in *'--label lhprobe-fixed '*) exit 124; esac # as timeout does""" + CONTRARY)
@@ -301,7 +301,7 @@ class Recording(Case):
         self.assertFalse({"session", "session-whole", "wrap-rsa-oaep", "share-twice"} & set(self.blocked()))
         self.assertNothingLeft()
 
-    def test_other_answers(self):
+    def test_probe_cleans_up_under_each_alternative_behavior(self):
         for name in [name for name, guess in GUESSES.items() if IS_FULL_SIZE and guess.other and
                      not name.startswith(("KMS_", "REPLICATE_", "SDK3_", "API_", "BACKUP_", "DELAYS", "PKCS11_",
                                           "OPENSSL_"))]:
@@ -322,7 +322,7 @@ class CleanUp(Case):
             lines = process.stdout.readlines()
             return process.wait(), lines[-1:]
 
-    def test_after_a_kill(self):
+    def test_clean_removes_leftovers_after_sigkill(self):
         steps = ["second-factor-a"]  # By this step, the probe has created every type of test resource.
         if IS_FULL_SIZE:
             self.begin()
@@ -340,7 +340,7 @@ class CleanUp(Case):
                 self.assertEqual([(each["end"], each["left"]) for each in self.records], [(True, [])])
                 self.assertNothingLeft()
 
-    def test_after_an_interruption(self):
+    def test_probe_cleans_up_after_sigterm(self):
         self.begin()
         status, lines = self.signal_after("kek", subprocess.Popen.terminate)
         self.assertEqual((status, json.loads(lines[0])["left"]), (1, []))
@@ -357,7 +357,7 @@ class CleanUp(Case):
         self.assertTrue(os.path.isdir(self.estate.path("key")) and os.path.isdir(self.estate.path("user")))
         self.assertNothingLeft()
 
-    def test_the_owner_of_a_key_that_stays_is_kept(self):
+    def test_owner_of_an_undeleted_key_is_not_deleted(self):
         self.begin(LEAVE_KEY)
         self.wrap("""[ "$1 $2" != 'key delete' ] || { echo '{"error_code": 0, "data": {}}'; exit; }
                      [ "$1 $2" != 'user delete' ] || : >"$NOTES/deleted" """)
@@ -365,7 +365,7 @@ class CleanUp(Case):
         self.assertRegex(",".join(self.records[-1]["left"]), r"^user lhprobe_old,key 0x\w+$")
         self.assertFalse(os.path.exists(self.estate.path("deleted")))
 
-    def test_a_key_without_an_owner_needs_the_prefix(self):
+    def test_ownerless_key_is_deleted_only_with_the_probe_prefix(self):
         self.begin(LEAVE_KEY)
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "theirs", "--key-length-bytes", "16",
                         as_user=LEFTOVER)
@@ -375,19 +375,19 @@ class CleanUp(Case):
         self.probe(*self.level_2, "--clean", status=1)
         self.assertEqual([each["attributes"]["label"] for each in self.lists()[1]["matched_keys"]], ["theirs"])
 
-    def test_the_first_time_out_ends_it(self):
+    def test_cleanup_stops_at_the_first_timeout(self):
         self.begin(LEAVE_KEY)
         self.wrap('[ "$2" != change-password ] && [ ! -e "$NOTES/hung" ] || { echo >>"$NOTES/hung"; exit 124; }')
         self.assertRegex(self.probe(*self.level_2, "--clean", status=1).stderr,
                          f"(?s)cleaning up.*user lhprobe_old.*probe {' '.join(self.level_2)} --clean\n")
         self.assertEqual(self.estate.read("hung"), b"\n")
 
-    def test_an_hsm_that_is_away_is_not_called_clean(self):
+    def test_cleanup_fails_if_an_hsm_is_unreachable(self):
         self.begin("create lhprobe_old admin; configure-cli --disable-key-availability-check")
         self.wrap("""[ "$2" != hsm-info ] || { cloudhsm-cli "$@" | jq '.data.hsms |= .[:1]'; exit; }""")
         self.assertIn("is not responding", self.probe(*self.level_2, "--clean", status=1).stderr)
 
-    def test_a_password_that_changes_is_not_tried_again(self):
+    def test_password_rejected_during_cleanup_is_not_retried(self):
         self.begin(LEAVE_KEY)
         self.wrap('case $CLOUDHSM_PIN$1 in morgana:*user) echo >>"$NOTES/logins"; CLOUDHSM_PIN=morgana:incorrect; esac')
         self.assertIn("did not try again", self.probe(*self.level_2, "--clean", status=1).stderr)

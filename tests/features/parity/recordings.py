@@ -55,7 +55,7 @@ class RecordingsTest(LabTest):
     def test_recordings_have_their_known_differences(self):
         self.assertEqual(check(self.estate, FOLDER), [], "if that is right, run this file with --update")
 
-    def test_new_and_vanished_differences_fail(self):
+    def test_new_and_resolved_differences_are_reported(self):
         folder = pathlib.Path(self.estate.path("given"))
         folder.mkdir()
         recording = probing.Recording(probing.record(self.estate, 1, wrapper=WRAPPER).stdout)

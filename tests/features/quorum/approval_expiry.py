@@ -29,7 +29,7 @@ def make_estate(estate):
 LASTING = signing.recipe("lasting", make_estate)
 
 
-class LastingTest(SharedLab):
+class OutputFailureTest(SharedLab):
     def setUp(self):
         self.estate = self.lab.estate(LASTING)
 
@@ -47,7 +47,7 @@ class LastingTest(SharedLab):
         return self.estate.lab_command(
             "audit-log", "--cluster-id", self.estate.clusters["source"]).stdout.count("CN_WRAP_KEY")
 
-    def test_a_file_that_cannot_be_written(self):
+    def test_unwritable_output_path_does_not_consume_the_approval(self):
         alice = self.alice()
         os.mkdir(self.estate.path("folder"))
         for path, text in (("missing/wrapped.bin", "No such file or directory"),
@@ -62,7 +62,7 @@ class LastingTest(SharedLab):
         self.assertEqual(alice.answer(*WRAP, "--path", "again.bin")["data"], signing.BAD_SIGNATURE)
         self.assertFalse(os.path.exists(self.estate.path("again.bin")))
 
-    def test_a_pipe_that_breaks_when_the_key_has_left(self):
+    def test_wrap_is_audited_even_if_writing_the_output_fails(self):
         alice = self.alice()
         answer = alice.answer(*WRAP, "--path", "/dev/full")
         self.assertEqual(answer, {"error_code": 1, "data": "/dev/full: No space left on device"})
@@ -91,7 +91,7 @@ class ClockTest(SharedLab):
         self.estate.lab_command("clock", "advance", "--by", "1m", **more)
         self.assertEqual(admin.ask("quorum token-sign list")["data"], {"tokens": []})
 
-    def test_the_clock_of_the_estate(self):
+    def test_setting_the_estate_clock_back_does_not_extend_a_token(self):
         admin = self.admin()
         now = self.estate.lab_command("clock", "advance", "--by", "9m").data["time"]
         before = datetime.datetime.fromisoformat(now.rstrip("Z")) - datetime.timedelta(hours=23)
@@ -100,7 +100,7 @@ class ClockTest(SharedLab):
 
     @unittest.skipIf("LOCALHSM_TEST_SLOWNESS" in os.environ, "a sanitizer must be loaded first")
     @local_only("faketime does not move the server's clock")
-    def test_the_clock_of_the_machine(self):
+    def test_setting_the_system_clock_back_does_not_extend_a_token(self):
         off = self.estate.path("off")
         set_clock(off, 0)
         variables = clock_of(off)

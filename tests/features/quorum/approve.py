@@ -64,7 +64,7 @@ class SigningTest(LabTest):
 
 
 class ApproveTest(SigningTest):
-    def test_one_up_one_session_and_one_approve(self):
+    def test_approve_signs_with_the_keys_that_up_saved(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         os.chmod(self.estate.path("token"), 0o664)
         self.assertEqual(self.approve(), (["admin", "admin2"], 0))
@@ -86,12 +86,12 @@ class ApproveTest(SigningTest):
         self.assertEqual(self.signers(), ["admin3", "admin2"])
         self.session.must(CREATE)
 
-    def test_approvers_at_the_same_moment_lose_no_signature(self):
+    def test_concurrent_approvers_do_not_overwrite_signatures(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.shell("for name in admin admin2 admin3; do localhsm approve token --as $name & done; wait")
         self.assertEqual(sorted(self.signers()), ["admin", "admin2", "admin3"])
 
-    def test_locked_users_and_lost_keys_are_passed_over(self):
+    def test_locked_users_and_users_without_saved_keys_are_skipped(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.session(*["login --username admin2 --role admin --password wrong-one"] * 12)
         os.rename(self.kept("admin3"), self.estate.path("admin3.key"))
@@ -102,7 +102,7 @@ class ApproveTest(SigningTest):
         self.assertEqual(self.approve("--key", "admin3.key"), (["admin3"], 0))
         self.session.must(CREATE)
 
-    def test_a_token_ends_with_its_login_and_after_ten_minutes(self):
+    def test_token_expires_at_logout_or_after_ten_minutes(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user", "logout")
         self.refuses("the user who generated it logs out")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
@@ -112,14 +112,14 @@ class ApproveTest(SigningTest):
         self.session.end()
         self.refuses("the user who generated it logs out")
 
-    def test_a_terminal_with_another_estate_is_told_so(self):
+    def test_token_from_another_estate_is_rejected_with_a_hint(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         token = self.estate.read("token")
         self.estate = self.lab.estate("hsm2m")
         self.estate.write("token", token)
         self.refuses("using the same LOCALHSM_HOME")
 
-    def test_a_bad_signature_or_file_is_not_built_on(self):
+    def test_invalid_signature_key_or_token_file_is_rejected(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.shell("cp bob.key admin2.key; approve token admin2; openssl genrsa -out small.key 1024")
         self.refuses("invalid signature for user admin2")
@@ -131,7 +131,7 @@ class ApproveTest(SigningTest):
             self.refuses("Invalid token file token")
         self.assertIn("regular file", self.estate.run("localhsm", "approve", ".").data)
 
-    def test_a_restored_cluster_is_signed_for_with_the_keys_of_its_source(self):
+    def test_restored_cluster_uses_the_signing_keys_of_its_source(self):
         self.estate = self.lab.estate(OFFICERS)
         self.estate.lab_command("clock", "advance", "--by", "1d")
         self.estate.up("restored", "--source-backup-id", self.estate.newest_backup())
@@ -140,7 +140,7 @@ class ApproveTest(SigningTest):
         self.assertEqual(data["cluster-id"], self.estate.clusters["restored"])
         self.session.must(CREATE)
 
-    def test_only_the_users_of_a_key_approve_it(self):
+    def test_only_owner_and_shared_users_can_approve_a_key_token(self):
         self.begin("quorum", LOGIN_ALICE, "key generate-symmetric aes --label k --key-length-bytes 16 "
                    "--share-crypto-users bob carol --manage-key-quorum-value 2 --use-key-quorum-value 3",
                    f"{GENERATE} key-usage --filter attr.label=k")
@@ -164,7 +164,7 @@ class ApproveTest(SigningTest):
         self.refuses("already signed", "--key", "bob.key")
         self.session.must("user change-quorum token-sign register --public-key bob.pub --signed-token token")
 
-    def test_second_factors(self):
+    def test_mfa_tokens(self):
         self.begin(OFFICERS, LOGIN_ADMIN)
         self.estate.shell(f"openssl pkey -in {self.kept('admin')} -pubout -out admin.pub")
         self.prompt(f"user change-mfa token-sign --username admin --role admin --change-password {PASSWORD} "
@@ -215,7 +215,7 @@ class SignTokenTest(SigningTest):
         self.assertEqual(self.signers(), ["admin", "admin2"])
         self.session.must(CREATE)
 
-    def test_other_files(self):
+    def test_registration_token_and_invalid_token_files(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")
         self.fails("omit the username", "bob.key token admin admin")
         self.sign("bob.key token")

@@ -307,8 +307,8 @@ class Walk:
                 session.__exit__()
 
 
-class AloneTest(LabTest):
-    def test_one_admin_alone_changes_nothing_that_is_guarded(self):
+class SingleAdminTest(LabTest):
+    def test_single_admin_cannot_bypass_the_quorum(self):
         seed = lab.SEED
         estate = self.lab.estate(ALONE)
         estate.lab_command("set", "lag", "realistic")

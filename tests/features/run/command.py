@@ -70,13 +70,13 @@ class RunTest(LabTest):
 
 
 class CommandTest(RunTest):
-    def test_words_and_streams_are_the_commands(self):
+    def test_arguments_streams_and_exit_status_are_passed_through(self):
         words = ["--help", "--fresh", "", "a b", "--", "help", "\udcff"]
         done = self.run_it("--", "sh", "-c", 'printf "[%s]" "$@"; cat; echo e >&2; exit 42', "sh", *words, stdin="in")
         self.assertEqual((42, "".join(f"[{word}]" for word in words) + "in", "e\n"),
                          (done.status, done.stdout, done.stderr))
 
-    def test_words_are_not_stored(self):
+    def test_command_arguments_are_not_recorded_in_the_journal(self):
         self.estate.lab_command("set", "journal", "on")
         self.run_it("--", "false", "Hidden-word")
         self.run_it("--", "Hidden-word")
@@ -85,7 +85,7 @@ class CommandTest(RunTest):
         self.assertIn("run --network", report)
         self.assertNotIn("Hidden-word", report)
 
-    def test_failures_have_the_statuses_of_env(self):
+    def test_startup_failures_use_the_same_exit_statuses_as_env(self):
         self.estate.write("text", "")
         for words, status, text in (
                 (["--", "missing"], 127, "Cannot run 'missing': No such file"),
@@ -97,7 +97,7 @@ class CommandTest(RunTest):
             self.assertRegex(done.stderr, "^localhsm run: .*" + text)
         self.assertUsage(self.run_it("--"), "<COMMAND>")
 
-    def test_the_command_inherits_what_run_inherited(self):
+    def test_command_inherits_signal_state_limits_and_descriptors(self):
         show = "grep -hE '^(SigIgn|SigBlk|Max core)' /proc/self/status /proc/self/limits; ls /proc/self/fd"
         # Stop the sanitizers from lowering the core dump limit before main() starts.
         env = self.env | sanitizers.with_options(disable_coredump=0)
@@ -107,7 +107,7 @@ class CommandTest(RunTest):
             # Ignore signals above 32 in the comparison, because glibc claims signal 33 when a thread starts.
             self.assertEqual(*(re.sub(r"(?m)(?<=^SigIgn:\t)\w{8}", "", text) for text in (direct, under_run)))
 
-    def test_our_programs_come_first_and_nothing_else_moves(self):
+    def test_only_localhsm_programs_take_precedence_on_path(self):
         os.mkdir(other := self.estate.path("other"))
         for name in PROGRAMS:
             os.symlink("/bin/false", os.path.join(other, name))
@@ -128,13 +128,13 @@ class SignalTest(RunTest):
             process.terminate()
             self.assertEqual(7, process.wait())
 
-    def test_run_dies_of_the_commands_signal(self):
+    def test_run_exits_with_the_signal_that_killed_the_command(self):
         for number in (signal.SIGTERM, signal.SIGKILL):
             done = subprocess.run([self.localhsm, "run", "--network", "--fresh", "sh", "-c", f"kill -{number:d} $$"],
                                   env=self.estate.environment(self.env), check=False)
             self.assertEqual(-number, done.returncode)
 
-    def test_run_dies_of_a_signal_that_comes_before_the_command(self):
+    def test_signal_during_setup_terminates_run(self):
         users = [{"username": f"u{i}", "role": "crypto-user", "password": PASSWORD} for i in range(200)]
         plan = self.estate.write("plan", json.dumps({"clusters": [
             {"name": "large", "admin-password": PASSWORD, "users": users}]}))
@@ -172,7 +172,7 @@ class SignalTest(RunTest):
         self.script("true")
         os.rmdir(lookalike)
 
-    def test_keys_of_a_terminal_arrive_once_and_jobs_stop(self):
+    def test_terminal_signals_arrive_once_and_job_control_works(self):
         self.estate.write("catcher.py", CATCHER)
         with Terminal(["bash", "--norc", "-i"], self.estate.environment(self.env, {"PS1": "P> ", "HISTFILE": ""}),
                       self.estate.work) as terminal:
@@ -196,7 +196,7 @@ class SignalTest(RunTest):
 class EstateTest(RunTest):
     COUNT = "localhsm status --output json | jq '.data.clusters | length'\n"
 
-    def test_the_users_estate_from_another_directory(self):
+    def test_relative_estate_path_works_after_changing_directory(self):
         relative = {"LOCALHSM_HOME": "../home", "LOCALHSM_CLIENT": "../client", **ALICE}
         self.assertIn('"label": "data"', self.script("cd /; cloudhsm-cli key list", env=relative))
 
@@ -216,7 +216,7 @@ class EstateTest(RunTest):
         self.assertEqual("0\n1\n", said)
         self.assertEqual((False, config), (os.path.exists(self.estate.home), self.estate.config()))
 
-    def test_strict_says_that_its_estate_is_empty(self):
+    def test_strict_option_warns_that_the_estate_is_empty(self):
         self.estate.lab_command("snapshot", "save", "saved")
         for more, count, warns in ([], "0", True), (["--fresh"], "0", False), (["--snapshot", "saved"], "1", False):
             result = self.estate.run("localhsm", "run", "--network", "--strict", *more, "--", "sh", "-c", self.COUNT)

@@ -44,7 +44,7 @@ class IsolationTest(LabTest):
         self.assertEqual(("True False 0 0", ""), self.probe(*AS_ROOT, "localhsm", "run"))
         self.assertEqual(("True False 1234 4321", ""), self.probe(*AS_USER, "localhsm", "run"))
 
-    def test_root_of_a_container(self):
+    def test_network_is_isolated_for_root_in_a_container(self):
         self.assertEqual(("True False 0 0", ""), self.probe(*AS_ROOT, *AS_CONTAINER, "localhsm", "run"))
 
     def test_the_first_process_of_a_container_reaps_orphans(self):
@@ -52,14 +52,14 @@ class IsolationTest(LabTest):
                         'orphan=$(sleep 0.1 & echo $!); while kill -0 "$orphan"; do sleep 0.1; done', check=True)
 
     @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
-    def test_root_of_a_container_keeps_its_rights(self):
+    def test_root_in_a_container_keeps_its_file_access(self):
         os.chmod(self.estate.write("theirs", "text"), 0o600)
         os.chown(self.estate.path("theirs"), 1234, 4321)
         done = self.estate.run(*AS_CONTAINER, "localhsm", "run", "cat", "theirs", check=True)
         self.assertEqual(("text", ""), (done.stdout, done.stderr))
 
     @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
-    def test_a_member_of_the_estates_group(self):
+    def test_member_of_the_estate_group_can_modify_the_estate(self):
         self.estate.up("source")
         self.estate.lab_command("set", "access", "--group", grp.getgrgid(1).gr_name)
         for directory in (self.lab.dir, self.estate.dir):
@@ -69,10 +69,10 @@ class IsolationTest(LabTest):
                                "--password", PASSWORD, env=ADMIN, check=True)
         self.assertEqual("alice", done.data["username"])
 
-    def test_network_keeps_the_network(self):
+    def test_network_option_disables_isolation(self):
         self.assertEqual(("True True 1234 4321", ""), self.probe(*AS_USER, "localhsm", "run", "--network"))
 
-    def test_a_nested_run_cannot_get_out(self):
+    def test_nested_run_cannot_escape_isolation(self):
         for option in ("--fresh", "--network"):
             self.assertEqual(("True False 1234 4321", ""),
                              self.probe(*AS_USER, "localhsm", "run", "--", "localhsm", "run", option))
@@ -81,7 +81,7 @@ class IsolationTest(LabTest):
         done = self.estate.run(*AS_USER, "localhsm", "run", "grep", "CapEff", "/proc/self/status", check=True)
         self.assertEqual(0, int(done.stdout.split()[1], 16))
 
-    def test_a_system_that_refuses(self):
+    def test_run_warns_if_network_namespaces_are_unavailable(self):
         limited = [*AS_ROOT, "sh", "-c", NO_NAMESPACES + ' && exec "$@"', "sh"]
         said, warning = self.probe(*limited, *AS_USER, "localhsm", "run")
         self.assertEqual("True True 1234 4321", said)
@@ -103,7 +103,7 @@ class IsolationTest(LabTest):
             self.skipTest("/opt cannot be covered")
         return self.mounted("/opt", "mkdir -p /opt/cloudhsm/bin; cd /opt/cloudhsm/bin; " + script)
 
-    def test_a_real_sdk_is_named_when_it_can_reach_the_network(self):
+    def test_run_warns_about_a_real_sdk_that_can_reach_the_network(self):
         done = self.with_empty_opt("""
             ln -s "$(command -v cloudhsm-cli)" .; localhsm run --network true 2>&1
             rm cloudhsm-cli; : >cloudhsm-cli; localhsm run true 2>&1
@@ -111,7 +111,7 @@ class IsolationTest(LabTest):
         self.assertEqual("", done.stdout)
         self.assertIn("AWS's own CloudHSM client is installed in /opt/cloudhsm", done.stderr)
 
-    def test_the_drill_names_a_real_sdk_if_the_system_refuses(self):
+    def test_drill_warns_about_a_real_sdk_without_network_isolation(self):
         drill = "localhsm drill --only CreateKey:1:throttled -- localhsm kms create-key >/dev/null"
         done = self.with_empty_opt(f": >cloudhsm-cli; {drill}; echo refused >&2; {NO_NAMESPACES}; {drill}")
         isolated, refused = done.stderr.split("refused\n", 1)
@@ -120,7 +120,7 @@ class IsolationTest(LabTest):
         self.assertIn("AWS's own CloudHSM client is installed in /opt/cloudhsm", refused)
         self.assertNotIn("--network", refused)
 
-    def test_a_trial_captures_only_the_output_of_the_command_if_the_system_refuses(self):
+    def test_isolation_warning_is_not_captured_as_trial_output(self):
         limited = [*AS_ROOT, "sh", "-c", NO_NAMESPACES + ' && exec "$@"', "sh"]
         done = self.estate.run(*limited, "localhsm", "drill", "--only", "CreateKey:1:throttled", "--output", "text",
                                "--", "localhsm", "kms", "create-key", check=True)

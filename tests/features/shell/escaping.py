@@ -69,14 +69,14 @@ class KeyTest(TextLab):
         super().setUp()
         self.make_key(LABEL)
 
-    def test_answers(self):
+    def test_key_list_output_is_escaped(self):
         words = ("cloudhsm-cli", "key", "list", "--verbose", "--cluster-id", self.source)
         self.show(*words, env=ALICE, says="owned")
         listed = self.estate.run(*words, env=ALICE, check=True)
         self.assertIn(LABEL, [key["attributes"]["label"] for key in listed.data["matched_keys"]])
         self.assertHarmless(listed.stdout.encode(), "a pipe")
 
-    def test_comparisons(self):
+    def test_compare_output_is_escaped(self):
         words = ("localhsm", "compare", "--source-cluster-id", self.source, "--destination-cluster-id",
                  self.destination)
         self.show(*words, env=ALICE, says="owned")
@@ -105,8 +105,8 @@ class KeyTest(TextLab):
             self.assertTrue(is_bare(session.everything))
 
 
-class WordTest(TextLab):
-    def test_errors_repeat_words(self):
+class ArgumentTest(TextLab):
+    def test_arguments_quoted_in_errors_are_escaped(self):
         """Errors must escape the arguments that they quote, which may come from an untrusted source."""
         cli = ["cloudhsm-cli"]
         for words in (
@@ -140,11 +140,11 @@ class WordTest(TextLab):
                 self.assertNotEqual(refused.status, 0)
                 self.assertHarmless((refused.stdout + refused.stderr).encode(), words)
 
-    def test_the_warning_about_a_missing_certificate(self):
+    def test_path_in_the_missing_certificate_warning_is_escaped(self):
         self.show("configure-cli", "-a", "127.0.0.1", "--hsm-ca-cert", LABEL, says="doesn't exist yet",
                   env={"LOCALHSM_CLIENT": self.estate.path("image")})
 
-    def test_inputs_of_the_control_plane(self):
+    def test_control_plane_input_in_errors_is_escaped(self):
         """Like the AWS CLI, these errors echo their input with its line breaks, so line breaks are allowed."""
         command = ("localhsm", "cloudhsmv2")
         for words in (["tag-resource", "--resource-id", "x", "--tag-list", LABEL],
@@ -157,7 +157,7 @@ class WordTest(TextLab):
             with self.subTest(words=words):
                 self.show(*command, *words, says="owned", has_lines=True)
 
-    def test_homes(self):
+    def test_estate_and_client_paths_are_escaped(self):
         """Puts the simulated account and the client configuration in a directory with a malicious name."""
         home = self.estate.path(LABEL.replace("/", ""))
         os.mkdir(home)
@@ -196,7 +196,7 @@ class WordTest(TextLab):
 
 
 class RecordTest(TextLab):
-    def test_the_log_of_the_client(self):
+    def test_client_log_is_escaped(self):
         """Each log record must be a single line, whatever text it contains."""
         for label in LABEL, HOSTILE:
             self.estate.cli("key", "delete", "--cluster-id", self.source, "--filter", f"attr.label={label}",
@@ -225,7 +225,7 @@ class RecordTest(TextLab):
 
 
 class ApprovalTest(LabTest):
-    def test_the_audit_log(self):
+    def test_username_in_a_token_file_cannot_forge_an_audit_log_entry(self):
         """A username in a token file must not be able to forge an audit log entry."""
         estate = self.lab.estate("quorum")
         name = "x\u202e\nOpcode : CN_LOGIN"

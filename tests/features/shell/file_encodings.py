@@ -33,7 +33,7 @@ def text_of(document):
     return json.dumps(document, indent=2, ensure_ascii=False) + "\n"
 
 
-class SavedTest(LabTest):
+class EncodingTest(LabTest):
     def each_form(self, name, document, forms=None):
         """Writes the document in each encoding variant, and yields inside a subtest after each write."""
         for form, save in (forms or FORMS).items():
@@ -41,7 +41,7 @@ class SavedTest(LabTest):
                 self.estate.write(name, save(text_of(document)))
                 yield form
 
-    def test_a_configuration_that_was_edited_by_hand(self):
+    def test_client_configuration_in_each_encoding(self):
         self.estate = self.lab.estate("hsm2m")
         config = self.estate.config()
         config["note"] = "grün, 日本"
@@ -56,7 +56,7 @@ class SavedTest(LabTest):
             self.assertEqual(json.loads(text), config)
             self.assertIn('"port": 1.5', text)
 
-    def test_what_cannot_be_read_certainly(self):
+    def test_invalid_configuration_is_rejected_with_line_and_column(self):
         """The error must describe the problem and give its line and column, and the file must be unchanged."""
         self.estate = self.lab.estate("hsm2m")
         text = text_of({**self.estate.config(), "note": "grün"})
@@ -83,7 +83,7 @@ class SavedTest(LabTest):
                     self.assertIn(f"is not valid: {reason}. Fix the file, or", result.stderr)
                 self.assertEqual(self.estate.read(self.estate.config_path()), before)
 
-    def test_a_declared_estate(self):
+    def test_apply_file_in_each_encoding_or_from_a_pipe(self):
         self.estate = self.lab.estate("declared")
         document = {"clusters": [{
             "name": "one", "admin-password": PASSWORD,
@@ -102,7 +102,7 @@ class SavedTest(LabTest):
     def apply(self, name):
         return self.estate.lab_command("apply", name).data["created"]
 
-    def test_arguments_of_the_control_plane(self):
+    def test_control_plane_file_arguments_in_each_encoding(self):
         self.estate = self.lab.estate("hsm2m")
         cluster = self.estate.clusters["source"]
         find = "localhsm cloudhsmv2 describe-clusters --query Clusters[].ClusterId --output text"
@@ -118,7 +118,7 @@ class SavedTest(LabTest):
             self.assertIn(tags[0], self.estate.lab_command("cloudhsmv2", "list-tags", "--resource-id",
                                                            cluster).answer["TagList"])
 
-    def test_what_aws_cli_refuses(self):
+    def test_utf16_is_rejected_as_in_the_aws_cli(self):
         self.estate = self.lab.estate("hsm2m")
         for form in sorted(set(FORMS) - set(AWS_FORMS)):
             with self.subTest(form=form):
@@ -174,7 +174,7 @@ class PipeTest(LabTest):
         again = self.estate.ask("user", "list", env={"LOCALHSM_HOME": self.estate.path("new")})
         self.assertEqual(again, users)
 
-    def test_what_is_no_file_is_refused_at_once(self):
+    def test_directories_and_unusable_pipes_are_rejected_immediately(self):
         os.mkfifo(self.estate.path("silent"))
         for command in ("localhsm apply {}", "localhsm snapshot load --replace {}",
                         "cloudhsm-cli crypto sign rsa-pkcs --key-filter attr.label=rsa-priv --hash-function sha256 "
@@ -188,7 +188,7 @@ class PipeTest(LabTest):
                     result = self.estate.shell(command.format(path), env=ALICE, check=False)
                     self.assertRefused(result, f"{path}: {reason}")
 
-    def test_a_configuration_is_a_regular_file(self):
+    def test_configuration_must_be_a_regular_file(self):
         os.remove(self.estate.config_path())
         os.mkfifo(self.estate.config_path())
         self.assertStartError(self.estate.cli("user", "list"), re.compile(
@@ -261,7 +261,7 @@ class TokenTest(SharedLab):
             self.approved(admin, "piped", self.through_a_pipe)
             self.assertEqual(len(admin.data("user", "list")["users"]), 3 + len(FORMS) + 2)
 
-    def test_registrations_and_second_factors(self):
+    def test_registration_and_mfa_tokens_in_each_encoding(self):
         pair = ring_of(self.lab).of("second")
         with Member(self.estate, "second") as second:
             second.enter()

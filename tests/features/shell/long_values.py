@@ -33,28 +33,28 @@ class LongValueTest(lab.LabTest):
                             f"' at 'tags.1.member.tagKey' {LONGER} 128; Value '",
                             f"' at 'tags.1.member.tagValue' {LONGER} 256\n")
 
-    def test_each_fault_that_the_client_finds_keeps_its_reason(self):
+    def test_each_client_side_validation_error_keeps_its_reason(self):
         for value in VALUES:
             path = self.estate.write("input.json", json.dumps({"Description": [value], value: 1, "Tags": value}))
             self.assertSays(self.kms("create-key", "--cli-input-json", "file://" + path), '", must be one of: Policy',
                             "'], type: <class 'list'>, valid types: <class 'str'>", "valid types: <class 'list'>")
 
-    def test_a_value_that_fits_is_whole(self):
+    def test_value_that_fits_is_not_truncated(self):
         self.assertSays(self.kms("create-key", "--tags", f"TagKey={'x' * 700},TagValue=a"),
                         f"1 validation error detected: Value '{'x' * 700}' at 'tags.1.member.tagKey' {LONGER} 128\n")
 
-    def test_of_many_violations_the_first_keep_their_reasons(self):
+    def test_first_of_many_violations_keep_their_reasons(self):
         self.assertSays(self.kms("create-key", "--tags", *[f"TagKey={'x' * 2000},TagValue=a"] * 40),
                         "40 validation errors", *(f"'tags.{n}.member.tagKey' {LONGER} 128;" for n in range(1, 7)))
 
-    def test_options(self):
+    def test_errors_for_long_option_values_keep_their_reasons(self):
         for value in VALUES:
             self.assertSays(self.estate.cli("key", "list", "--filter", f"attr.class={value}", as_user=ALICE),
                             "': attr.class must be secret-key, public-key or private-key")
             self.assertSays(self.estate.run("localhsm", "apply", value), "the limit is 255 bytes for a name")
             self.assertSays(self.kms("list-keys", "--query", f"a a{value}"), "unexpected text in the query: a")
 
-    def test_files(self):
+    def test_errors_for_long_values_in_files_keep_their_reasons(self):
         for value in VALUES:
             self.estate.write("estate.json", json.dumps({"kms": {"keys": [{"aliases": ["alias/" + value]}]}}))
             self.assertSays(self.estate.run("localhsm", "apply", "estate.json"), f"' {LONGER} ")
@@ -69,7 +69,7 @@ class LongValueTest(lab.LabTest):
                              ("'': No such", "cloudhsm-cli", "cluster", "mtls", "register-trust-anchor", "--path")):
             self.assertSays(self.estate.run(*words, "", env=ADMIN), said)
 
-    def test_limits_that_aws_does_not_name_are_in_the_hint(self):
+    def test_hint_states_limits_that_the_aws_error_omits(self):
         detail = {"LOCALHSM_ERROR_DETAIL": "1"}
         self.assertSays(self.kms("create-key", "--tags", *(f"TagKey={n},TagValue=a" for n in range(51)), env=detail),
                         "Too many tags", "at most 50 tags")

@@ -61,7 +61,7 @@ class StatusTest(LabTest):
         status = self.status()
         self.assertEqual((status["clusters"][0]["health"], status["inconsistent"]), ("ok", {"total": 0, "items": []}))
 
-    def test_a_healthy_estate_shows_no_trouble_and_is_not_changed(self):
+    def test_healthy_estate_shows_no_problems_and_is_unchanged(self):
         stored = self.estate.tables()
         self.assertNotRegex(self.screen().lower(), "fault|unreachable|inconsistent|!|kms|progress")
         self.assertEqual(self.estate.tables(), stored)
@@ -93,7 +93,7 @@ class StatusTest(LabTest):
         self.assertEqual((item["username"], item["missing-on"]), ("carol", [self.hsms[1]]))
         self.assert_healthy()
 
-    def test_missed_changes_of_users_are_repeated_by_a_client_that_knows_only_an_address(self):
+    def test_user_repairs_work_on_a_client_configured_by_ip_address(self):
         os.remove(self.estate.config_path())
         self.estate.run("configure-cli", "-a", self.status()["clusters"][0]["addresses"][0], check=True)
         for change in ("change-password", "--password", "Other-passw0rd"), ("delete",):
@@ -103,7 +103,7 @@ class StatusTest(LabTest):
             self.assert_healthy()
         self.assertEqual(self.status()["clusters"][0]["users"], 2)
 
-    def test_missed_changes_of_a_key_are_repeated(self):
+    def test_missed_key_changes_are_repaired(self):
         with self.missed_by(self.hsms[1]):
             key = self.create_key("plain")
         self.assertEqual(self.repair(ALICE)["missing-on"], [self.hsms[1]])
@@ -151,7 +151,7 @@ class StatusTest(LabTest):
         return [[re.sub("<.*?>", "", cell) for cell in re.findall("<td>(.*?)</td>", row)]
                 for row in table.strip().splitlines()]
 
-    def test_the_page_lists_users_who_own_nothing(self):
+    def test_html_page_lists_users_who_own_no_keys(self):
         self.create_user("aaron")
         signing.members(self.estate, "admin")
         self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 11)
@@ -159,7 +159,7 @@ class StatusTest(LabTest):
             ["aaron", "crypto-user", "none", "none", "no"], ["admin", "admin", "registered", "none", "no"],
             ["alice", "crypto-user", "none", "none", "no"], ["bob", "crypto-user", "none", "none", "locked"]])
 
-    def test_the_page_sorts_keys_and_has_one_event_for_a_change(self):
+    def test_html_page_sorts_keys_and_shows_one_event_per_change(self):
         for label in "delta", "bravo", "echo", "alpha":
             self.create_key(label)
         with self.missed_by(self.hsms[1]):
@@ -179,7 +179,7 @@ class StatusTest(LabTest):
         self.assertEqual([(what, subject.split()[0], result) for _, what, subject, result in events[4:6]],
                          [("key generated", "alpha", "ok"), ("key generated", "echo", "ok")])
 
-    def test_a_change_that_goes_from_hsm_to_hsm_is_one_event(self):
+    def test_change_sent_to_each_hsm_in_turn_is_one_event(self):
         self.estate = self.lab.estate("hsm1")
         self.estate.run("configure", "-a", self.status()["clusters"][0]["addresses"][0], check=True)
         config = os.path.join(os.path.dirname(self.estate.config_path()), "cloudhsm_mgmt_util.cfg")
@@ -213,13 +213,13 @@ class StatusTest(LabTest):
         self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.*: This cluster is a local replica')
         self.assertIn("This cluster is a local replica", self.screen("--region", "eu-west-1"))
 
-    def test_a_locked_user_is_named(self):
+    def test_locked_user_is_shown_by_name(self):
         self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 11)
         self.assertIn("3 users (1 locked: bob)", self.screen())
         self.assertIn("Warning: A user is locked: bob (see 'localhsm check')", self.screen())
         self.assertIn("Warning: A user is locked: <code>bob</code>", self.page())
 
-    def test_the_command_for_a_tampered_hsm_keeps_the_cluster_whole(self):
+    def test_repair_command_replaces_a_tampered_hsm(self):
         self.fault(self.hsms[0], "tamper")
         self.estate.shell(re.search('(?s)id="faults".*?<code>(.*?)</code>', self.page())[1])
         self.assert_healthy()
@@ -230,7 +230,7 @@ class StatusTest(LabTest):
             self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", hsm)
         self.assertNotIn("0 users", self.screen() + self.page())
 
-    def test_a_repair_names_its_cluster_among_several(self):
+    def test_repair_commands_with_several_configured_clusters(self):
         with self.missed_by(self.hsms[0]):
             self.create_user("carol")
         key = self.create_key("doomed")
@@ -250,14 +250,14 @@ class StatusTest(LabTest):
                              [("admin", "user")])
         self.assertEqual(self.status()["quorum-tokens"], [])
 
-    def test_long_lists_are_cut_with_a_count(self):
+    def test_long_lists_are_truncated_with_a_count(self):
         with self.missed_by(self.hsms[1]):
             for number in range(5):
                 self.create_key(f"key-{number}")
         self.assertIn("... and 2 more (run 'localhsm status --region us-east-1 --all')", self.screen())
         self.assertEqual([self.screen(*words).count("is missing on") for words in ([], ["--all"])], [3, 5])
 
-    def test_lineage_work_kms_clock_and_settings(self):
+    def test_status_shows_clones_pending_tasks_kms_clock_and_settings(self):
         self.estate.lab_command("clock", "advance", "--by", "25h")
         backup = self.estate.newest_backup()
         self.estate.up("clone", "--source-backup-id", backup)

@@ -54,7 +54,7 @@ class ScreenTest(LabTest):
         for kind in "slow", "throttled":
             self.estate.lab_command("fault", "set", "--hsm-id", self.hsms[1], "--kind", kind)
 
-    def test_trouble_fits_and_comes_last(self):
+    def test_problems_fit_in_80_columns_and_are_listed_last(self):
         self.make_trouble()
         status = self.screen("status")
         self.assertRegex(status, r"(?s)SUBNET-ID.*is missing on.*! Critical: .*\nRegion us-east-1 has [1-9] critical")
@@ -69,7 +69,7 @@ class ScreenTest(LabTest):
             self.assertEqual(text.split("\n\n")[-1].split(),
                              self.estate.run("localhsm", command).data["verdict"].split())
 
-    def test_only_a_terminal_gets_colour_and_the_new_order(self):
+    def test_color_and_problems_last_order_apply_only_to_a_terminal(self):
         self.make_trouble()
         for command, form in ("status", "table"), ("doctor", "table"), ("check", "text"):
             self.assertIn("\x1b[1;31m", self.raw(command))
@@ -84,7 +84,7 @@ class ScreenTest(LabTest):
         self.assertIn("\nQuorum: user 2, quorum 2, cluster 2\n", self.screen("status"))
         self.assertIn("; quorum: user 2,", self.estate.lab_command("status", "--output", "table").stdout)
 
-    def test_a_drill_ends_with_its_verdict(self):
+    def test_drill_output_ends_with_the_result(self):
         self.estate.write("script.sh", f"CLOUDHSM_ROLE=admin CLOUDHSM_PIN='admin:{PASSWORD}' cloudhsm-cli user create "
                           f"--username {LONG_USER} --role crypto-user --password '{PASSWORD}'\n")
         text = self.screen("drill", "--", "sh", "script.sh", "w" * 100)
@@ -106,7 +106,7 @@ class ScreenTest(LabTest):
     def events(self, *words):
         return self.estate.lab_command("audit-log", *words).data["events"]
 
-    def test_since_and_limit_follow_the_clock_of_the_estate(self):
+    def test_audit_log_since_and_limit_use_the_estate_clock(self):
         self.estate.lab_command("clock", "advance", "--by", "3d")
         before = self.events()
         self.estate.lab_command("clock", "advance", "--by", "2h")

@@ -87,7 +87,7 @@ class CopyTest(LabTest):
 
 
 class Strict(CopyTest):
-    def test_a_migration_loses_a_user_and_her_keys_whichever_hsm_lacks_her(self):
+    def test_migration_loses_a_user_missing_from_either_hsm(self):
         for index in range(2):
             with self.subTest(index):
                 self.begin("on")
@@ -101,7 +101,7 @@ class Strict(CopyTest):
                 self.assertNotIn("Strict mode rejects", self.estate.log())
                 self.assertIn(f"is a copy of {hsm}, and is missing the user carol, the key 0x", self.estate.log())
 
-    def test_a_migration_keeps_the_keys_of_users_who_stay(self):
+    def test_migration_keeps_inconsistent_keys_of_consistent_users(self):
         for index in range(2):
             with self.subTest(index):
                 self.begin("on")
@@ -112,7 +112,7 @@ class Strict(CopyTest):
                 self.assertEqual((self.lost("in-place"), self.lost("backup")), ([], [("key", "late")]))
                 self.assertEqual(self.report()["migration"]["verdict"], "all-moved")
 
-    def test_all_new_hsms_are_copies_of_the_same_and_a_rollback_brings_nothing_back(self):
+    def test_new_hsms_copy_one_hsm_and_rollback_restores_no_lost_users(self):
         self.begin("on")
         with self.missed_by(0):
             self.estate.make_users("carol")
@@ -132,7 +132,7 @@ class Strict(CopyTest):
         self.assertEqual(self.lost("rollback"), [("user", "dave"), ("user", "erin")])
         self.assertEqual(self.report()["migration"]["verdict"], "rolled-back")
 
-    def test_passwords_and_attributes_go_back(self):
+    def test_migration_reverts_missed_password_and_key_changes(self):
         self.begin("on")
         label = "two\nlines 1 <b>"
         self.make_key(label)
@@ -150,7 +150,7 @@ class Strict(CopyTest):
         self.assertIn(r"key <code>two\nlines 1 &lt;b&gt;</code>",
                       self.estate.lab_command("report", "--output", "html").stdout)
 
-    def test_a_migration_brings_back_what_one_hsm_did_not_delete(self):
+    def test_migration_restores_partially_deleted_users_and_keys(self):
         for index in range(2):
             with self.subTest(index):
                 self.begin("on")
@@ -163,7 +163,7 @@ class Strict(CopyTest):
                 self.assertEqual(self.lost("in-place"), [("user-deletion", "bob"), ("key-deletion", "old")])
                 self.assertIn("The migration restored the deleted user bob", self.report()["migration"]["summary"])
 
-    def test_a_lost_change_lowers_the_protection_whichever_hsm_missed_it(self):
+    def test_lost_wrap_with_trusted_change_is_reported(self):
         for index, is_journal_late in itertools.product(range(2), (False, True)):
             with self.subTest(index=index, is_journal_late=is_journal_late):
                 self.begin("on")
@@ -177,7 +177,7 @@ class Strict(CopyTest):
                 self.modify()
                 self.assertIn("wrap-with-trusted=false", json.dumps(self.report()["migration"]))
 
-    def test_a_restore_in_the_other_mode_follows_the_backup_and_says_so(self):
+    def test_restore_warns_if_strict_mode_changed_since_the_backup(self):
         for made, restored, coverage, warning in (("on", "off", None, "backup was created in strict mode"),
                                                   ("off", "on", "full", "because strict mode was off")):
             with self.subTest(made):
@@ -201,7 +201,7 @@ class Strict(CopyTest):
         self.api("delete-cluster", "--cluster-id", self.cluster)
         self.assertEqual(self.estate.sql(query), [])
 
-    def test_a_new_hsm_lacks_a_quorum_value(self):
+    def test_new_hsm_can_miss_a_quorum_value(self):
         self.begin("on", "quorum")
         with self.missed_by(1) as hsm:
             self.estate.ask("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2",
@@ -210,14 +210,14 @@ class Strict(CopyTest):
         self.assertEqual(self.lost("new-hsm"), [("quorum-value", "user")])
         self.assertEqual(self.events(hsm)[-2:], BACKUP)
 
-    def test_a_new_hsm_lacks_a_trust_anchor(self):
+    def test_new_hsm_can_miss_a_trust_anchor(self):
         self.begin("on", "certificates")
         with self.missed_by(1):
             self.estate.ask("cluster", "mtls", "register-trust-anchor", "--path", "root.crt", as_user=ADMIN)
         self.join()
         self.assertEqual(self.lost("new-hsm"), [("trust-anchor", "0x01")])
 
-    def test_a_joining_hsm_gets_keys_later_and_users_never(self):
+    def test_new_hsm_synchronizes_missing_keys_but_not_users(self):
         self.begin("on")
         with self.missed_by(1):
             self.estate.make_users("carol")
@@ -229,7 +229,7 @@ class Strict(CopyTest):
         self.api("delete-hsm", "--cluster-id", self.cluster, "--hsm-id", first)
         self.assertIsNone(self.coverage("carol"))
 
-    def test_a_clone_lacks_what_a_backup_from_before_the_journal_lacks(self):
+    def test_restore_reports_losses_of_a_backup_older_than_the_journal(self):
         self.begin("on")
         self.estate.lab_command("set", "journal", "off")
         with self.missed_by(1):
@@ -248,7 +248,7 @@ class Lenient(CopyTest):
                          [{"leniency": merge.what, "on-aws": merge.aws, "commands": commands}])
         self.assertIn(f"{merge.what} {merge.aws}", self.estate.log())
 
-    def test_a_migration_merges_and_says_so(self):
+    def test_migration_merges_hsms_and_reports_the_merge(self):
         self.begin("off")
         self.make_carol(0)
         self.modify()
@@ -256,7 +256,7 @@ class Lenient(CopyTest):
         self.assertNamed(1)
         self.assertNotIn("lost", self.report()["migration"])
 
-    def test_a_periodic_backup_and_its_clone_are_named(self):
+    def test_merge_is_reported_for_a_periodic_backup_and_its_clone(self):
         self.begin("off")
         self.make_carol(1)
         self.advance("1d")
@@ -264,14 +264,14 @@ class Lenient(CopyTest):
         self.assertEqual(self.coverage("carol", self.clone()), "full")
         self.assertNamed(2)
 
-    def test_a_merge_without_a_command_is_named(self):
+    def test_merge_is_reported_without_a_journal_entry(self):
         self.begin("off")
         self.make_carol(1)
         self.join()
         self.estate.sql("DELETE FROM journal")
         self.assertNamed(0, MERGE_FOR_HSM)
 
-    def test_hsms_that_agree_are_not_named(self):
+    def test_no_merge_is_reported_for_consistent_hsms(self):
         for strict in ("off", "on"):
             with self.subTest(strict):
                 self.begin(strict)
@@ -283,7 +283,7 @@ class Lenient(CopyTest):
                 self.assertEqual((report["leniencies"], report["migration"].get("lost")), ([], None))
                 self.assertNotIn("the merge of HSMs", self.estate.log())
 
-    def test_hsms_that_were_repaired_or_changed_one_by_one_are_not_named(self):
+    def test_no_merge_is_reported_after_repairs_or_per_hsm_changes(self):
         self.begin("off", "sdk3")
         with self.missed_by(0):
             self.estate.make_users("carol")
@@ -307,7 +307,7 @@ class InPlace(CopyTest):
                 self.modify()
                 self.assertCountEqual(self.backups(), [*before, "hsm1.medium", "hsm1.medium", "hsm2m.medium"])
 
-    def test_an_early_rollback_gives_each_hsm_what_it_had(self):
+    def test_early_rollback_restores_the_contents_of_each_hsm(self):
         for strict, index in (("on", 0), ("on", 1), ("off", 1)):
             with self.subTest(strict=strict, index=index):
                 self.begin(strict)

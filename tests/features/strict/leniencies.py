@@ -149,12 +149,12 @@ class Leniencies(LabTest):
         return [(name, *trigger) for name, trigger in TRIGGERS.items()
                 if not name.startswith("ENGINE_") or os.path.exists(MODULES["ENGINE"])]
 
-    def test_every_row_has_a_trigger(self):
+    def test_every_leniency_has_a_test(self):
         self.assertEqual(set(TRIGGERS) | set(TESTED_IN), set(LENIENCIES))
         for path in TESTED_IN.values():
             self.assertIn("strict", (HERE.parents[1] / path).read_text(encoding="utf-8").lower(), path)
 
-    def test_by_default_each_works_and_is_named(self):
+    def test_each_leniency_is_accepted_and_reported_by_default(self):
         for name, recipe, commands, _ in self.each_trigger():
             with self.subTest(name):
                 estate, row = self.estate(recipe, "off"), LENIENCIES[name]
@@ -166,7 +166,7 @@ class Leniencies(LabTest):
                 self.assertEqual({"guess": doubt, "commands": 1} in report["guesses"],
                                  row.is_doubtful)
 
-    def test_strict_refuses_each_and_logs_why(self):
+    def test_strict_mode_rejects_each_leniency_and_logs_the_reason(self):
         for name, recipe, commands, refusal in self.each_trigger():
             with self.subTest(name):
                 estate = self.estate(recipe, "on")
@@ -174,7 +174,7 @@ class Leniencies(LabTest):
                 self.assertIn(f"Strict mode rejects this. {LENIENCIES[name].what}", logs(estate))
                 self.assertEqual(estate.lab_command("report").data["leniencies"], [])
 
-    def test_strict_takes_what_aws_takes(self):
+    def test_strict_mode_accepts_requests_that_aws_accepts(self):
         estate = self.estate("keys", "on")
         self.assertWorks(estate, r"""
             wrap_rsa data
@@ -192,7 +192,7 @@ class Leniencies(LabTest):
         self.assertNotIn("Strict mode", logs(estate))
         self.assertFails(estate, "alice key list --filter attr.key-type=AES", "invalid filter")
 
-    def test_other_forms_of_the_same_leniencies(self):
+    def test_strict_mode_rejects_variants_of_each_leniency(self):
         estate = self.estate("keys", "on")
         for commands, refusal in {
             "alice key list --filter attr.id=01": "for 'attr.id'",
@@ -207,7 +207,7 @@ class Leniencies(LabTest):
             with self.subTest(commands):
                 self.assertFails(estate, commands, refusal)
 
-    def test_certificates_and_ports_in_libraries_hints_and_doctor(self):
+    def test_wrong_port_or_certificate_date_is_rejected_and_diagnosed(self):
         for name, mistake in (("WRONG_PORT", "sed -i s/2223/2225/ $CONFIG"),
                               ("CERTIFICATE_TIME", "localhsm clock advance --by 3653d"),
                               ("CERTIFICATE_TIME", "localhsm clock set --time 2001-01-01")):
@@ -234,7 +234,7 @@ class Leniencies(LabTest):
         self.assertWorks(self.estate("quorum", "on"), f"set_quorum user 2; {TOKEN} user; set_quorum quorum 2; "
                          f"{TOKEN} quorum")
 
-    def test_the_lab_works_under_strict(self):
+    def test_up_and_twin_work_in_strict_mode(self):
         estate = self.lab.estate("none")
         estate.lab_command("set", "strict", "on")
         recipes.fast(estate)
@@ -249,7 +249,7 @@ class Leniencies(LabTest):
         estate.lab_command("set", "strict", "off")
         self.assertNotIn("strict", estate.lab_command("status").data)
 
-    def test_apply_works_under_strict(self):
+    def test_apply_works_in_strict_mode(self):
         estate = self.estate("none", "on")
         recipes.fast(estate)
         cluster = {"name": "old", "hsm-type": "hsm1.medium", "admin-password": lab.PASSWORD,
@@ -257,7 +257,7 @@ class Leniencies(LabTest):
         estate.write("estate.json", json.dumps({"clusters": [cluster]}).encode("utf-16"))
         self.assertWorks(estate, "localhsm apply estate.json; p11 --list-objects")
 
-    def test_the_endpoint_follows_the_setting(self):
+    def test_http_endpoint_honors_strict_mode(self):
         call = ("import os, urllib.request as r; r.build_opener(r.ProxyHandler({})).open(r.Request("
                 "os.environ['AWS_ENDPOINT_URL'], open('body', 'rb').read(), "
                 "{'X-Amz-Target': 'BaldrApiService.CreateCluster', 'Authorization': 'AWS4-HMAC-SHA256 "
@@ -270,12 +270,12 @@ class Leniencies(LabTest):
             self.assertEqual(result.status, status, str(result))
             self.assertIn(LENIENCIES["NEW_HSM1"].what, logs(estate))
 
-    def test_old_dates_allow_what_aws_allowed_then(self):
+    def test_hsm1_cluster_can_be_created_with_the_clock_set_to_2023(self):
         estate = self.estate("hsm1", "on")
         estate.lab_command("clock", "set", "--time", "2023-06-01")
         self.assertWorks(estate, TRIGGERS["NEW_HSM1"][1] + "; cloudhsm-cli user list")
 
-    def test_a_running_session_follows_the_setting(self):
+    def test_running_session_sees_a_change_of_strict_mode(self):
         estate = self.estate("hsm2m", "off")
         with lab.LiveSession(estate) as session:
             session.must("cloudhsm-cli user list")
@@ -293,7 +293,7 @@ class Leniencies(LabTest):
             session.must(f"login --username admin --role admin --password {lab.PASSWORD}")
             self.assertWorks(estate, TRIGGERS["IDLE_MIGRATION"][1])
 
-    def test_a_running_library_follows_the_setting(self):
+    def test_running_library_sees_a_change_of_strict_mode(self):
         estate = self.estate("hsm1", "off")
         result = run(estate, "des3 encrypt encrypt on encrypt decrypt off encrypt")
         self.assertEqual(result.stdout.split(), ["works", "works", "refused", "works", "works"], str(result))

@@ -121,7 +121,7 @@ class StrictWalkTest(LabTest):
         clone = Cluster(estate, estate.clusters.pop("clone"))
         self.assertEqual(clone.hsms()[0].content, cluster.hsms()[0].content)
 
-    def test_the_documented_repairs_end_every_disagreement(self):
+    def test_documented_repairs_resolve_every_inconsistency(self):
         chance, seen = random.Random(lab.SEED), collections.Counter()
         estate = self.lab.estate(STRICT)
         cluster = Cluster(estate, estate.clusters["source"])

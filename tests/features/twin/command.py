@@ -68,7 +68,7 @@ class RoundTrip(LabTest):
                                     estate.clusters["source"], "--destination-cluster-id", clone).data
         self.assertEqual((compared["paired-by"], compared["differences"]), ("reference", []))
 
-    def test_every_kind_of_key(self):
+    def test_every_key_type_is_replicated(self):
         _, twin, answer = self.check_twin("nonfips_keys")
         self.assertEqual([each["what"] for each in answer["differences"]], ["backups"])
         self.assertNotIn("user-keys", answer)
@@ -94,7 +94,7 @@ class RoundTrip(LabTest):
                            as_user=ADMIN)
         self.assertEqual(refused.status, 1)
 
-    def test_masked_lists_have_the_same_shape(self):
+    def test_masked_inventory_produces_an_equivalent_twin(self):
         estate = self.lab.estate("keys")
         collected = self.collect(estate, "masked", "--mask")
         for place, _, names in os.walk(collected):
@@ -106,7 +106,7 @@ class RoundTrip(LabTest):
         self.assertEqual(answer["clusters"], other["clusters"])
         self.assertEqual(answer["differences"], other["differences"])
 
-    def test_a_second_twin_is_refused(self):
+    def test_second_twin_of_the_same_cluster_is_rejected(self):
         estate = self.lab.estate("hsm2m")
         collected = self.collect(estate, "lists")
         twin, _ = self.twin_of(collected, "hsm2m-twin")
@@ -138,7 +138,7 @@ class EarlierKeys(LabTest):
         return {path.name: path.read_bytes()
                 for path in pathlib.Path(self.estate.home, "user-keys", lists.CLUSTER).iterdir()}
 
-    def test_a_snapshot_of_the_first_twin_can_still_be_approved(self):
+    def test_signing_keys_of_an_earlier_twin_still_work_with_its_snapshot(self):
         self.twin("second", check=True)
         self.assertEqual(self.kept()["admin.pem.1"], self.before["admin.pem"])
         self.estate.lab_command("snapshot", "load", "--replace", "first.snapshot")
@@ -147,7 +147,7 @@ class EarlierKeys(LabTest):
             session.must("quorum token-sign generate --service user --token token")
             self.assertEqual(self.estate.lab_command("approve", "token", "--as", "admin").data["signed-by"], ["admin"])
 
-    def test_a_twin_that_fails_leaves_them_as_they_were(self):
+    def test_failed_twin_leaves_earlier_signing_keys_unchanged(self):
         self.twin("other", check=True)
         self.estate.shell("mkdir both && mv second both/a && mv other both/b")
         self.assertRefused(self.twin("both"), re.compile(f"{lists.NEW_CLUSTER} already exists"))
@@ -187,7 +187,7 @@ class Forms(LabTest):
         self.assertEqual({"0x0000000000000008": "key 8", "0x0000000000000009": "key 9"},
                          {reference: each["attributes"]["label"] for reference, each in self.keys().items()})
 
-    def test_what_is_missing_is_named(self):
+    def test_missing_inventory_data_is_reported(self):
         self.put(f"{lists.CLUSTER}/keys.json", {"data": {"matched_keys": [
             lists.key("0x7", "whole"), {"key-reference": "0x5", "attributes": {"label": "seen by an admin"}},
             lists.key("0x6", "odd", **{"key-type": "chacha20"})]}})
@@ -198,7 +198,7 @@ class Forms(LabTest):
         self.assertIn("as the key's owner", differences["key 0x0000000000000005"])
         self.assertEqual(set(self.keys()), {"0x0000000000000007"})
 
-    def test_ids_and_addresses_stay(self):
+    def test_ids_and_addresses_are_preserved(self):
         self.assertEqual(self.twin().status, 0)
         answer = self.estate.lab_command("cloudhsmv2", "describe-clusters", "--region", "eu-west-1").answer
         cluster, = answer["Clusters"]
@@ -206,7 +206,7 @@ class Forms(LabTest):
         self.assertEqual((cluster["ClusterId"], cluster["VpcId"], hsm["HsmId"], hsm["EniIp"]),
                          (lists.CLUSTER, "vpc-0123456789abcdef0", "hsm-aaaaaaaaaaa", "172.31.0.9"))
 
-    def test_passwords_of_a_file(self):
+    def test_passwords_are_read_from_the_credentials_file(self):
         self.put(f"{lists.CLUSTER}/users.json", {"data": {"users": [
             lists.user("admin", "admin"), lists.user("alice", "crypto-user")]}})
         self.estate.write("people", "# by role\ncrypto-user alice:Oth3r-secret\n")
@@ -214,7 +214,7 @@ class Forms(LabTest):
         self.estate.ask("key", "list", as_user={**ALICE, "CLOUDHSM_PIN": "alice:Oth3r-secret"})
         self.estate.ask("user", "list", as_user=ADMIN)
 
-    def test_refusals(self):
+    def test_invalid_credentials_or_empty_inventory_is_rejected(self):
         self.estate.write("people", "alice\n")
         self.assertRefused(self.twin("--credentials", "people"), re.compile("people: line 1: "))
         self.assertRefused(self.estate.run("localhsm", "twin", "lists"), re.compile("No password was specified"))

@@ -94,7 +94,7 @@ class Compare(TwinTest):
         self.assertEqual(self.compare(), [("", "attribute", "label", "")])
         self.assertEqual((self.compared["paired-keys"], self.compared["unknown"]), (3, 0))
 
-    def test_twins_of_two_runs_and_a_snapshot_pair_alike(self):
+    def test_keys_match_across_separately_built_twins_and_snapshots(self):
         self.twin(cluster_files(BLUE, [aes(1, "orders"), public(2, "verify", POINT)]),
                   cluster_files(GREEN, [aes(11, "orders", 1), public(12, "verify", POINT)]))
         self.estate.lab_command("snapshot", "save", "both")
@@ -103,7 +103,7 @@ class Compare(TwinTest):
         self.assertEqual(self.compare(), [])
         self.assertTrue(self.compared["equal"])
 
-    def test_only_a_key_that_is_known_to_be_another_is_deleted(self):
+    def test_deletion_is_suggested_only_for_a_key_known_to_differ(self):
         self.pair([aes(1, "renamed"), generic(2, "hmac"), aes(3, "swapped", local=True), aes(4, "twice")],
                   [aes(11, "new name", 1), generic(12, "hmac", sign=True), aes(13, "swapped"), aes(14, "twice", 4),
                    aes(15, "twice", 4), generic(16, "imported"), generic(17, "short", **{"key-length-bytes": 20})])
@@ -142,16 +142,16 @@ class Compare(TwinTest):
         self.assertEqual((values["source"], values["destination"]), ("0x000002", "0xabcdef"))
         self.assertEqual((self.compared["clones"], self.compared["passwords-compared"]), (True, False))
 
-    def test_certificates_say_which_are_no_clones(self):
+    def test_clusters_with_different_certificates_are_not_clones(self):
         self.pair([aes(1, "imported")], [aes(1, "imported")])
         self.assertEqual((self.compare(), self.compared["clones"]), ([], False))
 
-    def test_presumed_clones_lose_nothing(self):
+    def test_no_deletion_is_suggested_for_assumed_clones(self):
         made = self.pair([aes(1, "imported")], [aes(1, "imported"), aes(2, "own")], certificate="")
         self.assertIn("clones", [each["what"] for each in made["differences"]])
         self.assertEqual(self.compare(), [(BLUE, "unknown", "clones", ""), ("own", "key", None, "")])
 
-    def test_presumed_attributes_are_unknown(self):
+    def test_assumed_attributes_are_reported_as_unknown(self):
         old = aes(3, "old client")
         del old["key-info"]["key-quorum-values"]
         own = aes(4, "own", destroyable=None, **{"key-length-bytes": 16})
@@ -163,7 +163,7 @@ class Compare(TwinTest):
             ("none", "unknown", "material", ""), ("old client", "unknown", "attribute", ""), ("own", "key", None, "")])
         self.assertIn("missing from the inventory: derive, trusted", self.reasons())
 
-    def test_incomplete_lists_delete_nothing(self):
+    def test_no_deletion_is_suggested_for_an_incomplete_inventory(self):
         short = answer(matched_keys=[aes(1, "both"), aes(2, "new")], total_key_count=3)
         self.twin({**cluster_files(BLUE, [], "one", alice=short),
                    **cluster_files(GREEN, [aes(1, "both", sign=True), aes(3, "unseen")], "one",
@@ -172,7 +172,7 @@ class Compare(TwinTest):
             (BLUE, "unknown", "lists", ""), ("both", "attribute", "sign", ""), ("new", "key", None, "key replicate"),
             ("unseen", "unknown", "key", ""), ("bob", "user", None, "")])
 
-    def test_what_is_smoothed_over_is_not_equal(self):
+    def test_data_that_a_twin_cannot_reproduce_is_reported_as_unknown(self):
         key, user = aes(1, "torn"), lists.user("bob", "crypto-user")
         torn = {**key, "key-info": {**key["key-info"], "cluster-coverage": "inconsistent"}}
         unsure = {**user, "mfa": [{"strategy": "token-sign", "status": "inconsistent"}]}
@@ -189,14 +189,14 @@ class Compare(TwinTest):
                    **cluster_files(GREEN, [], "one", values=answer(user=1, quorum=1, cluster=1))}, complete=False)
         self.assertIn((BLUE, "unknown", "quorum-value", ""), self.compare())
 
-    def test_a_twin_of_an_earlier_version_deletes_nothing(self):
+    def test_no_deletion_is_suggested_for_a_twin_of_an_earlier_version(self):
         self.pair([aes(1, "renamed")], [aes(11, "new name", 1), aes(12, "short", **{"key-length-bytes": 16})])
         self.forget_facts()
         self.assertEqual(self.compare(), [
             (BLUE, "unknown", "facts", ""), ("renamed", "unknown", "key", ""), ("new name", "unknown", "key", ""),
             ("short", "key", None, "")])
 
-    def test_a_rehearsals_copies_are_the_same(self):
+    def test_twin_and_its_local_clone_have_no_differences(self):
         self.twin(cluster_files(BLUE, [generic(1, "hmac"), aes(2, "less", derive=None)], values=None))
         self.estate.lab_command("clock", "advance", "--by", "25h")
         backup = self.estate.lab_command("cloudhsmv2", "describe-backups", "--region", "eu-west-1").answer["Backups"][0]
@@ -229,7 +229,7 @@ class Report(TwinTest):
         return [(each["label"], each["outcome"], *(copy["route"] for copy in each["copies"]))
                 for each in self.migration["keys"]]
 
-    def test_keys_that_were_there_are_paired_by_the_lists(self):
+    def test_existing_destination_keys_are_paired_by_inventory_data(self):
         self.twin(cluster_files(BLUE, [aes(1, "zulu"), aes(2, "there"), aes(3, "alpha"), generic(4, "hmac")]),
                   cluster_files(GREEN, [aes(12, "there", 2), generic(14, "hmac")]))
         self.move("zulu", "alpha")
@@ -242,7 +242,7 @@ class Report(TwinTest):
                       self.text)
         self.assertIn("local replica that has dummy keys", self.text)
 
-    def test_equal_references_of_clones_prove_no_generic_secret(self):
+    def test_equal_references_do_not_prove_that_generic_secrets_match(self):
         self.pair([aes(1, "new"), generic(2, "hmac"), aes(3, "left", local=True)], [generic(2, "hmac", local=True)],
                   certificate="one")
         self.move("new")
@@ -268,7 +268,7 @@ class Report(TwinTest):
             self.assertEqual(self.migration.get("signed-with-twin-keys", False), is_dummy)
             self.assertEqual("created with dummy signing keys" in self.text, is_dummy)
 
-    def test_presumed_protection_is_unknown(self):
+    def test_assumed_security_settings_are_reported_as_unknown(self):
         enforced = answer(**{"mtls-enforcement-level": "cluster"})
         made = self.twin({**cluster_files(BLUE, [aes(1, "kek", wrap=True, derive=None)], enforcement=enforced),
                           **cluster_files(GREEN, [], anchors=None, enforcement=None, values=None)})
@@ -285,7 +285,7 @@ class Report(TwinTest):
                          {BLUE: ["attributes", "templates"], GREEN: ["quorum-values", "mtls"]})
         self.assertIn("show: quorum values; mutual TLS enforcement; some key attributes", self.text)
 
-    def test_backups_and_hsms_may_lack_what_the_twin_has(self):
+    def test_report_notes_that_real_backups_and_hsms_may_differ(self):
         backups = {"Backups": [{"BackupId": "backup-aaaaaaaaaaa", "BackupState": "READY", "ClusterId": BLUE}]}
         self.twin(cluster_files(BLUE, [aes(1, "gone")], backups=backups,
                                 users=[{**lists.user("bob", "crypto-user"), "cluster-coverage": "inconsistent"}]))

@@ -88,11 +88,11 @@ class Lists(LabTest):
         self.assertRegex(result.stderr, r"\AWarning: The local replica is incomplete")
         return estate
 
-    def test_ways_to_save(self):
+    def test_ways_of_saving_an_inventory(self):
         self.check_ways({way: {"log": save(self.text)} for way, save in saving.WHOLE.items()},
                         {way: ({"log": save(self.text)}, words) for way, (save, words) in saving.LOSSY.items()})
 
-    def test_counting(self):
+    def test_completeness_is_determined_from_key_counts(self):
         def listed(*words):
             return self.real.cli("key", "list", *words, as_user=ALICE).stdout
 
@@ -143,7 +143,7 @@ class Lists(LabTest):
         settings = dict(estate.sql("SELECT name, value FROM setting"))
         self.assertEqual([settings["twin-gaps:" + id_of(way)] for way in ("pages", "one-user")], ["0", "1"])
 
-    def test_an_admins_list_is_not_taken_for_that_of_a_user_without_keys(self):
+    def test_admin_key_list_is_not_attributed_to_a_user_without_keys(self):
         def page(*keys):
             return json.dumps({"data": {"matched_keys": keys, "total_key_count": len(keys)}})
 
@@ -156,7 +156,7 @@ class Lists(LabTest):
                for name, text in {**files, "users": users, "alice": page(lists.key("0x7", "own"))}.items()}})
         self.assertEqual([gaps_of(result.data, way)[:8] for way in ways], ["user bob", "user bob", ""])
 
-    def test_public_keys_do_not_show_the_width_of_an_admins_list(self):
+    def test_public_keys_do_not_prove_that_an_admin_list_is_complete(self):
         files = {"clusters.json": {"Clusters": [description("public", 0), description("private", 1)]}}
         users = [lists.user("admin", "admin"), *(lists.user(name, "crypto-user") for name in ("alice", "carol"))]
         for way in ("public", "private"):
@@ -270,7 +270,7 @@ class Lists(LabTest):
         self.assertIn("clusters: the saved output is paginated", result.stderr)
         self.assertIn("stray/keys: localhsm can't tell which cluster", result.stderr)
 
-    def test_blue_green_of_saved_lists(self):
+    def test_blue_green_migration_from_a_saved_inventory(self):
         blue = self.real.clusters["source"]
         estate, result = self.twin({
             **{what: self.real.lab_command("cloudhsmv2", f"describe-{what}", "--output", form).stdout

@@ -95,14 +95,14 @@ class EverydayTest(LabTest):
         self.estate.lab_command("down", "--cluster-id", self.first, "--yes")
         self.assertNotIn(self.first, self.files()["cloudhsm-cli.cfg"])
 
-    def test_down_asks(self):
+    def test_down_asks_for_confirmation(self):
         for answer, status in (("", 1), ("no", 1), ("y", 0)):
             with self.terminal("down") as terminal:
                 terminal.expect(self.first + r"(?s:.*)\[y/N\]")
                 terminal.line(answer)
                 self.assertEqual(terminal.wait(), status)
 
-    def test_down_refuses_a_connected_key_store(self):
+    def test_down_rejects_a_cluster_with_a_connected_key_store(self):
         store = json.loads(self.estate.lab_command(
             "kms", "create-custom-key-store", "--custom-key-store-name", "store", "--cloud-hsm-cluster-id", self.first,
             "--key-store-password", "second-secret", "--trust-anchor-certificate", f"file://{self.etc}/customerCA.crt",
@@ -112,7 +112,7 @@ class EverydayTest(LabTest):
         self.estate.lab_command("kms", "disconnect-custom-key-store", "--custom-key-store-id", store)
         self.assertIn(store, self.estate.lab_command("down", "--yes").stderr)
 
-    def test_down_refuses_a_migration(self):
+    def test_down_rejects_a_cluster_that_is_changing_its_hsm_type(self):
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.lab_command("cloudhsmv2", "modify-cluster", "--cluster-id", self.first,
                                 "--hsm-type", "hsm2m.medium")
@@ -120,7 +120,7 @@ class EverydayTest(LabTest):
         self.estate.lab_command("clock", "advance", "--by", "1d")
         self.assertNotEqual(self.estate.lab_command("down", "--yes").data["kept-backups"], [])
 
-    def test_down_is_whole_or_nothing(self):
+    def test_down_changes_nothing_if_a_configuration_is_invalid(self):
         (self.etc / "cloudhsm-jce.cfg").write_text("{")
         self.assertDownRefused("cloudhsm-jce.cfg")
 
@@ -137,7 +137,7 @@ class EverydayTest(LabTest):
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--region", region, "--resource-id", cluster,
                                 "--tag-list", json.dumps([{"Key": "Name", "Value": name}]))
 
-    def test_a_name_stands_for_the_id(self):
+    def test_cluster_name_can_be_used_instead_of_its_id(self):
         other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
         self.name(self.first, "blue")
         self.name(other, "far green", "eu-west-1")
@@ -159,14 +159,14 @@ class EverydayTest(LabTest):
                          {*ids, *ids.values()})
         self.assertEqual(self.localhsm("down", "--yes", "--cluster-id", "far green").data["cluster-id"], other)
 
-    def test_imitations_take_no_name(self):
+    def test_aws_compatible_commands_do_not_accept_cluster_names(self):
         self.name(self.first, "blue")
         self.assertNotEqual(self.localhsm("cloudhsmv2", "list-tags", "--resource-id", "blue").status, 0)
         self.assertNotEqual(self.estate.cli("user", "list", "--cluster-id", "blue").status, 0)
         self.assertEqual(self.localhsm("__complete", "cloudhsmv2", "delete-cluster", "--cluster-id", "").stdout.split(),
                          [self.first])
 
-    def test_a_name_must_be_of_one_cluster(self):
+    def test_cluster_name_must_be_unambiguous(self):
         other = self.estate.up("other")["cluster-id"]
         self.name(other, self.first)
         self.assertEqual(self.estate.lab_command("fault", "set", "--kind", "throttled", "--cluster-id",

@@ -56,7 +56,7 @@ class OfficersTest(LabTest):
         self.assertEqual(self.estate.cli("quorum", "token-sign", "list-quorum-values").data,
                          {"user": 2, "quorum": 2, "cluster": 2})
 
-    def test_up_keeps_keys_that_approve(self):
+    def test_up_saves_signing_keys_that_can_approve_tokens(self):
         result = self.up("--admins", "3", "--quorum", "2", "--crypto-user", f"alice:{PASSWORD}")
         self.assertEqual((result.data["user-keys"], result.stderr), (str(self.keys), ""))
         self.assertEqual([path.name for path in self.keys.iterdir()], [result.data["cluster-id"]])
@@ -66,14 +66,14 @@ class OfficersTest(LabTest):
             admin.data("user", "delete", "--username", "alice", "--role", "crypto-user", "--approval", token)
 
     @local_only("a shared estate is destroyed by its name")
-    def test_destroy_names_the_keys_that_it_keeps(self):
+    def test_destroy_lists_the_signing_keys_that_it_keeps(self):
         directory = self.keys / self.up("--admins", "2").data["cluster-id"]
         result = self.estate.run("localhsm", "destroy", "--yes")
         self.assertEqual(result.data["kept-user-keys"], [str(directory / "admin.pem"), str(directory / "admin2.pem")])
         self.assertEqual(sorted(result.data["kept-user-keys"]), sorted(map(str, directory.iterdir())))
         self.assertIn(f"unencrypted signing keys are still in {self.keys}.", result.stderr)
 
-    def test_admins_alone(self):
+    def test_up_with_admins_but_no_quorum(self):
         self.assertEqual(self.up("--admins", "2").status, 0)
         self.assertEqual(self.having("quorum"), ["admin", "admin2"])
         self.estate.make_users("alice")
@@ -83,7 +83,7 @@ class OfficersTest(LabTest):
         self.assertIn("user-keys", self.up("--admins", "2").stderr)
         self.assertEqual(self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"], [])
 
-    def test_apply_with_quorum_and_second_factors(self):
+    def test_apply_with_quorum_and_mfa(self):
         self.cluster["admin-mfa"] = self.cluster["users"][2]["mfa"] = True
         self.changes()
         self.assertEqual(self.changes(), {})
@@ -101,7 +101,7 @@ class OfficersTest(LabTest):
         del self.cluster["users"][-1]
         self.assertEqual(self.changes(), {"bob": "changed", "more": "created"})
 
-    def test_new_password_and_lost_key_of_a_second_factor(self):
+    def test_apply_with_a_new_password_or_lost_key_of_an_mfa_user(self):
         alice = {"username": "alice", "role": "crypto-user", "password": PASSWORD, "mfa": True}
         self.cluster.update({"quorum-values": {}, "users": [alice], "keys": []})
         self.changes()
@@ -115,7 +115,7 @@ class OfficersTest(LabTest):
         self.assertIn("has MFA enabled", self.apply().data)
         self.assertNotIn("dave", self.estate.cli("user", "list").stdout)
 
-    def test_a_clone_has_the_keys_of_replicated_users(self):
+    def test_clone_has_the_signing_keys_of_replicated_users(self):
         self.document["clusters"].append({**self.cluster, "name": "copy", "source": "guarded"})
         self.changes()
         self.assertEqual(self.changes(), {})
