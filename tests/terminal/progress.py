@@ -115,7 +115,7 @@ class ProgressTest(LabTest):
             terminal.line(PASSWORD)
             terminal.expect('"error_code": 0')
             self.assertEqual(terminal.wait(), 0)
-            self.assertIsNone(re.search(r"password:\r?Making", terminal.everything))
+            self.assertIsNone(re.search(r"password:\r?Creating", terminal.everything))
             prompts = terminal.everything[:terminal.everything.index("Confirm")]
             self.assertNotIn("Creating", prompts)
 

@@ -1085,7 +1085,7 @@ class Rules(Case):
                     path.write_text(damaged)
                     result = self.check_lists()
                     self.assertEqual((result.status, bool(self.of("damaged-list", report=result.data))), (1, True))
-                    self.assertNotIn("twin", result.stdout)
+                    self.assertNotRegex(result.stdout, "twin|local replica")
             path.write_text(text)
         self.estate.write("lists/cluster/users.json", '{"error_code": 0, "data": {"users": []}}')
         self.assertEqual((self.check_lists().status, self.check_lists("--ignore", "accepted").status), (1, 0))
@@ -1128,7 +1128,7 @@ class Rules(Case):
         missing = self.of("missing-list", report=result.data)
         self.assertEqual((result.status, {(each["severity"], each["subject"]) for each in missing}),
                          (0, {("advice", subject) for subject in ("bob", "keys", "backup-copies")}))
-        self.assertNotIn("twin", result.stdout)
+        self.assertNotRegex(result.stdout, "twin|local replica")
 
 
 class Scenarios(Case):

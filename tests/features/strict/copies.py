@@ -281,7 +281,8 @@ class Lenient(CopyTest):
                 self.clone()
                 report = self.report()
                 self.assertEqual((report["leniencies"], report["migration"].get("lost")), ([], None))
-                self.assertNotIn("the merge of HSMs", self.estate.log())
+                for merge in MERGE, MERGE_FOR_HSM:
+                    self.assertNotIn(merge.what, self.estate.log())
 
     def test_no_merge_is_reported_after_repairs_or_per_hsm_changes(self):
         self.begin("off", "sdk3")
