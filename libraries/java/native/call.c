@@ -22,6 +22,7 @@ enum need {
 	 * temporary directories.
 	 */
 	NEEDS_EXCLUSIVE_LOCK,
+	/* The operation needs an open session. It locks the session's mutex itself if necessary. */
 	NEEDS_SESSION,
 	/* The operation needs a connected session, and runs with the session's mutex held. */
 	NEEDS_CONNECTION,

@@ -38,12 +38,16 @@ struct call {
 /* Runs a request from Java, and appends the result to 'response'. This function is thread-safe. */
 void call_run(const void *request, size_t len, struct bytes *response);
 /*
- * Shuts down the library at process exit. It blocks new calls, closes all sessions, and removes the
- * temporary directories.
+ * Shuts down the library at process exit. It waits briefly for running calls to finish, and then
+ * blocks new calls and closes all sessions. If the wait times out, the sessions stay open. The
+ * temporary directories are removed in either case.
  */
 void call_end_all(void);
 
-/* Replaces the error's hint with advice for Java developers, or with "" if there is none. */
+/*
+ * Rewrites the error's hint as advice for Java developers. If no advice applies, the hint is left
+ * empty.
+ */
 void failure_advise(struct error *err);
 /*
  * Writes a failed operation's error to the client log, and records it in localhsm's command

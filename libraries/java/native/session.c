@@ -18,10 +18,10 @@ static struct session {
 } * sessions;
 
 /*
- * Returns localhsm's installation directory, or NULL if localhsm isn't installed there. The path is
- * fixed at build time. We can't derive it from this library's location, because the library is
- * unpacked from a JAR file at run time. The check for bin/localhsm ensures that the directory isn't
- * an installation of AWS's own client.
+ * Returns localhsm's installation directory, or NULL if localhsm isn't installed at the path that
+ * was fixed at build time. The caller must free the result. We can't derive the path from this
+ * library's location, because the library is unpacked from a JAR file at run time. The check for
+ * bin/localhsm ensures that the directory isn't an installation of AWS's own client.
  */
 static char *find_prefix(void)
 {
@@ -100,9 +100,9 @@ static int configure(struct host *host, const struct settings *settings, struct 
 }
 
 /*
- * Handles the KEY_AVAILABILITY_CHECK option. On AWS, the value true disables the key availability
- * check. Earlier localhsm releases disabled the check for the value false. We still do that for
- * compatibility, unless the user has turned on strict mode.
+ * Handles the value false for the KEY_AVAILABILITY_CHECK option. On AWS, only the value true
+ * disables the key availability check. Earlier localhsm releases disabled the check for false
+ * instead. For compatibility, false also disables the check unless strict mode is on.
  */
 static int read_availability_option(
     struct application *application, const struct list *options, struct error *err)

@@ -37,8 +37,9 @@ final class NativeLibrary {
     }
 
     /**
-     * The native library's system requirements, as recorded by make-jar.sh. {@code glibc} is empty if the library was
-     * built with a different C library.
+     * The native library's system requirements, as recorded by make-jar.sh. {@code beside} names the shared library
+     * that the JAR file bundles as a dependency, or is empty. {@code glibc} is empty if the native library was built
+     * with a different C library.
      */
     private record Needs(String beside, String glibc, String libraries) {
         static Needs read() throws IOException {
@@ -131,7 +132,8 @@ final class NativeLibrary {
 
     /**
      * Extracts the libraries to a temporary directory, loads them, and deletes the files. We load the bundled
-     * dependency explicitly instead of using an rpath, because any user could re-create the deleted directory.
+     * dependency explicitly, because an rpath to that directory would be unsafe. After the directory is deleted, any
+     * user could re-create it and put a malicious library there.
      */
     private static void loadFromJar(Needs needs) throws IOException {
         Path directory = Files.createTempDirectory("CloudHsmNativeLibraryTemporaryDir");

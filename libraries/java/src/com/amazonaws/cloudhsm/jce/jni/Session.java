@@ -84,8 +84,8 @@ public final class Session {
     }
 
     /**
-     * Registers this provider. Strict mode allows only one provider without a CloudHsmProviderConfig, so this method
-     * throws an exception for a second one.
+     * Registers this provider with its simulated account. In strict mode, throws an exception if this is the second
+     * provider that was created without a CloudHsmProviderConfig.
      */
     public void countProvider() throws ProviderInitializationException {
         try {

@@ -33,7 +33,10 @@ public class CloudHsmClusterBuilder {
         return this;
     }
 
-    /** This overload exists because we don't know which signature applications compiled against AWS's JAR call. */
+    /**
+     * Sets an option from a Boolean object. We don't know whether AWS's JAR declares the value as boolean or Object, so
+     * we provide both signatures for binary compatibility.
+     */
     public CloudHsmClusterBuilder withOptions(OptionalParameters option, Object value) {
         if (value instanceof Boolean flag) {
             return withOptions(option, flag.booleanValue());

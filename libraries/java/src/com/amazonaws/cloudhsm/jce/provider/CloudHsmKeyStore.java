@@ -92,8 +92,9 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     }
 
     /**
-     * Returns the only key that has this label, or null. UnrecoverableKeyException is thrown without being declared,
-     * because adding it to our released public methods would break source compatibility. KeyStore itself declares it.
+     * Returns the key that has this label, or null. Throws UnrecoverableKeyException if several keys have the label.
+     * The exception isn't declared, because adding it to our released public methods would break source compatibility.
+     * Applications can still catch it, because KeyStore declares it.
      */
     @SuppressWarnings("unchecked")
     private <E extends Exception> Key onlyLabelled(String alias) throws E {

@@ -69,7 +69,7 @@ public class KeyStoreWithAttributes extends KeyStore {
         }
     }
 
-    // These overloads exist because we don't know which signatures applications compiled against AWS's JAR call.
+    // We don't know which parameter types AWS's JAR declares, so these overloads provide binary compatibility.
 
     public Key getKey(KeyAttributesMap spec)
             throws InvalidKeySpecException, KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException {

@@ -20,7 +20,10 @@ final class ReferenceKey implements PrivateKey {
 
     /** The DER-encoded object identifier id-ecPublicKey from RFC 5480. */
     private static final byte[] EC_ALGORITHM = HexFormat.of().parseHex("06072a8648ce3d0201");
-    /** Setting this bit makes an EC private scalar unusable. OpenSSL accepts scalars of up to 768 bits on any curve. */
+    /**
+     * Setting this bit makes an EC private scalar too large to use. The bit must be above 768, because OpenSSL accepts
+     * scalars of up to 768 bits on any curve.
+     */
     private static final int OVERSIZE_BIT = 800;
 
     private final String algorithm;
@@ -37,8 +40,8 @@ final class ReferenceKey implements PrivateKey {
     }
 
     /**
-     * Builds an RSA key that can't sign. All components are nonzero, because only then does the JDK verify its result.
-     * The primes are even, because only then does OpenSSL fail.
+     * Builds an RSA key that can't sign. Every component is nonzero, so that the JDK verifies its own signature and
+     * detects the error. The primes are even, which makes signing fail in OpenSSL.
      */
     private static byte[] unusableRsa(KeyFacts facts) {
         byte[] one = Der.integer(BigInteger.ONE);
