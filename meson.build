@@ -86,7 +86,8 @@ endforeach
 
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
 version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
-# Build options for every layer. Implicit include directories are off because our time.h would hide the system's.
+# Build options that our static libraries share. Implicit include directories are off, because our time.h would hide the
+# system's.
 layer = {'c_args': coverage + version + client_prefix, 'implicit_include_directories': false}
 
 # Handle the options that scripts/test sets. This must come first, because Meson accepts project link arguments only

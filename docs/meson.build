@@ -20,7 +20,8 @@ foreach file : [
   install_data('..' / file, rename: file, install_dir: doc_dir)
 endforeach
 
-# The files of both folders are installed in share/localhsm.
+# The manual links to files in scripts/ and share/. Those files are installed in share/localhsm, so point both directory
+# names there.
 foreach folder : ['scripts', 'share']
   install_symlink(folder, pointing_to: '../../localhsm', install_dir: doc_dir)
 endforeach

@@ -1,6 +1,6 @@
 # Builds the man pages. Most are generated from the programs' command tables and from the list of errors.
 
-# The output is a directory, because only the programs know which pages they have.
+# The output is a directory, because the list of pages isn't known until the programs run.
 man_pages = [custom_target('man-programs',
   output: 'man1',
   command: [find_program('sh'), files('print-pages.sh'), '@OUTPUT@', programs],

@@ -20,8 +20,8 @@ needed_glibc() {
 			-e 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort -V | tail -n 1
 }
 
-# add_debian_licence DIRECTORY FILE: copies the license of the Debian package that owns FILE into DIRECTORY. Both paths
-# are searched because dpkg may record a file in /usr/lib under /lib.
+# add_debian_licence DIRECTORY FILE: copies the license of the Debian package that owns FILE into DIRECTORY. FILE is
+# looked up with and without the /usr prefix, because dpkg may record a file in /usr/lib under /lib.
 add_debian_licence() {
 	owner=$(dpkg-query --search "$2" "${2#/usr}" 2>/dev/null | sed -n '/^diversion /d; s/: .*//p' | head -n 1)
 	copyright=/usr/share/doc/${owner%:*}/copyright

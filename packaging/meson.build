@@ -47,8 +47,8 @@ if is_portable and not has_archives
   error('-Dportable=true needs libcrypto.a and libsqlite3.a: sh scripts/deps build installs them')
 endif
 
-# Meson puts a target's own dependencies before those of its layers, so the linker uses these archives and drops the
-# shared libraries.
+# Meson links a target's own dependencies before the dependencies of our static libraries. The linker therefore takes
+# the OpenSSL and SQLite symbols from these archives, and drops the shared libraries.
 library_archives = has_archives ? crypto_archives + archives['sqlite3'] : []
 static_crypto = declare_dependency(link_args: hide_archives + crypto_archives,
   sources: has_archives ? files('../src/crypto/no-config.c') : [],

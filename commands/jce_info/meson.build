@@ -1,4 +1,4 @@
-# The command of jce_info.
+# Source files of the jce_info program.
 
 sources = files(
   'collect.c',
