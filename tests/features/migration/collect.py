@@ -122,6 +122,12 @@ class CollectTest(Case):
                 self.assertGap(self.collect(), gap)
                 self.assertEqual(self.files(), self.before)
 
+    def test_outdated_trust_anchors_are_removed(self):
+        # The cluster is hsm1.medium, which has no trust anchors. The file is left over from before a rollback.
+        self.estate.write("lists/cluster/trust-anchors.json", '{"error_code": 0, "data": {"trust_anchors": []}}')
+        self.assertWhole(self.collect())
+        self.assertEqual(self.files(), self.before)
+
     def test_list_moves_and_keeps_its_length(self):
         first = self.keys()["matched_keys"][0]["key-reference"]
         self.wrap("cloudhsm-cli", SMALL_PAGES + f"""case $* in *--verbose*--starting-token*)
