@@ -145,6 +145,12 @@ class CollectTest(Case):
         self.assertGap(self.collect("new", people=ALICE + BOB + stale), "on the cluster with the role admin", "new")
         self.assertWhole(self.collect("new", people=ALICE + BOB + ADMIN + stale), "new")
 
+    def test_keys_of_a_user_with_an_inconsistent_role_are_reported_as_missing(self):
+        edit = '/"username": "bob"/{n;s/crypto-user/inconsistent/;}'
+        self.wrap("cloudhsm-cli", f"""[ "$1" != user ] || {{ cloudhsm-cli "$@" | sed '{edit}'; exit; }}""")
+        self.assertGap(self.collect("new", ALICE), "bob: the user has different roles on different HSMs", "new")
+        self.assertEqual(self.marks("new"), ["bob"])
+
     def test_missing_user(self):
         self.assertGap(self.collect(people=ALICE + ADMIN), "only an admin saw 1 of the keys")
         self.assertEqual(self.files(), self.before)
