@@ -26,13 +26,13 @@ add_project_arguments(cc.get_supported_arguments(
 
 # Enable _FORTIFY_SOURCE only in optimized builds, because the C library warns about it otherwise. If the packager
 # already defines a value, keep that value.
-optimises = get_option('optimization') not in ['plain', '0', 'g']
+is_optimized = get_option('optimization') not in ['plain', '0', 'g']
 foreach argument : get_option('c_args')
   if argument.startswith('-O')
-    optimises = argument not in ['-O0', '-Og']
+    is_optimized = argument not in ['-O0', '-Og']
   endif
 endforeach
-if optimises and get_option('b_sanitize') == 'none' and cc.get_define('_FORTIFY_SOURCE') == ''
+if is_optimized and get_option('b_sanitize') == 'none' and cc.get_define('_FORTIFY_SOURCE') == ''
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 

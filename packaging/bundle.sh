@@ -20,9 +20,9 @@ needed_glibc() {
 			-e 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort -V | tail -n 1
 }
 
-# add_debian_licence DIRECTORY FILE: copies the license of the Debian package that owns FILE into DIRECTORY. FILE is
+# add_debian_license DIRECTORY FILE: copies the license of the Debian package that owns FILE into DIRECTORY. FILE is
 # looked up with and without the /usr prefix, because dpkg may record a file in /usr/lib under /lib.
-add_debian_licence() {
+add_debian_license() {
 	owner=$(dpkg-query --search "$2" "${2#/usr}" 2>/dev/null | sed -n '/^diversion /d; s/: .*//p' | head -n 1)
 	copyright=/usr/share/doc/${owner%:*}/copyright
 	[ -n "$owner" ] && cp -L "$copyright" "$1/${owner%:*}.txt" || return
@@ -36,9 +36,9 @@ add_debian_licence() {
 	echo "${2##*/}: licence in ${owner%:*}.txt, built from the source package $origin" >>"$1/NOTICE"
 }
 
-# add_rpm_licence DIRECTORY FILE: copies the license of the RPM package that owns FILE into DIRECTORY. The license can
+# add_rpm_license DIRECTORY FILE: copies the license of the RPM package that owns FILE into DIRECTORY. The license can
 # be in any package that was built from the same source RPM.
-add_rpm_licence() {
+add_rpm_license() {
 	origin=$(rpm --query --queryformat '%{SOURCERPM}' --file "$2" 2>/dev/null) || return
 	owner=${origin%-*-*}
 	rpm --query --all --queryformat '%{SOURCERPM} %{NAME}\n' | awk -v origin="$origin" '$1 == origin { print $2 }' |
@@ -49,16 +49,16 @@ add_rpm_licence() {
 	echo "${2##*/}: licence in $owner.txt, built from the source package $origin" >>"$1/NOTICE"
 }
 
-# add_licence DIRECTORY FILE: copies the license of the system library FILE into DIRECTORY, and records the library's
+# add_license DIRECTORY FILE: copies the license of the system library FILE into DIRECTORY, and records the library's
 # source package in NOTICE.
-add_licence() {
+add_license() {
 	if [ ! -f "$1/NOTICE" ]; then
 		system=$(sed -n 's/^PRETTY_NAME="\(.*\)"$/\1/p' /etc/os-release 2>/dev/null) || system=
 		printf '%s\n' 'localhsm is under the licence in LICENSE. It contains these libraries, unchanged. Their source' \
 			"packages are in the archive of ${system:-the system that built it}." '' >"$1/NOTICE"
 	fi
 	set -- "$1" "$(realpath -- "$2")"
-	add_debian_licence "$@" || add_rpm_licence "$@" || {
+	add_debian_license "$@" || add_rpm_license "$@" || {
 		echo "Cannot find the licence of $2: no package of the system has it." >&2
 		return 1
 	}

@@ -52,17 +52,17 @@ add_private_libraries() {
 	microhttpd=$(library_file libmicrohttpd libmicrohttpd.so.12)
 	{ echo "$microhttpd" && loaded_libraries "$prefix"/bin/* "$microhttpd"; } | while read -r library; do
 		cp -L -- "$library" "$prefix/lib/private/"
-		add_licence "$licences" "$library"
+		add_license "$licenses" "$library"
 	done
 }
 
 # Copies the licenses from the jar, which links the same static libraries as the programs.
-add_licences_of_jar() {
-	jar_licences=META-INF/licenses/localhsm
-	(cd "$scratch" && jar --extract --file "$prefix"/java/*.jar native "$jar_licences")
-	cp -- "$scratch/$jar_licences"/* "$licences/"
+add_jar_licenses() {
+	jar_licenses=META-INF/licenses/localhsm
+	(cd "$scratch" && jar --extract --file "$prefix"/java/*.jar native "$jar_licenses")
+	cp -- "$scratch/$jar_licenses"/* "$licenses/"
 	# Remove cJSON's entry from NOTICE, because add_private_libraries adds it again.
-	sed -i '/^libcjson/d' "$licences/NOTICE"
+	sed -i '/^libcjson/d' "$licenses/NOTICE"
 }
 
 # check_needs PATTERN FILE...: fails if a file links to a shared library whose name doesn't match PATTERN.
@@ -90,11 +90,11 @@ check_contents() {
 
 make_tarball() {
 	prefix=$(realpath -- "$1")
-	licences=$prefix/licenses
+	licenses=$prefix/licenses
 	scratch=$(mktemp -d)
 	trap 'rm -rf "$scratch"' EXIT
-	mkdir "$prefix/lib/private" "$licences"
-	add_licences_of_jar
+	mkdir "$prefix/lib/private" "$licenses"
+	add_jar_licenses
 	add_private_libraries
 	check_contents
 	cp "$tree/packaging/link-opt" "$prefix/"

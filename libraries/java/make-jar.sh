@@ -29,7 +29,7 @@ END
 	mkdir -p "$2"
 	cp "$tree/LICENSE" "$2/"
 	echo "$archives:${beside:+$cjson}" | tr : '\n' | while read -r file; do
-		[ -z "$file" ] || add_licence "$2" "$file" ||
+		[ -z "$file" ] || add_license "$2" "$file" ||
 			echo "Add that licence to the jar before you distribute it." >&2
 	done
 }

@@ -6,8 +6,8 @@ if javac.found()
   # Ask javac for the JDK's location, because the javac in PATH can be a symlink or a version manager's wrapper script.
   settings = run_command(javac, '-J-XshowSettings:properties', '-version', check: true).stderr()
   jdk = settings.split('java.home = ')[1].split('\n')[0]
-  see_jni = ['-isystem' + jdk / 'include', '-isystem' + jdk / 'include' / 'linux']
-  has_java = cc.has_header('jni.h', args: see_jni, required: get_option('java'))
+  jni_include_args = ['-isystem' + jdk / 'include', '-isystem' + jdk / 'include' / 'linux']
+  has_java = cc.has_header('jni.h', args: jni_include_args, required: get_option('java'))
 endif
 summary('Java', has_java ? 'on' : 'off: it needs a JDK 17 or later')
 if not has_java
@@ -19,7 +19,7 @@ java_prefix = get_option('client-prefix') != '' ? get_option('client-prefix') : 
 jni = static_library('jni',
   'native/argument.c', 'native/call.c', 'native/entry.c', 'native/failure.c', 'native/find.c', 'native/make.c',
   'native/scratch.c', 'native/session.c', 'native/test-estate.c', 'native/use-key.c',
-  c_args: see_jni + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
+  c_args: jni_include_args + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
   dependencies: threads)
 # Link the objects directly instead of using link_whole, because symbols from static libraries are hidden.
 jni_objects = jni.extract_all_objects(recursive: false)

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-static void require(struct call *call, bool is_right)
+static void require(struct call *call, bool is_valid)
 {
-	if (!is_right)
+	if (!is_valid)
 		call->request.failed = true;
 }
 

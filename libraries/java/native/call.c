@@ -88,7 +88,7 @@ static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_N
  * In that case, Key.getEncoded() returns null. We don't report this as a failure, because the JDK
  * routinely calls getEncoded() on all keys.
  */
-static bool is_harmless_read(const struct operation *operation, int rc)
+static bool is_denied_export(const struct operation *operation, int rc)
 {
 	return operation->run == run_extract &&
 	       (rc == ERR_KEY_NOT_EXTRACTABLE || rc == ERR_KEY_NOT_OWNER || rc == ERR_WRAP_TRUSTED);
@@ -122,7 +122,7 @@ static int run_in_session(const struct operation *operation, struct call *call)
 		 */
 		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
 			reword_refusal(&call->err);
-		if (is_harmless_read(operation, rc))
+		if (is_denied_export(operation, rc))
 			ports_log(&application->host.ports, LOG_LEVEL_INFO, LOG_MODULE,
 			    "getEncoded() returns null: %s", call->err.text);
 		else
@@ -136,17 +136,17 @@ static int run_in_session(const struct operation *operation, struct call *call)
 
 static int run(const struct operation *operation, struct call *call)
 {
-	void *before;
+	void *previous;
 	int rc;
 
 	if (operation->need == NEEDS_EXCLUSIVE_LOCK)
 		pthread_rwlock_wrlock(&calls);
 	else
 		pthread_rwlock_rdlock(&calls);
-	before = crypto_context_enter();
+	previous = crypto_context_enter();
 	rc = operation->need >= NEEDS_SESSION ? run_in_session(operation, call)
 					      : operation->run(call);
-	crypto_context_leave(before);
+	crypto_context_leave(previous);
 	pthread_rwlock_unlock(&calls);
 	application_wait();
 	return rc;
@@ -188,10 +188,10 @@ void call_end_all(void)
 	clock_gettime(CLOCK_REALTIME, &limit);
 	limit.tv_sec += END_WAIT_SECONDS;
 	if (pthread_rwlock_timedwrlock(&calls, &limit) == 0) {
-		void *before = crypto_context_enter();
+		void *previous = crypto_context_enter();
 
 		session_close_all();
-		crypto_context_leave(before);
+		crypto_context_leave(previous);
 	}
 	scratch_remove_all();
 }

@@ -125,10 +125,11 @@ static int connect_to(struct application *application, const char *directory,
     const struct settings *settings, struct error *err)
 {
 	struct host *host = &application->host;
-	bool is_chosen = directory[0] != '\0';
-	int rc = is_chosen ? host_choose(host, directory, err) : host_find(host, HOME_READ, err);
+	bool has_directory = directory[0] != '\0';
+	int rc =
+	    has_directory ? host_choose(host, directory, err) : host_find(host, HOME_READ, err);
 
-	if (rc == 0 && (is_chosen || settings->servers.count > 0))
+	if (rc == 0 && (has_directory || settings->servers.count > 0))
 		rc = configure(host, settings, err);
 	if (rc == 0)
 		rc = application_open(application, err);

@@ -62,7 +62,7 @@ static int open_lab(struct host *host, struct lab *lab, struct error *err)
 	return rc;
 }
 
-static int enter_first(void *context, const struct cluster_view *cluster, struct error *err)
+static int configure_if_usable(void *context, const struct cluster_view *cluster, struct error *err)
 {
 	const struct lab *lab = context;
 	char *ca_file = NULL;
@@ -78,7 +78,7 @@ static int enter_first(void *context, const struct cluster_view *cluster, struct
  * Configures the client to use the first initialized cluster that has an HSM. An existing client
  * configuration is left unchanged.
  */
-static int enter_first_cluster(const struct lab *lab, struct error *err)
+static int configure_first_cluster(const struct lab *lab, struct error *err)
 {
 	struct lab regional = *lab;
 	int rc = 0;
@@ -86,7 +86,8 @@ static int enter_first_cluster(const struct lab *lab, struct error *err)
 	for (size_t i = 0; rc == 0 && estate_region_at(i); i++) {
 		rc = estate_in_region(lab->estate, estate_region_at(i), &regional.estate, err);
 		if (rc == 0)
-			rc = estate_each_cluster(regional.estate, enter_first, &regional, err);
+			rc = estate_each_cluster(
+			    regional.estate, configure_if_usable, &regional, err);
 		if (rc == 0 && !config_is_template(lab->config))
 			return config_save(lab->config, NULL, err);
 	}
@@ -132,7 +133,7 @@ int run_make_estate(struct call *call)
 	if (rc == 0)
 		rc = open_lab(&host, &lab, &call->err);
 	if (rc == 0 && config_is_template(host.config))
-		rc = enter_first_cluster(&lab, &call->err);
+		rc = configure_first_cluster(&lab, &call->err);
 	if (rc == 0 && config_is_template(host.config)) {
 		rc = mkdir(marker.path, S_IRWXU) == 0 || errno == EEXIST
 			 ? make_cluster(&lab, mode, hsms, &call->err)
@@ -164,7 +165,7 @@ int run_load_estate(struct call *call)
 	if (rc == 0)
 		rc = open_lab(&host, &lab, err);
 	if (rc == 0)
-		rc = enter_first_cluster(&lab, err);
+		rc = configure_first_cluster(&lab, err);
 	if (rc == 0 && config_is_template(host.config))
 		rc = error_raisef(err, ERR_LAB,
 		    "The snapshot %s has no cluster with an HSM. Run 'localhsm up' before you save "

@@ -65,7 +65,7 @@ final class NativeLibrary {
             return loadInstalled() ? null
                     : e.getMessage() + ". Keep the 'native' directory when you repackage the JAR file";
         }
-        String system = otherSystem(needs);
+        String system = describeUnsupportedSystem(needs);
         if (system != null) {
             return "This system " + system + ". " + needs.describe() + ". " + USE_A_CONTAINER;
         }
@@ -81,7 +81,7 @@ final class NativeLibrary {
      * Describes this system if the native library can't run on it, or returns null. We check before loading, because
      * the JVM reports an incompatible library as a missing file.
      */
-    private static String otherSystem(Needs needs) {
+    private static String describeUnsupportedSystem(Needs needs) {
         String name = System.getProperty("os.name");
         String architecture = System.getProperty("os.arch");
         if (!name.equals("Linux") || !architecture.equals(Build.ARCHITECTURE)) {

@@ -30,7 +30,7 @@ public final class ThrowAwayEstate extends Estate {
     private ThrowAwayEstate(String snapshot) {
         super("");
         this.snapshot = snapshot;
-        fill();
+        create();
     }
 
     static synchronized Estate shared(List<String> servers, String snapshot) {
@@ -71,7 +71,7 @@ public final class ThrowAwayEstate extends Estate {
                 + " property " + PROPERTY + " to a directory";
     }
 
-    private void fill() {
+    private void create() {
         String parent = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath().toString();
         directory = Native.callAlone("make-scratch", parent).text() + "/estate";
         try {
@@ -133,7 +133,7 @@ public final class ThrowAwayEstate extends Estate {
     /** Re-creates the cluster with the same users, and logs the connected providers in again. */
     public synchronized void reset() {
         remove();
-        fill();
+        create();
         new LinkedHashMap<>(users).forEach(this::addUser);
         for (Session session : sessions) {
             session.reopen(directory, name -> users.get(name.toLowerCase(Locale.ROOT)));

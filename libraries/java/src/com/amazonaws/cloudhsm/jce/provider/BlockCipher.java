@@ -120,11 +120,11 @@ final class BlockCipher extends CloudHsmCipher {
 
     private byte[] unpad(byte[] padded) throws BadPaddingException {
         int count = padded.length == 0 ? 0 : padded[padded.length - 1];
-        boolean isRight = count >= 1 && count <= block;
-        for (int i = 1; isRight && i <= count; i++) {
-            isRight = padded[padded.length - i] == count;
+        boolean isValid = count >= 1 && count <= block;
+        for (int i = 1; isValid && i <= count; i++) {
+            isValid = padded[padded.length - i] == count;
         }
-        if (!isRight) {
+        if (!isValid) {
             throw reported(badData(
                     "Decryption failed: the padding is wrong. Check the key, the IV, and the transformation"));
         }

@@ -46,7 +46,7 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
     static <E extends Exception> ClearKey fromEncoding(
             Kind kind, ObjectClassType keyClass, byte[] encoded, Function<String, E> exception) throws E {
         if (keyClass == ObjectClassType.PRIVATE_KEY) {
-            ReferenceKey.refuse(kind, encoded, exception);
+            ReferenceKey.rejectPlaceholder(kind, encoded, exception);
         }
         return new ClearKey(kind, keyClass, "", encoded, new Attributes());
     }

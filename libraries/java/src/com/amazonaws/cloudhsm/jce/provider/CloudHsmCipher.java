@@ -181,7 +181,7 @@ abstract class CloudHsmCipher extends CipherSpi {
 
     @Override
     protected int engineUpdate(byte[] input, int offset, int count, byte[] output, int at) throws ShortBufferException {
-        checkRoom(updateLength(count), output, at);
+        checkCapacity(updateLength(count), output, at);
         return move(engineUpdate(input, offset, count), output, at);
     }
 
@@ -210,12 +210,12 @@ abstract class CloudHsmCipher extends CipherSpi {
     protected int engineDoFinal(byte[] input, int offset, int count, byte[] output, int at)
             throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
         byte[] result = finishOrReset(input, offset, count);
-        checkRoom(result.length, output, at);
+        checkCapacity(result.length, output, at);
         reset();
         return move(result, output, at);
     }
 
-    static void checkRoom(int needed, byte[] output, int at) throws ShortBufferException {
+    static void checkCapacity(int needed, byte[] output, int at) throws ShortBufferException {
         if (needed > 0 && (output == null || needed > output.length - at)) {
             throw new ShortBufferException("The output buffer must have space for " + needed + " bytes");
         }

@@ -129,7 +129,7 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
     @Override
     protected int engineGenerateSecret(byte[] output, int offset) throws ShortBufferException {
         requireClearSecret();
-        CloudHsmCipher.checkRoom(curve.width(), output, offset);
+        CloudHsmCipher.checkCapacity(curve.width(), output, offset);
         return CloudHsmCipher.move(engineGenerateSecret(), output, offset);
     }
 }

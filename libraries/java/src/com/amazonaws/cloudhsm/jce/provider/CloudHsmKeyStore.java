@@ -75,7 +75,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         return keys;
     }
 
-    private List<Key> labelled(String alias) {
+    private List<Key> keysWithLabel(String alias) {
         boolean isLabel = alias != null && !alias.isEmpty() && alias.indexOf('\0') < 0;
         return isLabel ? find(List.of("attr.label=" + alias)) : List.of();
     }
@@ -97,9 +97,9 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
      * Applications can still catch it, because KeyStore declares it.
      */
     @SuppressWarnings("unchecked")
-    private <E extends Exception> Key onlyLabelled(String alias) throws E {
+    private <E extends Exception> Key onlyKeyWithLabel(String alias) throws E {
         try {
-            return only(labelled(alias), "alias " + alias);
+            return only(keysWithLabel(alias), "alias " + alias);
         } catch (UnrecoverableKeyException e) {
             throw (E) e;
         }
@@ -107,7 +107,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     @Override
     public Key engineGetKey(String alias, char[] unused) {
-        return this.<RuntimeException>onlyLabelled(alias);
+        return this.<RuntimeException>onlyKeyWithLabel(alias);
     }
 
     @Override
@@ -136,7 +136,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             return engineIsCertificateEntry(alias);
         }
         Class<?> wanted = type == KeyStore.PrivateKeyEntry.class ? PrivateKey.class : SecretKey.class;
-        return labelled(alias).stream().anyMatch(wanted::isInstance);
+        return keysWithLabel(alias).stream().anyMatch(wanted::isInstance);
     }
 
     @Override
@@ -167,7 +167,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     @Override
     public boolean engineIsKeyEntry(String alias) {
-        return Jdk.get(() -> file.isKeyEntry(encode(alias))) || !labelled(alias).isEmpty();
+        return Jdk.get(() -> file.isKeyEntry(encode(alias))) || !keysWithLabel(alias).isEmpty();
     }
 
     @Override
@@ -234,7 +234,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             throw reported(new KeyStoreException(
                     "The alias " + alias + " must be the key's label, '" + key.facts.label() + "'"));
         }
-        if (engineIsCertificateEntry(alias) || !labelled(alias).stream().allMatch(key::equals)) {
+        if (engineIsCertificateEntry(alias) || !keysWithLabel(alias).stream().allMatch(key::equals)) {
             throw reported(inUse(alias));
         }
         return key;

@@ -71,7 +71,8 @@ final class ReferenceKey implements PrivateKey {
      * Throws an exception if the key to import is only a placeholder. Placeholders from earlier localhsm releases would
      * otherwise be imported as valid keys.
      */
-    static <E extends Exception> void refuse(Kind kind, byte[] pkcs8, Function<String, E> exception) throws E {
+    static <E extends Exception> void rejectPlaceholder(Kind kind, byte[] pkcs8, Function<String, E> exception)
+            throws E {
         BigInteger number = privateNumber(kind, pkcs8).clearBit(OVERSIZE_BIT);
         if (number.signum() > 0 && number.bitLength() <= Long.SIZE) {
             throw reported(exception.apply("The key is only a reference to a key in an HSM. "
