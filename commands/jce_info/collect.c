@@ -109,7 +109,7 @@ static struct config *add_config(struct bytes *out, const char *client)
 	return NULL;
 }
 
-void collect_info(const struct home *home, struct bytes *out)
+void jce_info_collect(const struct home *home, struct bytes *out)
 {
 	struct config *config;
 

@@ -10,6 +10,6 @@ struct home;
  * file can't be read, its section contains the reason instead. Sets 'out->failed' if memory runs
  * out.
  */
-void collect_info(const struct home *home, struct bytes *out);
+void jce_info_collect(const struct home *home, struct bytes *out);
 
 #endif

@@ -82,7 +82,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 	if (rc != 0)
 		return rc;
-	collect_info(&host->home, &text);
+	jce_info_collect(&host->home, &text);
 	if (bytes_failed(&text))
 		rc = error_raise(err, ERR_MEMORY);
 	else if (args_has(args, OPT_FILE))

@@ -63,7 +63,7 @@ static int visit_cluster(
 	struct visit *visit = arg;
 
 	visit->lab = *lab;
-	return lab_can_enter(cluster) ? visit->callback(visit, cluster, err) : 0;
+	return lab_cluster_accepts_clients(cluster) ? visit->callback(visit, cluster, err) : 0;
 }
 
 /* The following functions create a new client configuration. */

@@ -98,7 +98,7 @@ static int count_cluster(void *arg, const struct lab *lab UNUSED,
 
 	if (!is_wanted(job, cluster))
 		return 0;
-	if (lab_can_enter(cluster))
+	if (lab_cluster_accepts_clients(cluster))
 		job->n_usable++;
 	else
 		bytes_append_format(
@@ -205,7 +205,7 @@ static int join_cluster(
 	char *ca_file = NULL;
 	int rc;
 
-	if (!is_wanted(job, cluster) || !lab_can_enter(cluster))
+	if (!is_wanted(job, cluster) || !lab_cluster_accepts_clients(cluster))
 		return 0;
 	rc = lab_join_cluster(lab, cluster, &job->is_changed, &ca_file, err);
 	if (ca_file)

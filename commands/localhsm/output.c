@@ -66,7 +66,7 @@ static bool has_color(void)
 void output_end(struct output *output, struct reply *reply)
 {
 	if (output->medium.columns > 0)
-		screen_fit(&output->text, output->medium.columns, has_color());
+		screen_wrap(&output->text, output->medium.columns, has_color());
 	if (output->format == OUTPUT_JSON)
 		reply_end(reply);
 	else

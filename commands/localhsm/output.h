@@ -71,7 +71,7 @@ enum output_format output_format(const struct args *args);
 /*
  * Call output_begin() before writing a command's output, and output_end() afterward. Write JSON to
  * reply_members(), and all other formats to output.text. Text for a terminal may contain formatting
- * codes, which screen_fit() interprets.
+ * codes, which screen_wrap() interprets.
  */
 struct output output_begin(const struct args *args, struct reply *reply);
 void output_end(struct output *output, struct reply *reply);

@@ -20,10 +20,10 @@ static inline const char *plural(uint64_t count, const char *one, const char *ma
  * Lets plural_and_more() return a string by value. The string is valid until the end of the calling
  * expression.
  */
-struct more_words {
+struct and_more_text {
 	char text[sizeof(" and 18446744073709551615 more")];
 };
 /* Returns a suffix such as " and 7 more" for a truncated list, or "" if all items are shown. */
-struct more_words plural_and_more(uint64_t total, uint64_t shown);
+struct and_more_text plural_and_more(uint64_t total, uint64_t shown);
 
 #endif

@@ -35,7 +35,7 @@ const char *lab_plan_name(const char *path);
  * Works like lab_plan_read(), but accepts a JSON document that is already in memory. Error messages
  * name the field, but no path or line. Takes ownership of 'document', even on failure.
  */
-MUST_CHECK int lab_plan_take(
+MUST_CHECK int lab_plan_from_json(
     struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
 /* Frees a plan and wipes its passwords. Does nothing if 'plan' is NULL. */
 void lab_plan_free(struct lab_plan *plan);

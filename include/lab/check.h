@@ -56,7 +56,7 @@ struct check_finding {
 	 * own, and in any order with the report's other commands.
 	 */
 	const char *command;
-	struct repair_terms terms;
+	struct repair_prerequisites terms;
 	bool needs_restore; /* True if the only fix is to restore a backup or a snapshot. */
 };
 

@@ -25,13 +25,13 @@ struct page_medium {
  */
 const char *screen_colour(enum page_tone tone);
 #define SCREEN_PLAIN "\033[m" /* Resets the terminal's color. */
-/* Tells screen_fit() not to wrap the rest of the line, so that a command can be copied. */
+/* Tells screen_wrap() not to wrap the rest of the line, so that a command can be copied. */
 #define SCREEN_UNBROKEN "\002"
 
 /*
  * Wraps each line of 'text' to the given width, and removes the SCREEN_UNBROKEN markers. Also
  * removes the color sequences if 'has_color' is false.
  */
-void screen_fit(struct bytes *text, size_t columns, bool has_color);
+void screen_wrap(struct bytes *text, size_t columns, bool has_color);
 
 #endif

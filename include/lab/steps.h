@@ -14,7 +14,7 @@
  * Describes the prerequisites for running a repair command. If all fields are zero, anyone can run
  * the command in a shell.
  */
-struct repair_terms {
+struct repair_prerequisites {
 	const char *user;     /* The HSM user who must log in, or NULL. */
 	const char *approval; /* The quorum service that must approve the command, or NULL. */
 	bool needs_session; /* True if the command must be entered in 'cloudhsm-cli interactive'. */

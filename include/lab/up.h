@@ -107,7 +107,7 @@ MUST_CHECK int lab_remove_cluster(const struct lab *lab, const char *cluster_id,
 MUST_CHECK int lab_identify(const struct lab *lab, const struct config *config, size_t cluster,
     char id[RESOURCE_ID_MAX + 1], struct error *err);
 /* Returns true if clients can connect to the cluster, which must be initialized and have an HSM. */
-bool lab_can_enter(const struct cluster_view *cluster);
+bool lab_cluster_accepts_clients(const struct cluster_view *cluster);
 /*
  * Adds an existing cluster to the in-memory client configuration, and writes the cluster's CA
  * certificate file. The caller must save the configuration.

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-struct more_words plural_and_more(uint64_t total, uint64_t shown)
+struct and_more_text plural_and_more(uint64_t total, uint64_t shown)
 {
-	struct more_words words = {""};
+	struct and_more_text words = {""};
 
 	if (total > shown)
 		(void)snprintf(

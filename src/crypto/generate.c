@@ -161,7 +161,7 @@ int crypto_generate(
 	return rc;
 }
 
-int crypto_generate_stand_in(
+int crypto_generate_dummy(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err)
 {
 	/*
@@ -172,6 +172,6 @@ int crypto_generate_stand_in(
 	    spec->public_exponent < RSA_EXPONENT_DEFAULT)
 		return crypto_generate(spec, material, spki, err);
 	crypto_start();
-	return store_pair(crypto_rsa_stand_in((int)spec->size, spec->public_exponent),
+	return store_pair(crypto_dummy_rsa_key((int)spec->size, spec->public_exponent),
 	    "could not generate the RSA key pair", material, spki, err);
 }

@@ -31,7 +31,7 @@ static bool run_next_job(struct work *work)
 
 	if (index >= work->count || atomic_load(&work->stop))
 		return false;
-	rc = (job->is_stand_in ? crypto_generate_stand_in : crypto_generate)(
+	rc = (job->is_stand_in ? crypto_generate_dummy : crypto_generate)(
 	    &job->spec, &job->material, &job->public_material, &error);
 	if (rc != 0 && rc != ERR_MEMORY)
 		job->refusal = strdup(error.text);

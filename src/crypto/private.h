@@ -256,12 +256,12 @@ MUST_CHECK int crypto_verify_with(const struct sign_parameters *parameters, EVP_
  * Quickly creates a dummy RSA key pair whose public key looks valid, but whose private key doesn't
  * work. Returns NULL on failure.
  */
-EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent);
+EVP_PKEY *crypto_dummy_rsa_key(int bits, uint64_t exponent);
 /*
  * Like crypto_generate(), but RSA keys are dummies, which are fast to create but can't be used for
  * cryptography.
  */
-MUST_CHECK int crypto_generate_stand_in(
+MUST_CHECK int crypto_generate_dummy(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err);
 /*
  * Generates 'count' primes for an RSA key. For each prime p, p - 1 is coprime to the default public

@@ -53,7 +53,7 @@ static OSSL_PARAM *make_numbers(BN_CTX *context, int bits, uint64_t exponent)
 	return params;
 }
 
-EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent)
+EVP_PKEY *crypto_dummy_rsa_key(int bits, uint64_t exponent)
 {
 	EVP_PKEY_CTX *key_context = EVP_PKEY_CTX_new_from_name(NULL, "RSA", NULL);
 	BN_CTX *context = BN_CTX_new();

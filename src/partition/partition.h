@@ -50,8 +50,8 @@ struct reservation {
 	/* The maximum number of reserved key slots that the session can leave unused. */
 	struct key_counts block;
 	/*
-	 * The number of database rollbacks, from store_undos(), when this reservation was saved. If
-	 * that number has changed, the reservation might have been rolled back.
+	 * The number of database rollbacks, from store_rollback_count(), when this reservation was
+	 * saved. If that number has changed, the reservation might have been rolled back.
 	 */
 	int64_t undos;
 };

@@ -25,7 +25,7 @@ void mark_undo(struct store *store)
 	key_tallies_drop(store);
 }
 
-int64_t store_undos(const struct store *store)
+int64_t store_rollback_count(const struct store *store)
 {
 	return store->undos;
 }

@@ -191,7 +191,7 @@ void store_end_read(struct store *store);
 /* Returns the number of read and write transactions that have been started. */
 uint64_t store_transactions(const struct store *store);
 /* Returns the number of rollbacks, including rollbacks to a savepoint. */
-int64_t store_undos(const struct store *store);
+int64_t store_rollback_count(const struct store *store);
 
 /*
  * These functions create, release, and roll back a savepoint. This allows a change to be undone on

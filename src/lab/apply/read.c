@@ -422,7 +422,7 @@ static int read_document(struct json *document, bool has_lines, lab_variable_fn 
 	return rc;
 }
 
-int lab_plan_take(
+int lab_plan_from_json(
     struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err)
 {
 	return read_document(document, false, variable, plan, err);

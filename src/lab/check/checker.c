@@ -112,7 +112,7 @@ static void end_finding(struct checker *checker)
 	bytes_clear(&checker->message);
 	bytes_clear(&checker->advice);
 	bytes_clear(&checker->command);
-	checker->terms = (struct repair_terms){0};
+	checker->terms = (struct repair_prerequisites){0};
 }
 
 void checker_done(struct checker *checker)

@@ -98,7 +98,7 @@ struct checker {
 	char reference[KEY_REFERENCE_SIZE];
 	enum severity severity;
 	struct bytes message, advice, command;
-	struct repair_terms terms;
+	struct repair_prerequisites terms;
 	bool needs_restore;
 	/* True if the finding's text is skipped because the caller asked for a brief report. */
 	bool omits_text;

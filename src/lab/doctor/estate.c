@@ -31,7 +31,7 @@ static void repair_by_copy(struct doctor *doctor)
 
 static void repair_by_group(struct doctor *doctor)
 {
-	doctor_localhsm_with(doctor, "sudo", "LOCALHSM_HOME", doctor->host->home.estate);
+	doctor_localhsm_with_variable(doctor, "sudo", "LOCALHSM_HOME", doctor->host->home.estate);
 	doctor_append(doctor, " set access --group \"$(id -gn)\"");
 }
 

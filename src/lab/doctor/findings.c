@@ -112,7 +112,7 @@ static void assign(struct doctor *doctor, const char *first, const char *name, c
 	quoted_append_word(doctor_command(doctor), value);
 }
 
-void doctor_localhsm_with(
+void doctor_localhsm_with_variable(
     struct doctor *doctor, const char *runner, const char *name, const char *value)
 {
 	assign(doctor, runner, name, value);

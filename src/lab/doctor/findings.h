@@ -81,7 +81,7 @@ void doctor_add_steps(struct doctor *doctor, const char *line);
  * Starts a step of the form "RUNNER NAME=VALUE localhsm", where 'runner' is a command such as env
  * or sudo.
  */
-void doctor_localhsm_with(
+void doctor_localhsm_with_variable(
     struct doctor *doctor, const char *runner, const char *name, const char *value);
 /* Adds a step that installs a system package, given its names on Debian and on RPM systems. */
 void doctor_install(struct doctor *doctor, const char *debian_name, const char *rpm_name);

@@ -55,7 +55,7 @@ static int note_usable(void *context, const struct cluster_view *cluster, struct
 {
 	struct target_search *search = context;
 
-	if (search->cluster_id[0] == '\0' && lab_can_enter(cluster) &&
+	if (search->cluster_id[0] == '\0' && lab_cluster_accepts_clients(cluster) &&
 	    (!search->needs_hsm1 || cluster->type == HSM_TYPE_HSM1_MEDIUM))
 		memcpy(search->cluster_id, cluster->cluster_id, sizeof(search->cluster_id));
 	return 0;
@@ -144,7 +144,7 @@ static bool can_join(const struct doctor_entry *entry, const struct doctor_targe
 static void fetch_ca(struct doctor *doctor, const struct doctor_target *target, struct bytes *path)
 {
 	bytes_append_format(path, "%s/ca-%s", doctor->host->home.client, target->view.cluster_id);
-	doctor_localhsm_with(doctor, "env", "LOCALHSM_CLIENT", bytes_text(path));
+	doctor_localhsm_with_variable(doctor, "env", "LOCALHSM_CLIENT", bytes_text(path));
 	doctor_words(doctor, "join", "--cluster-id", target->view.cluster_id);
 	bytes_append_text(path, "/" CONFIG_CA_FILE);
 }

@@ -44,7 +44,7 @@ struct page {
 	size_t width;
 	/*
 	 * True if plain text is destined for a terminal. The text then includes color codes, and
-	 * markers that control line wrapping (see screen_fit()).
+	 * markers that control line wrapping (see screen_wrap()).
 	 */
 	bool is_screen;
 	struct bytes *out;

@@ -81,7 +81,7 @@ static const char *fit_line(const char *text, size_t columns, bool has_color, st
 	return text;
 }
 
-void screen_fit(struct bytes *text, size_t columns, bool has_color)
+void screen_wrap(struct bytes *text, size_t columns, bool has_color)
 {
 	struct bytes out = BYTES_INIT;
 

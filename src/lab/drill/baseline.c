@@ -28,7 +28,7 @@ static int64_t wall_time(const struct setup *setup)
 static int run_next(struct setup *setup, struct drill_trial *run, struct error *err)
 {
 	*run = (struct drill_trial){.guess = -1};
-	return run_workers(
+	return drill_run_workers(
 	    setup, run, 1, setup->n_baseline_runs++, "Baseline runs", DRILL_VERDICTS, err);
 }
 
@@ -270,14 +270,14 @@ int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err)
 {
 	const struct drill_request *request = setup->request;
-	const int64_t began = milliseconds_now();
+	const int64_t began = drill_monotonic_ms();
 	struct drill_trial second;
 	int rc;
 
 	setup->limit_ms =
 	    request->limit_seconds ? request->limit_seconds * 1000 : BASELINE_LIMIT_MS;
 	rc = run_to_success(setup, &setup->passwords.first, explanation, err);
-	drill->baseline_milliseconds = (unsigned)(milliseconds_now() - began);
+	drill->baseline_milliseconds = (unsigned)(drill_monotonic_ms() - began);
 	if (rc == 0)
 		rc = read_state(setup, 0, &setup->baseline, drill, err);
 	if (rc == 0)
@@ -289,7 +289,7 @@ int baseline_run(
 	if (rc == 0)
 		rc = run_to_success(setup, &second, explanation, err);
 	if (rc == 0) {
-		(void)outputs_narrow(setup, 1);
+		(void)outputs_drop_unwritten(setup, 1);
 		drill->obstacle = obstacles_find(setup, 1).explanation;
 	}
 	/*
@@ -324,7 +324,7 @@ int baseline_run_again(
 		setup->n_baseline_runs = BASELINE_RUNS_MAX;
 		return rc;
 	}
-	*baseline_changed = outputs_narrow(setup, setup->n_baseline_runs - 1);
+	*baseline_changed = outputs_drop_unwritten(setup, setup->n_baseline_runs - 1);
 	rc = compare_latest(setup, &differences, err);
 	if (rc != 0 || differences.count == 0)
 		return rc;

@@ -133,7 +133,7 @@ static int add_first_round(const struct setup *setup, const struct drill_request
 	    request->only, example);
 }
 
-int choose_trials(const struct setup *setup, struct drill *drill, struct error *err)
+int drill_choose_trials(const struct setup *setup, struct drill *drill, struct error *err)
 {
 	struct drill_request single = *setup->request;
 	const char *rest = single.only;
@@ -166,7 +166,7 @@ static bool ignored_failed_read(const struct setup *setup, const struct drill_tr
 	       trial->continued_after_fault;
 }
 
-bool choose_wants_rerun(const struct setup *setup, const struct drill *drill)
+bool drill_wants_rerun(const struct setup *setup, const struct drill *drill)
 {
 	for (size_t i = 0; i < drill->n_trials; i++) {
 		if (ignored_failed_read(setup, &drill->trials[i]))
@@ -221,7 +221,7 @@ static bool is_already_covered(
 	return false;
 }
 
-void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun)
+void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun)
 {
 	const struct guess_set tested = find_tested_guesses(setup, drill);
 	const size_t count = drill->n_trials;

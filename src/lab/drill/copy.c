@@ -67,7 +67,7 @@ static int raise_copy_error(const char *path, struct error *err)
 	    err, ERR_RUN, "Cannot create a private copy of %s: %s", path, strerror(errno));
 }
 
-bool copy_file(const char *from, const char *to, const struct stat *status)
+bool drill_copy_file(const char *from, const char *to, const struct stat *status)
 {
 	const struct timespec times[] = {status->st_atim, status->st_mtim};
 	const int in = open(from, O_RDONLY | O_CLOEXEC);
@@ -194,7 +194,7 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 		    copy->root, copy->megabytes);
 	if (S_ISDIR(status.st_mode))
 		return copy_directory(copy, from, to, status.st_mode);
-	if (S_ISREG(status.st_mode) && !copy_file(from, to, &status))
+	if (S_ISREG(status.st_mode) && !drill_copy_file(from, to, &status))
 		return raise_copy_error(from, copy->err);
 	if (S_ISLNK(status.st_mode) && !copy_link(copy, from, to))
 		return raise_copy_error(from, copy->err);
@@ -223,7 +223,7 @@ static int make_ancestors(const struct setup *setup, const char *path, struct er
 	return pool_check(setup->pool, err);
 }
 
-int copy_make_template(
+int drill_create_template(
     const struct setup *setup, const struct private_directories *others, struct error *err)
 {
 	const struct drill_request *request = setup->request;
@@ -297,7 +297,7 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 	return rc;
 }
 
-int copy_for_trial(const struct setup *setup, size_t number, struct error *err)
+int drill_copy_for_trial(const struct setup *setup, size_t number, struct error *err)
 {
 	static const char *const directories[] = {"", "tmp"};
 	static const char *const trees[] = {TRIAL_ESTATE, TRIAL_FILES};

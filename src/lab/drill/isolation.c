@@ -236,7 +236,7 @@ int isolation_begin(struct setup *setup, struct error *err)
 	directories_find(setup, &wanted);
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)
-		rc = copy_make_template(setup, &wanted, err);
+		rc = drill_create_template(setup, &wanted, err);
 	if (rc == 0)
 		rc = choose_protection(setup, &wanted, err);
 	if (rc == 0)

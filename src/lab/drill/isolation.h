@@ -170,7 +170,7 @@ struct stat;
  * Copies a regular file, preserving its permissions and timestamps. On failure, returns false and
  * sets errno.
  */
-MUST_CHECK bool copy_file(const char *from, const char *to, const struct stat *status);
+MUST_CHECK bool drill_copy_file(const char *from, const char *to, const struct stat *status);
 /*
  * Appends the relative path from the symbolic link 'path' to the absolute path 'target'. A relative
  * link stays valid when the whole tree is copied elsewhere.
@@ -181,7 +181,7 @@ void copy_append_relative_target(struct bytes *out, const char *path, const char
  * template contains a copy of the working directory and an empty directory for each entry in
  * 'others'.
  */
-MUST_CHECK int copy_make_template(
+MUST_CHECK int drill_create_template(
     const struct setup *setup, const struct private_directories *others, struct error *err);
 
 /* mirror.c */

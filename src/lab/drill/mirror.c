@@ -64,7 +64,7 @@ static size_t count_entries(const char *path)
 
 /*
  * Returns true if 'path' is the directory of the user's simulated account or client configuration.
- * We skip these directories, because copy_for_trial() replaces them with symbolic links.
+ * We skip these directories, because drill_copy_for_trial() replaces them with symbolic links.
  */
 static bool is_covered(const struct isolation *isolation, const char *path)
 {
@@ -103,7 +103,7 @@ static bool try_file(
 	if (mirror->entries_left == 0 || status->st_size > FILE_BYTES_MAX ||
 	    status->st_size > mirror->bytes_left)
 		return false;
-	if (!copy_file(from, to, status)) {
+	if (!drill_copy_file(from, to, status)) {
 		(void)unlink(to);
 		return false;
 	}

@@ -59,7 +59,7 @@ int outputs_learn(struct setup *setup, struct error *err)
 	return pool_check(setup->pool, err);
 }
 
-bool outputs_narrow(struct setup *setup, size_t number)
+bool outputs_drop_unwritten(struct setup *setup, size_t number)
 {
 	struct drill_names *outputs = &setup->outputs;
 	const size_t n_before = outputs->count;

@@ -112,11 +112,11 @@ MUST_CHECK int landlock_allow_public(
  * Creates a test case's directory, with private copies of the simulated account, the client
  * configuration, and the user's files. Fails with ERR_RUN.
  */
-MUST_CHECK int copy_for_trial(const struct setup *setup, size_t number, struct error *err);
+MUST_CHECK int drill_copy_for_trial(const struct setup *setup, size_t number, struct error *err);
 
 /* process.c */
 
-int64_t milliseconds_now(void);
+int64_t drill_monotonic_ms(void);
 /*
  * Runs the tested command once under 'localhsm run', and then kills any processes that it left
  * behind. Fails with ERR_RUN or ERR_INTERRUPTED.
@@ -124,7 +124,7 @@ int64_t milliseconds_now(void);
  * 'target' names the fault to inject. 'guess' names one of localhsm's assumptions about AWS, which
  * is reversed for this run. Either may be NULL.
  */
-MUST_CHECK int process_run(const struct setup *setup, size_t number, const char *target,
+MUST_CHECK int drill_run_process(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err);
 
 /* run.c */
@@ -137,7 +137,7 @@ MUST_CHECK int process_run(const struct setup *setup, size_t number, const char 
  * All workers stop if one of them reports an error, or if a test result is at least as severe as
  * 'stop_on'. To never stop because of a result, pass DRILL_VERDICTS.
  */
-MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size_t count,
+MUST_CHECK int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t count,
     size_t first, const char *what, enum drill_verdict stop_on, struct error *err);
 
 /* baseline.c */
@@ -159,19 +159,20 @@ MUST_CHECK int baseline_run_again(
  * Adds the first round of test cases, or just those that --only selects. Fails with ERR_RUN if
  * --only names an unknown test case.
  */
-MUST_CHECK int choose_trials(const struct setup *setup, struct drill *drill, struct error *err);
+MUST_CHECK int drill_choose_trials(
+    const struct setup *setup, struct drill *drill, struct error *err);
 /*
  * Returns true if faults should also be injected into a second run of the tested command. This is
  * the case if the command ignored a failed read request, because it could then overlook an existing
  * resource and create a duplicate.
  */
-bool choose_wants_rerun(const struct setup *setup, const struct drill *drill);
+bool drill_wants_rerun(const struct setup *setup, const struct drill *drill);
 /*
  * Adds the second round of test cases, which repeats some of the first round under different
  * conditions. Set 'may_rerun' to allow test cases that run the command twice. Do so only if the
  * command is idempotent.
  */
-void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
+void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
 
 /* traces.c */
 
@@ -220,7 +221,7 @@ MUST_CHECK int outputs_learn(struct setup *setup, struct error *err);
  * Removes a file from the list of expected output files if the fault-free run 'number' didn't write
  * that file. Returns true if any file was removed from the list.
  */
-bool outputs_narrow(struct setup *setup, size_t number);
+bool outputs_drop_unwritten(struct setup *setup, size_t number);
 /* Returns true if the name of an output file contains a digit, and so might contain a timestamp. */
 bool outputs_have_numbered_name(const struct setup *setup);
 /*
@@ -271,14 +272,15 @@ MUST_CHECK int trial_open_estate(
 MUST_CHECK int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
     struct drill_state **state, struct error *err);
 /* Advances a test case's simulated clock, and runs the background operations that become due. */
-MUST_CHECK int trial_catch_up(
+MUST_CHECK int trial_advance_clock(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);
 /*
  * Executes a test case in a worker process, and saves the result to a file. If 'trial' has no name,
  * this is a fault-free baseline run.
  */
-void trial_work(const struct setup *setup, size_t number, struct drill_trial *trial);
-/* Loads the test result that trial_work() saved. If the worker process failed, raises its error. */
+void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_trial *trial);
+/* Loads the test result that trial_run_in_worker() saved. If the worker process failed, raises its
+ * error. */
 MUST_CHECK int trial_load(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
 

@@ -35,7 +35,7 @@
 #define STATUS_TIMED_OUT 124
 #define STATUS_NOT_STARTED 125
 
-int64_t milliseconds_now(void)
+int64_t drill_monotonic_ms(void)
 {
 	struct timespec now;
 
@@ -123,7 +123,7 @@ static int64_t longest_pause(struct pauses *pauses, pid_t child, int64_t now)
 static int watch(const struct setup *setup, size_t number, pid_t child, struct feed *feed,
     struct drill_run *run, struct error *err)
 {
-	const int64_t began = milliseconds_now();
+	const int64_t began = drill_monotonic_ms();
 	/* pidfd_open() requires Linux 5.3. If it fails, we poll more frequently instead. */
 	const int end = (int)syscall(SYS_pidfd_open, child, 0);
 	struct pollfd events[] = {{setup->stop, POLLIN}, {end, POLLIN}};
@@ -134,7 +134,7 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 	int rc = 0;
 
 	while (rc == 0 && !run->timed_out && !has_ended(child)) {
-		const int64_t now = milliseconds_now();
+		const int64_t now = drill_monotonic_ms();
 		const off_t size = size_of(setup, number, TRIAL_MADE);
 		const int64_t paused =
 		    setup->request->limit_seconds == 0 ? longest_pause(&pauses, child, now) : 0;
@@ -154,8 +154,8 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 		 * moment, in which case the next iteration tries again.
 		 */
 		if (!run->advanced_clock && setup->idle_ms > 0 && now - changed > setup->idle_ms)
-			run->advanced_clock =
-			    trial_catch_up(setup, number, SYNCHRONIZATION_MINUTES, &ignored) == 0;
+			run->advanced_clock = trial_advance_clock(setup, number,
+						  SYNCHRONIZATION_MINUTES, &ignored) == 0;
 	}
 	if (end >= 0)
 		(void)close(end);
@@ -240,8 +240,8 @@ static int claim_sandbox(
 	    err, ERR_RUN, "Cannot start a test run of the command: %s", strerror(errno));
 }
 
-int process_run(const struct setup *setup, size_t number, const char *target, const char *guess,
-    struct drill_run *run, struct error *err)
+int drill_run_process(const struct setup *setup, size_t number, const char *target,
+    const char *guess, struct drill_run *run, struct error *err)
 {
 	struct listing before = {.count = 0};
 	sigset_t denial;

@@ -38,11 +38,11 @@ static _Noreturn void work(
 	(void)close(stop[1]);
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
 	setup->stop = stop[0];
-	trial_work(setup, number, trial);
+	trial_run_in_worker(setup, number, trial);
 	_exit(0);
 }
 
-int run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,
+int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,
     const char *what, enum drill_verdict stop_on, struct error *err)
 {
 	const struct ports *ports = setup->request->ports;
@@ -153,7 +153,7 @@ static int run_round(
 
 	while (rc == 0 && needs_run) {
 		needs_run = false;
-		rc = run_workers(setup, drill->trials + from, drill->n_trials - from,
+		rc = drill_run_workers(setup, drill->trials + from, drill->n_trials - from,
 		    BASELINE_RUNS_MAX + from, what,
 		    request->fails_fast ? request->fail_on : DRILL_VERDICTS, err);
 		if (rc == 0 && has_differences(drill, from))
@@ -174,12 +174,12 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 	const size_t from = drill->n_trials;
 	int rc = 0;
 
-	if (choose_wants_rerun(setup, drill))
-		rc = run_workers(setup, &twice, 1, BASELINE_RUNS_MAX + from, "Baseline runs",
+	if (drill_wants_rerun(setup, drill))
+		rc = drill_run_workers(setup, &twice, 1, BASELINE_RUNS_MAX + from, "Baseline runs",
 		    DRILL_VERDICTS, err);
 	if (rc != 0)
 		return rc;
-	choose_repetitions(setup, drill,
+	drill_choose_repetitions(setup, drill,
 	    twice.n_runs > 0 && twice.differences.count == 0 && !drill_has_timeout(&twice));
 	return run_round(setup, drill, from, "Repeated trials", err);
 }
@@ -219,7 +219,7 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	if (rc == 0)
 		rc = baseline_run(&setup, drill, explanation, err);
 	if (rc == 0)
-		rc = choose_trials(&setup, drill, err);
+		rc = drill_choose_trials(&setup, drill, err);
 	if (rc == 0)
 		rc = run_round(&setup, drill, 0, "Trials", err);
 	if (rc == 0 && !request->only && !drill->has_stopped)

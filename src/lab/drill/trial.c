@@ -46,7 +46,8 @@ int trial_read_state(const struct setup *setup, size_t number, struct estate *es
 	return rc == 0 ? drill_state_read(estate, setup->start, &notes, state, err) : rc;
 }
 
-int trial_catch_up(const struct setup *setup, size_t number, unsigned minutes, struct error *err)
+int trial_advance_clock(
+    const struct setup *setup, size_t number, unsigned minutes, struct error *err)
 {
 	struct estate *estate = NULL;
 	int rc = trial_open_estate(setup, number, &estate, err);
@@ -87,7 +88,7 @@ static int wait_until(struct execution *execution, unsigned minutes, struct erro
 	const unsigned step = minutes - execution->minutes;
 
 	execution->minutes = minutes;
-	return step > 0 ? trial_catch_up(execution->setup, execution->number, step, err) : 0;
+	return step > 0 ? trial_advance_clock(execution->setup, execution->number, step, err) : 0;
 }
 
 /* Moves the previous run's output aside, because it may contain the only copy of a password. */
@@ -126,7 +127,7 @@ static int run_once(struct execution *execution, struct error *err)
 		target = pool_format(execution->setup->pool, "%s:%u:%s", trial->change->kind,
 		    trial->change->ordinal, trial_fault_name(trial->fault));
 	execution->last_run_begin = file_size(execution, TRIAL_PASSWORDS);
-	return process_run(
+	return drill_run_process(
 	    execution->setup, execution->number, target, guess, &trial->runs[trial->n_runs++], err);
 }
 
@@ -245,12 +246,13 @@ static int execute_trial(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
 	struct execution execution = {setup, number, trial};
-	int rc = copy_for_trial(setup, number, err);
+	int rc = drill_copy_for_trial(setup, number, err);
 
 	if (rc == 0 && setup->is_lenient)
 		rc = turn_off_strict_mode(setup, number, err);
 	if (rc == 0 && trial->variant == VARIANT_RERUN) {
-		rc = process_run(setup, number, NULL, NULL, &(struct drill_run){.status = 0}, err);
+		rc = drill_run_process(
+		    setup, number, NULL, NULL, &(struct drill_run){.status = 0}, err);
 		if (rc == 0)
 			rc = wait_until(&execution, CATCH_UP_MINUTES / 2, err);
 	}
@@ -305,7 +307,7 @@ static const char *result_path(const struct setup *setup, size_t number, char pa
 	return path;
 }
 
-void trial_work(const struct setup *setup, size_t number, struct drill_trial *trial)
+void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_trial *trial)
 {
 	struct error err = ERROR_INIT;
 	struct bytes out = BYTES_INIT;

@@ -97,7 +97,7 @@ struct spread {
 	 * The remaining fields describe how to fix an inconsistency between the HSMs. They are set
 	 * by check_find_repairs().
 	 */
-	struct repair_terms terms;
+	struct repair_prerequisites terms;
 	const char *command; /* The command that repairs the inconsistency, or NULL. */
 	/*
 	 * Explains who must run the command and what it requires. If there is no command, explains

@@ -122,7 +122,7 @@ int lab_forget_cluster(const struct lab *lab, const char *cluster_id, struct err
 	return rc == 0 ? config_save(lab->config, lab->owner, err) : rc;
 }
 
-bool lab_can_enter(const struct cluster_view *cluster)
+bool lab_cluster_accepts_clients(const struct cluster_view *cluster)
 {
 	return cluster->cluster_certificate && cluster->n_hsms > 0;
 }

@@ -100,7 +100,7 @@ int gathering_has_same_keys(
 
 		rc = store_key_fingerprint(first->store, member, &own, err);
 		if (rc == 0)
-			rc = store_key_differing(
+			rc = store_key_list_differing(
 			    first->store, first->row.id, member, &refs, &n_differing, err);
 		*same = own.count == wanted.count && own.sum == wanted.sum && !n_differing;
 		free(refs);

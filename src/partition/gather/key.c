@@ -101,7 +101,7 @@ int gather_keys(struct gathering *gathering, const struct audit_words *events, s
 
 		rc = copy_missing(gathering, &gathering->members[i], events, err);
 		if (rc == 0)
-			rc = store_key_differing(into->store, gathering->members[i].row.id,
+			rc = store_key_list_differing(into->store, gathering->members[i].row.id,
 			    into->row.id, &refs, &count, err);
 		for (size_t j = 0; rc == 0 && j < count; j++)
 			rc = copy_newest(gathering, refs[j].handle, events, err);

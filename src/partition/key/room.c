@@ -79,7 +79,7 @@ static bool reservation_covers(const struct partition *partition,
 
 	return keys->total <= reserved->room.total &&
 	       keys->asymmetric <= reserved->room.asymmetric &&
-	       reserved->undos == store_undos(partition->store);
+	       reserved->undos == store_rollback_count(partition->store);
 }
 
 bool partition_has_reserved(const struct partition *partition,
@@ -148,7 +148,7 @@ static int reserve(const struct partition *partition, struct partition_session *
 	const struct reservation reserved = {
 	    .room = {keys->total + block->total / 2, keys->asymmetric + block->asymmetric / 2},
 	    .block = *block,
-	    .undos = store_undos(partition->store)};
+	    .undos = store_rollback_count(partition->store)};
 	int rc = store_login_set_keys(partition->store, session->login, &reserved.room, err);
 
 	if (rc == 0)

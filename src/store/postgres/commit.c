@@ -41,7 +41,7 @@ static int send_commit(struct pg_db *db)
 {
 	struct pg_result *result = NULL;
 
-	if (pg_ask(db, PLAIN("COMMIT"), &result) == 0 &&
+	if (pg_run_query(db, PLAIN("COMMIT"), &result) == 0 &&
 	    strcmp(pq.cmdStatus(result->pq), "COMMIT") != 0)
 		error_raise(&db->failure, ERR_DATABASE, db->server.text,
 		    "the server rolled back the transaction");
@@ -71,11 +71,13 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 	 * A standby server can't tell us whether our interrupted commit succeeded, because the
 	 * commit might not have been replicated to it yet.
 	 */
-	if (pg_ask_integer(db, PLAIN("SELECT " IS_READ_ONLY), &is_read_only) == 0 && is_read_only)
+	if (pg_run_integer_query(db, PLAIN("SELECT " IS_READ_ONLY), &is_read_only) == 0 &&
+	    is_read_only)
 		pg_fail_read_only(db, "the server is read-only");
-	rc = pg_ask_integer(db, PLAIN("SELECT to_regclass('receipt') IS NOT NULL"), &has_table);
+	rc = pg_run_integer_query(
+	    db, PLAIN("SELECT to_regclass('receipt') IS NOT NULL"), &has_table);
 	if (rc == 0 && has_table != 0)
-		rc = pg_ask_integer(db,
+		rc = pg_run_integer_query(db,
 		    QUERY("SELECT count(*) FROM receipt WHERE mark = ?", 1, INTEGER(mark)), count);
 	if (rc == 0 && *count > 0) {
 		queue_receipt(db, mark);

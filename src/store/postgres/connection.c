@@ -142,7 +142,7 @@ static int check_pooler(struct pg_db *db)
 {
 	struct deadline deadline;
 	PGconn *other;
-	int rc = pg_ask_integer(db, PLAIN(backend_query), &db->backend);
+	int rc = pg_run_integer_query(db, PLAIN(backend_query), &db->backend);
 
 	if (rc != 0)
 		return rc;
@@ -152,7 +152,7 @@ static int check_pooler(struct pg_db *db)
 		const bool is_shared = other_backend(other, &deadline) == db->backend;
 		int64_t again = 0;
 
-		rc = pg_ask_integer(db, PLAIN(backend_query), &again);
+		rc = pg_run_integer_query(db, PLAIN(backend_query), &again);
 		if (rc == 0 && (is_shared || again != db->backend))
 			rc = error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	}
@@ -195,7 +195,7 @@ static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 
 	for (int i = 0; rc == ERR_DATABASE && i < SESSION_TRIES; i++) {
 		error_clear(&db->failure);
-		rc = pg_ask(db,
+		rc = pg_run_query(db,
 		    QUERY(sql, 4, TEXT(db->schema), INTEGER(LONG_IDLE_MS),
 			INTEGER(RESPONSE_MS - 5000), INTEGER(db->backend)),
 		    &result);

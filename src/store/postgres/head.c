@@ -139,7 +139,7 @@ int pg_head_read(struct pg_db *db)
 	const int64_t asked_at = pg_uptime();
 	struct pg_result *settings = queue_settings(db);
 	struct pg_result *result = NULL;
-	int rc = pg_ask(db,
+	int rc = pg_run_query(db,
 	    PLAIN("SELECT version, generation, commit_mark, data_mark, table_marks, envelope,"
 		  " clock_timestamp(), pg_backend_pid(), " IS_READ_ONLY " FROM head"),
 	    &result);

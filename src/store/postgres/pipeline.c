@@ -255,7 +255,7 @@ int pg_wait(struct pg_db *db)
 	return (int)db->failure.code;
 }
 
-int pg_ask(struct pg_db *db, const struct db_query *query, struct pg_result **result)
+int pg_run_query(struct pg_db *db, const struct db_query *query, struct pg_result **result)
 {
 	*result = pg_queue_result(db, query);
 	if (pg_wait(db) == 0 && *result)

@@ -256,7 +256,7 @@ void pg_send(struct pg_db *db);
 /* Sends the queued statements and reads all responses. Returns db->failure.code. */
 int pg_wait(struct pg_db *db);
 /* Queues a query and waits for its result. Sets *result to NULL on failure. */
-int pg_ask(struct pg_db *db, const struct db_query *query, struct pg_result **result);
+int pg_run_query(struct pg_db *db, const struct db_query *query, struct pg_result **result);
 /*
  * Waits for the connection's next result. Returns false if the deadline passes or the connection
  * fails.
@@ -264,8 +264,9 @@ int pg_ask(struct pg_db *db, const struct db_query *query, struct pg_result **re
 bool pg_await(PGconn *connection, const struct deadline *deadline);
 void pg_queue_clear(struct pg_db *db);
 
-/* Like pg_ask(), but returns only the first column of the first row, or 0 if there are no rows. */
-int pg_ask_integer(struct pg_db *db, const struct db_query *query, int64_t *value);
+/* Like pg_run_query(), but returns only the first column of the first row, or 0 if there are no
+ * rows. */
+int pg_run_integer_query(struct pg_db *db, const struct db_query *query, int64_t *value);
 
 /* The pg_fail*() functions record an error in db->failure. */
 void pg_fail(struct pg_db *db, const PGresult *result);

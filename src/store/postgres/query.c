@@ -78,10 +78,10 @@ void postgres_expect(struct db *handle, const struct db_query *query)
 		pg_result_release(pg_cached(db, statement, query));
 }
 
-int pg_ask_integer(struct pg_db *db, const struct db_query *query, int64_t *value)
+int pg_run_integer_query(struct pg_db *db, const struct db_query *query, int64_t *value)
 {
 	struct pg_result *result = NULL;
-	int rc = pg_ask(db, query, &result);
+	int rc = pg_run_query(db, query, &result);
 
 	*value = rc == 0 && pq.ntuples(result->pq) > 0 ? pg_integer(result->pq, 0, 0) : 0;
 	pg_result_release(result);
@@ -92,6 +92,6 @@ int postgres_last_id(struct db *handle, int64_t *id, struct error *err)
 {
 	struct pg_db *db = pg_of(handle);
 
-	(void)pg_ask_integer(db, PLAIN("SELECT lastval()"), id);
+	(void)pg_run_integer_query(db, PLAIN("SELECT lastval()"), id);
 	return pg_report(db, err);
 }

@@ -61,8 +61,9 @@ int db_server_inspect(
 	struct pg_db *db = pg_of(handle);
 	int64_t without_identity = 0, owned_by_member = 0;
 
-	if (pg_ask_integer(db, PLAIN("SELECT count(*)" WITHOUT_IDENTITY), &without_identity) == 0)
-		(void)pg_ask_integer(
+	if (pg_run_integer_query(
+		db, PLAIN("SELECT count(*)" WITHOUT_IDENTITY), &without_identity) == 0)
+		(void)pg_run_integer_query(
 		    db, PLAIN("SELECT count(*)" OWNED_BY_MEMBER), &owned_by_member);
 	*lacks_identity = without_identity > 0;
 	*has_other_owner = owned_by_member > 0;
@@ -151,7 +152,8 @@ static void drop_tables(struct pg_db *db)
 static int claim_name(struct pg_db *db, int64_t abandoned)
 {
 	int64_t has_schema = 0, tables = 0, generation = 0, has_head = 0;
-	int rc = pg_ask_integer(db, PLAIN("SELECT current_schema() IS NOT NULL"), &has_schema);
+	int rc =
+	    pg_run_integer_query(db, PLAIN("SELECT current_schema() IS NOT NULL"), &has_schema);
 
 	if (rc == 0 && has_schema == 0) {
 		assume_shared_role(db);
@@ -159,13 +161,14 @@ static int claim_name(struct pg_db *db, int64_t abandoned)
 		return pg_wait(db);
 	}
 	if (rc == 0)
-		rc = pg_ask_integer(db,
+		rc = pg_run_integer_query(db,
 		    PLAIN("SELECT count(*) FROM pg_tables WHERE schemaname = current_schema()"),
 		    &tables);
 	if (rc == 0)
-		rc = pg_ask_integer(db, PLAIN("SELECT to_regclass('head') IS NOT NULL"), &has_head);
+		rc = pg_run_integer_query(
+		    db, PLAIN("SELECT to_regclass('head') IS NOT NULL"), &has_head);
 	if (rc == 0 && has_head != 0 && abandoned != 0)
-		rc = pg_ask_integer(db, PLAIN("SELECT generation FROM head"), &generation);
+		rc = pg_run_integer_query(db, PLAIN("SELECT generation FROM head"), &generation);
 	if (rc == 0 && tables == 0)
 		assume_shared_role(db);
 	if (rc != 0 || tables == 0)
@@ -299,7 +302,7 @@ int postgres_counter(struct db *handle, const char *table, int64_t *last, struct
 {
 	struct pg_db *db = pg_of(handle);
 
-	(void)pg_ask_integer(db,
+	(void)pg_run_integer_query(db,
 	    QUERY("SELECT pg_sequence_last_value(to_regclass(? || '_counter'))", 1, TEXT(table)),
 	    last);
 	return pg_report(db, err);

@@ -14,7 +14,7 @@ static int acquire_slot(struct pg_db *db)
 		rc = ports_random(db->ports, &random, sizeof(random), &db->failure);
 		random = random >> 1 | 1;
 		if (rc == 0)
-			rc = pg_ask_integer(db,
+			rc = pg_run_integer_query(db,
 			    QUERY("SELECT pg_try_advisory_lock(?)", 1, INTEGER((int64_t)random)),
 			    &is_taken);
 	}
@@ -60,7 +60,7 @@ int postgres_slot_alive(struct db *handle, int64_t slot, bool *alive, struct err
 	*alive = slot != 0 && slot == handle->slot;
 	if (*alive)
 		return 0;
-	if (!db->slots && pg_ask(db, PLAIN(sql), &db->slots) != 0)
+	if (!db->slots && pg_run_query(db, PLAIN(sql), &db->slots) != 0)
 		return pg_report(db, err);
 	for (int row = 0; !*alive && row < pq.ntuples(db->slots->pq); row++)
 		*alive = pg_integer(db->slots->pq, row, 0) == slot;

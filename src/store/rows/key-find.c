@@ -181,7 +181,7 @@ int store_key_missing(struct store *store, int64_t from, int64_t to, struct key_
 	    from, to, refs, count, err);
 }
 
-int store_key_differing(struct store *store, int64_t from, int64_t to, struct key_ref **refs,
+int store_key_list_differing(struct store *store, int64_t from, int64_t to, struct key_ref **refs,
     size_t *count, struct error *err)
 {
 	return compare_keys(store,

@@ -226,7 +226,7 @@ MUST_CHECK int store_key_missing(struct store *store, int64_t from, int64_t to,
  * Lists the keys that exist in both partitions but have different versions, sorted by handle. The
  * caller must free *refs.
  */
-MUST_CHECK int store_key_differing(struct store *store, int64_t from, int64_t to,
+MUST_CHECK int store_key_list_differing(struct store *store, int64_t from, int64_t to,
     struct key_ref **refs, size_t *count, struct error *err);
 /*
  * Copies a key to another partition, keeping its handle and version. The handle must be unused in

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum medium medium_of(const struct sqlite_db *db)
+enum medium sqlite_medium_of(const struct sqlite_db *db)
 {
 	if (access(db->home, W_OK) == 0 || (errno != EROFS && errno != EACCES))
 		return MEDIUM_WRITABLE;

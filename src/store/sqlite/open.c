@@ -313,7 +313,7 @@ int db_create(struct db *handle, bool *is_fresh, struct error *err)
 static int open_identified(struct sqlite_db *db, struct error *err)
 {
 	bool is_empty = false;
-	int rc = connect_to(db, medium_of(db), err);
+	int rc = connect_to(db, sqlite_medium_of(db), err);
 
 	if (!rc)
 		rc = schema_check(db, &is_empty, err);

@@ -208,7 +208,7 @@ enum medium {
 	MEDIUM_WITHOUT_LOG, /* The directory is read-only, and has no WAL. */
 	MEDIUM_WITH_LOG,    /* The directory is read-only, and has a WAL but no WAL index. */
 };
-enum medium medium_of(const struct sqlite_db *db);
+enum medium sqlite_medium_of(const struct sqlite_db *db);
 /* Opens the database read-only. Returns a SQLite result code. */
 int medium_open(struct sqlite_db *db, enum medium medium);
 

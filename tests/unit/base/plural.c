@@ -17,7 +17,7 @@ END_TEST
 
 START_TEST(and_more_suffix_counts_the_omitted_items)
 {
-	struct more_words words = plural_and_more(10, 3);
+	struct and_more_text words = plural_and_more(10, 3);
 
 	ck_assert_str_eq(words.text, " and 7 more");
 	words = plural_and_more(UINT64_MAX, 0);

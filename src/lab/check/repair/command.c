@@ -153,7 +153,7 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, b
 	if (checker->cluster->lists.is_from_sdk3)
 		advise(checker, " The command requires a Client SDK 5 installation that is "
 				"configured for this cluster.");
-	checker->terms = (struct repair_terms){user->name, approval, needs_session};
+	checker->terms = (struct repair_prerequisites){user->name, approval, needs_session};
 	add_preparation_steps(checker);
 	return true;
 }
@@ -299,7 +299,7 @@ void repair_save(struct checker *checker, struct pool *pool, struct spread *spre
 	spread->command = command[0] != '\0' ? command : NULL;
 	spread->advice = pool_take(pool, &checker->advice);
 	spread->terms = checker->terms;
-	checker->terms = (struct repair_terms){0};
+	checker->terms = (struct repair_prerequisites){0};
 }
 
 void repair_load(struct checker *checker, const struct spread *spread)

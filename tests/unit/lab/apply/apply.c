@@ -66,7 +66,7 @@ static int take(const char *text, struct lab_plan **plan)
 	struct json *document = json_parse(text, strlen(text), reason, sizeof(reason));
 
 	ck_assert_msg(document != NULL, "%s", reason);
-	return lab_plan_take(document, variable, plan, &err);
+	return lab_plan_from_json(document, variable, plan, &err);
 }
 
 static int apply(const char *text)
@@ -160,7 +160,7 @@ START_TEST(document_built_in_memory_is_validated)
 	ck_assert(json_set(cluster, "name", json_new_string("blue")));
 	ck_assert(json_set(cluster, "hsms", json_new_number(29)));
 	ck_assert(json_append(json_member_mutable(document, "clusters"), cluster));
-	ck_assert_int_eq(lab_plan_take(document, NULL, &plan, &err), ERR_LAB);
+	ck_assert_int_eq(lab_plan_from_json(document, NULL, &plan, &err), ERR_LAB);
 	ck_assert_str_eq(
 	    err.text, "clusters[0].hsms: the value must be a whole number from 1 to 28");
 	ck_assert_ptr_null(plan);
