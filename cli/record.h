@@ -11,6 +11,7 @@ struct parsed;
 struct shell;
 struct words;
 
+/* Discards the saved output and error of the previous command. Call this before each command. */
 void record_begin(struct shell *shell);
 /* Saves a chunk of the command's output for the command log. Only the first 64 KiB are kept. */
 void record_answer(struct shell *shell, const struct bytes *answer);

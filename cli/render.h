@@ -65,6 +65,7 @@ struct answer_format {
 extern const struct answer_format format_envelope, format_text, format_silent, format_aws,
     format_lines;
 
+/* Returns the output format that the command's 'style' field selects. */
 const struct answer_format *format_of_command(const struct command *command);
 /*
  * Returns the output format for an error that occurs while the command line is being parsed. At

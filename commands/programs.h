@@ -1,4 +1,10 @@
-/* Declares the command table of each program, for use by its main() function and by the tests. */
+/*
+ * Declares the command table of each program, for use by its main() function and by the tests.
+ *
+ * Each main() function initializes the program's state, passes the table to the command-line
+ * framework, and then frees the state. cli/command.h describes the hooks that the framework calls.
+ * Code in this directory can use the headers in include, but not those in src.
+ */
 #ifndef LOCALHSM_COMMANDS_PROGRAMS_H
 #define LOCALHSM_COMMANDS_PROGRAMS_H
 

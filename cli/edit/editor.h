@@ -64,6 +64,7 @@ struct edit {
 /* A command that can be bound to a key. Returns one of libedit's CC_ codes. */
 typedef unsigned char edit_command_fn(EditLine *el, int character);
 
+/* Returns the editor state that is attached to the libedit handle. */
 struct edit *edit_of(EditLine *el);
 bool edit_is_vi(EditLine *el);
 /* Moves the terminal's cursor to the start of the row below the line that is being edited. */

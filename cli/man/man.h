@@ -1,4 +1,10 @@
-/* Generates man pages in mdoc format from a program's command tables. */
+/*
+ * Generates man pages in mdoc format from a program's command tables.
+ *
+ * The build first runs a program with the hidden argument __pages, which calls man_list_pages(). It
+ * then runs the program with __man for each page, which calls man_print(). The pages come from the
+ * same tables as the parser and the help, so they always list the current options.
+ */
 #ifndef LOCALHSM_CLI_MAN_MAN_H
 #define LOCALHSM_CLI_MAN_MAN_H
 

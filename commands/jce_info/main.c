@@ -1,6 +1,10 @@
 /*
  * The jce_info program saves the JCE provider's configuration and logs in one file, for support
  * requests.
+ *
+ * The program has one command, in table.c. That command calls jce_info_collect() to build the
+ * report in memory, and then saves the report. An unreadable input file is noted in the report, and
+ * isn't an error.
  */
 #include "cli/command.h"
 #include "commands/programs.h"

@@ -1,4 +1,14 @@
-/* Declares the state and helper functions that all localhsm commands share. */
+/*
+ * Declares the state and helper functions that all localhsm commands share.
+ *
+ * main() calls app_init() at startup and app_done() before it exits. For each command, the
+ * framework validates the options, and then calls app_prepare(), the command's 'run' hook,
+ * app_finish(), and app_record(), in that order.
+ *
+ * app_prepare() opens the simulated account if the command sets NEEDS_ESTATE. The exceptions are
+ * run, drill, parity, doctor, verify, and check, which open what they need themselves. A command
+ * only handles options and output. The rules belong in src, where other front ends can use them.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_APP_H
 #define LOCALHSM_COMMANDS_LOCALHSM_APP_H
 

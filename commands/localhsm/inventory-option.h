@@ -29,6 +29,7 @@ static inline const char *inventory_option_path(const struct args *args, unsigne
 	return args_text(args, args_has(args, index) ? index : index + 1);
 }
 
+/* Fails if the user specified both the inventory option and its synonym. */
 static inline int inventory_option_check(const struct args *args, unsigned index, struct error *err)
 {
 	if (args_has(args, index) && args_has(args, index + 1))

@@ -6,6 +6,7 @@
 
 #define UP_LUNA_DOMAIN "localhsm"
 
+/* Returns true if --hsm-type selects a Luna appliance instead of a cluster. */
 bool up_is_luna(const struct args *args);
 /*
  * Rejects options that don't apply to the selected HSM type. Some options are only for clusters,

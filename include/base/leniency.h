@@ -30,6 +30,7 @@ struct leniency {
 	const char *what, *aws;
 };
 
+/* Returns the static description of a request that localhsm accepts but AWS might reject. */
 const struct leniency *leniency_of(enum leniency_id id);
 
 /*

@@ -20,6 +20,7 @@ enum visible_form {
 	VISIBLE_RECORD,
 };
 
+/* Appends 'len' bytes of untrusted text, escaped as 'form' specifies. */
 void visible_append(struct bytes *out, enum visible_form form, const char *text, size_t len);
 /* Appends a NUL-terminated string, escaped so that it prints safely on a single line. */
 void visible_append_line(struct bytes *out, const char *text);

@@ -41,6 +41,10 @@ struct child {
 	int exit_request;
 };
 
+/*
+ * Saves the ignored signals, the signal mask, and the core file limit, so that a child process can
+ * inherit the original values. Call this at startup, before changing any of them.
+ */
 void inheritance_read(struct inheritance *inheritance);
 
 /* Blocks the signals that child_wait() forwards. Call this before starting any threads. */

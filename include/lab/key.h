@@ -184,11 +184,13 @@ uint64_t key_stricter_facts(const struct key_record *original, const struct key_
  */
 int key_order(const struct key_record *a, const struct key_record *b, uint64_t facts);
 
+/* Returns true if the values of all properties in the mask 'facts' are known for the key. */
 static inline bool key_knows(const struct key_record *key, uint64_t facts)
 {
 	return (key->known & facts) == facts;
 }
 
+/* Returns a Boolean attribute. The result is meaningful only if the attribute's value is known. */
 static inline bool key_flag(const struct key_record *key, enum key_attribute attribute)
 {
 	return (key->flags & FACT(attribute)) != 0;

@@ -201,6 +201,7 @@ struct status_key_store {
 	bool is_orphaned;  /* True if the key store's cluster has been deleted. */
 };
 
+/* Returns "STARTING", "UNREACHABLE", "ZEROIZED", or "INITIALIZED". */
 const char *status_appliance_state(const struct luna_appliance *appliance);
 
 struct status_appliance {
@@ -282,6 +283,7 @@ struct region_summary {
 	size_t clusters, clusters_not_ok, backups;
 	struct status_kms kms;
 };
+/* Counts the clusters, backups, and KMS resources in one Region. */
 struct region_summary status_sum_up(const struct status *status, const char *region);
 
 /*

@@ -12,6 +12,7 @@
 struct digest;
 struct error;
 
+/* Starts a hash computation. On success, the caller must free *digest with digest_free(). */
 MUST_CHECK int digest_begin(enum hash_function hash, struct digest **digest, struct error *err);
 MUST_CHECK int digest_add(struct digest *digest, const void *data, size_t len, struct error *err);
 /* Writes the final digest to 'value'. Call this function only once for each digest. */

@@ -336,6 +336,7 @@ MUST_CHECK int estate_modify_cluster(struct estate *estate,
 MUST_CHECK int estate_check_migration(
     struct estate *estate, const char *cluster_id, struct error *refusal, struct error *err);
 
+/* Implements DeleteCluster. On success, the caller must free *cluster with cluster_view_done(). */
 MUST_CHECK int estate_delete_cluster(
     struct estate *estate, const char *cluster_id, struct cluster_view *cluster, struct error *err);
 

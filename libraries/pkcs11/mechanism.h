@@ -68,6 +68,7 @@ struct result mechanism_refuse(CK_MECHANISM_TYPE type, unsigned use);
 struct result parameter_copy(
     const CK_MECHANISM *given, void *parameter, size_t size, const char *what);
 
+/* Converts a signing mechanism and the application's parameters to the simulator's format. */
 struct result parameter_sign(const struct mechanism *mechanism, const CK_MECHANISM *given,
     struct sign_parameters *parameters);
 

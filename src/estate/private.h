@@ -176,6 +176,7 @@ MUST_CHECK int estate_end_log_gap(struct estate *estate, struct error *err);
 
 /* setting.c */
 
+/* Reads a numeric setting, or its default value if it isn't stored. Fails if 'name' is unknown. */
 MUST_CHECK int estate_setting_number(
     struct estate *estate, const char *name, uint64_t *value, struct error *err);
 /* Reads a boolean setting. If the setting isn't stored, *value is set to 'otherwise'. */

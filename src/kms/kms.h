@@ -295,6 +295,7 @@ enum kms_state {
 	KMS_PENDING_REPLICA_DELETION,
 	KMS_STATES
 };
+/* Derives the key's state from its fields. A scheduled deletion overrides all other states. */
 enum kms_state kms_state(const struct kms_key *key);
 /*
  * Returns true if the key is scheduled for deletion, even if it is still waiting for its replicas

@@ -252,6 +252,10 @@ typedef int partition_account_fn(struct partition *partition, struct partition_s
     const char *name, enum user_role role, const struct mfa_request *request,
     const struct quorum_approval *approval, struct error *err);
 partition_account_fn partition_account_create, partition_account_change;
+/*
+ * Checks that the logged-in user may register a signing key for the named user. Users can register
+ * keys only for themselves, and only while they don't use MFA.
+ */
 MUST_CHECK int partition_account_may_register(const struct partition *partition,
     const struct partition_session *session, const char *name, enum user_role role,
     struct error *err);

@@ -1,4 +1,10 @@
-/* Formats command output in each of the output formats of AWS CLI v2. */
+/*
+ * Formats command output in each of the output formats of AWS CLI v2.
+ *
+ * This directory imitates the AWS CLI. parse.c parses the arguments, and usage.c reports usage
+ * errors. Before the command runs, format.c chooses the output format. It calls render_aws()
+ * afterward. The output must match the AWS CLI's, because scripts parse it.
+ */
 #ifndef LOCALHSM_CLI_STYLE_AWS_RENDER_H
 #define LOCALHSM_CLI_STYLE_AWS_RENDER_H
 

@@ -4,7 +4,12 @@
 
 #include "cli/usage.h"
 
+/*
+ * Appends the usage line and help commands that the AWS CLI prints before a usage error. Appends
+ * nothing for errors that the AWS CLI prints by themselves.
+ */
 void aws_append_lead(const struct program *program, const struct parsed *parsed, struct bytes *out);
+/* Implements the 'usage' callback of struct cli_style. */
 int aws_usage(const struct program *program, const struct words *words, const struct parsed *parsed,
     bool interactive, struct bytes *out);
 

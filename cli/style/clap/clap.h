@@ -1,6 +1,9 @@
 /*
  * Declares the functions that imitate clap, the Rust argument parser that AWS's cloudhsm-cli uses.
  * The clap_ functions are callbacks. See struct cli_style for their documentation.
+ *
+ * style.c registers the callbacks and parses the arguments. The framework then calls help.c to
+ * print help, usage.c to report a usage error, or format.c to print the command's output.
  */
 #ifndef LOCALHSM_CLI_STYLE_CLAP_CLAP_H
 #define LOCALHSM_CLI_STYLE_CLAP_CLAP_H

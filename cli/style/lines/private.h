@@ -1,6 +1,10 @@
 /*
  * Declares the internal functions that parse arguments and print help for key_mgmt_util and similar
  * tools (see cli/lines.h).
+ *
+ * style.c splits the command line into commands, and parse.c parses each argument. The framework
+ * then calls help.c to print help, usage.c to report a usage error, or reply.c to print the
+ * command's output. The program must set its 'line_style' field.
  */
 #ifndef LOCALHSM_CLI_STYLE_LINES_PRIVATE_H
 #define LOCALHSM_CLI_STYLE_LINES_PRIVATE_H
@@ -22,6 +26,7 @@ int lines_option(const struct line_style *style, const struct command *command, 
  * COMMAND_LEADS). Returns the number of arguments that belong to the first command.
  */
 size_t lines_first_command_length(const struct program *program, const struct words *words);
+/* Parses one argument, which can be an option, a request for help or the version, or a value. */
 int lines_take_word(struct parser *parser, char *word, size_t at);
 
 /* Appends the syntax of one option, such as "-l <label>" or "<handle>". */
@@ -40,6 +45,7 @@ void lines_help(
 /* Appends a one-line description of the usage error in 'parsed'. */
 void lines_append_usage_error(
     const struct program *program, const struct parsed *parsed, struct bytes *out);
+/* Implements the 'usage' callback of struct cli_style. */
 int lines_usage(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool interactive, struct bytes *out);
 

@@ -1,6 +1,9 @@
 /*
  * Implements the 'configure' program, which writes the configuration files for key_mgmt_util and
  * cloudhsm_mgmt_util.
+ *
+ * run() finds the client directory, and then sets either the client's certificate or the HSM
+ * addresses. Both types of change are written by save().
  */
 #include "commands/sdk3/configure/configure.h"
 

@@ -57,8 +57,13 @@ struct kmu_app {
 
 /* app.c */
 
+/*
+ * Runs before each command. If the command needs a cluster, connects to the cluster and checks the
+ * logged-in user's role.
+ */
 MUST_CHECK int kmu_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
+/* Runs after each command, and prints the connection's pending warning unless it is transient. */
 void kmu_finish(struct command_context *context, const struct command *command);
 
 /* answer.c */

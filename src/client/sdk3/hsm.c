@@ -1,4 +1,10 @@
-/* This file connects to a single HSM, and reads its status and certificates. */
+/*
+ * This file connects to a single HSM, and reads its status and certificates.
+ *
+ * The other files in this directory implement the remaining requests of the Client SDK 3 tools.
+ * cloudhsm_mgmt_util calls hsm_connect() for each HSM, and sends its requests to each HSM in a
+ * separate transaction. A command can therefore succeed on only some of the HSMs.
+ */
 #include "localhsm/hsm.h"
 
 #include "client/private.h"

@@ -26,6 +26,10 @@ struct json_evaluation {
 	size_t reason_size;
 };
 
+/*
+ * Evaluates a JMESPath expression against 'current', and returns a new tree that the caller must
+ * free. Returns NULL for a JSON null or a failure. Check evaluation->failed to distinguish the two.
+ */
 struct json *json_evaluate(struct json_evaluation *evaluation,
     const struct json_expression *expression, const struct json *current);
 
@@ -35,8 +39,13 @@ struct json *json_evaluate(struct json_evaluation *evaluation,
  */
 struct json *json_evaluation_fail(
     struct json_evaluation *evaluation, size_t place, const char *format, ...) PRINTF_LIKE(3, 4);
+/* Records an out-of-memory error, unless the evaluation has already failed. Returns NULL. */
 struct json *json_evaluation_no_memory(struct json_evaluation *evaluation);
 
+/*
+ * Returns a copy of 'json' that the caller must free, or NULL for a JSON null or a failure. The
+ * copied nodes count toward the evaluation's work limit.
+ */
 struct json *json_evaluation_copy(struct json_evaluation *evaluation, const struct json *json);
 /*
  * Checks the result of allocating a JSON node. Records an out-of-memory error if 'json' is NULL,

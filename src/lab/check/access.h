@@ -10,6 +10,7 @@
 /* The client's key availability check requires a key to exist on this many HSMs. */
 #define HSMS_FOR_KEYS 2
 
+/* Returns true if the cluster has been activated and isn't being deleted. */
 bool check_is_in_service(const struct inventory *cluster);
 size_t check_count_hsms(uint64_t mask);
 /* Returns a mask of the active HSMs that respond to requests despite any injected faults. */

@@ -139,6 +139,10 @@ const char *checker_key_name(struct checker *checker, const struct key_record *k
 void check_add_orphaned_store(
     struct check_report *report, const char *store_id, const char *cluster_id);
 
+/*
+ * Records why a rule couldn't be fully applied to a cluster. 'is_limit' is true if the cause is an
+ * inherent limitation, and false if the cause is missing data.
+ */
 void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
     bool is_limit, const char *format, ...) PRINTF_LIKE(5, 6);
 /*

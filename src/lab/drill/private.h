@@ -267,8 +267,13 @@ MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t 
 
 /* trial.c */
 
+/*
+ * Opens a test case's private simulated account, and creates it if the tested command deleted it.
+ * The caller must close *estate with estate_close().
+ */
 MUST_CHECK int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err);
+/* Reads the final state of a test case. The caller must free *state with drill_state_free(). */
 MUST_CHECK int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
     struct drill_state **state, struct error *err);
 /* Advances a test case's simulated clock, and runs the background operations that become due. */

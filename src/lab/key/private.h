@@ -47,6 +47,7 @@ struct key_search {
 	void *context;
 };
 
+/* Adds a key to the index under the specified position, once for each way of looking up the key. */
 void key_index_add_at(
     struct pool *pool, struct key_index *index, const struct key_record *key, size_t position);
 /*

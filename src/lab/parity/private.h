@@ -133,6 +133,10 @@ void parity_write_text(struct json_writer *out, const char *name, const char *te
 
 /* steps.c */
 
+/*
+ * Compares localhsm's response to one probe step with the response that was recorded on AWS, and
+ * stores the result in 'step'.
+ */
 void parity_compare_step(
     struct parity_comparison *comparison, struct step *step, bool is_self_check);
 

@@ -1,4 +1,10 @@
-/* Declares the internal functions for creating and deleting clusters. */
+/*
+ * Declares the internal functions for creating and deleting clusters.
+ *
+ * A struct cluster_job holds the state of one operation. cluster.c describes the steps that create
+ * a cluster, client.c adds the cluster to the client configuration, and remove.c deletes a cluster.
+ * These files use only the engine's public interfaces, and never access the database directly.
+ */
 #ifndef LOCALHSM_LAB_PRIVATE_H
 #define LOCALHSM_LAB_PRIVATE_H
 

@@ -85,10 +85,19 @@ uint64_t luna_storage_size(const struct luna_object *object);
  */
 
 void luna_object_done(struct luna_object *object);
+/*
+ * Copies an object, including its key material, into the empty object 'to'. Call luna_object_done()
+ * on 'to' afterward, even on failure.
+ */
 MUST_CHECK int luna_object_duplicate(
     struct luna_object *to, const struct luna_object *from, struct error *err);
+/* Parses a stored row into an empty object. Call luna_object_done() afterward, even on failure. */
 MUST_CHECK int luna_object_decode(
     const struct luna_row *row, struct luna_object *object, struct error *err);
+/*
+ * Loads an object from a partition, or sets *found to false if the object doesn't exist. 'object'
+ * must be empty. Call luna_object_done() afterward, even on failure.
+ */
 MUST_CHECK int luna_object_read(struct store *store, const struct luna_partition *partition,
     uint64_t number, struct luna_object *object, bool *found, struct error *err);
 /* Adds or replaces an object. Call luna_check_capacity() before committing the transaction. */

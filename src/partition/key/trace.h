@@ -50,6 +50,10 @@ struct key_trace {
 };
 void key_trace_done(struct key_trace *trace);
 
+/*
+ * Computes a truncated MAC that identifies a key's material without revealing it. Fingerprints are
+ * comparable only within one simulated account.
+ */
 MUST_CHECK int key_fingerprint(struct store *store, const struct key_object *key,
     unsigned char fingerprint[FINGERPRINT_LEN], struct error *err);
 /*

@@ -1,6 +1,9 @@
 /*
  * This header declares functions that list the users and keys of several HSMs together, and that
  * mark the entries that differ between HSMs.
+ *
+ * Open each HSM's partition first, and call these functions within the same transaction. They only
+ * read the HSMs. The HSM indexes in a result refer to the 'hsms' array that the caller passed.
  */
 #ifndef LOCALHSM_PARTITION_MERGED_MERGED_H
 #define LOCALHSM_PARTITION_MERGED_MERGED_H

@@ -29,6 +29,7 @@ MUST_CHECK int key_rules_apply(struct key_object *key, enum key_origin origin,
 MUST_CHECK int key_rules_set(const struct partition *partition, enum user_role role,
     struct key_object *key, const struct attribute_value *value, struct error *err);
 
+/* Sets the key's label. Fails with ERR_KEY_LABEL if the label is empty or too long. */
 MUST_CHECK int key_rules_label(struct key_object *key, const char *label, struct error *err);
 
 #endif

@@ -76,6 +76,7 @@ MUST_CHECK int store_luna_usage(struct store *store, enum luna_kind kind, int64_
 MUST_CHECK int store_luna_count(
     struct store *store, int64_t owner, const char *name, uint64_t *value, struct error *err);
 
+/* Deletes a row and all of its descendants. */
 MUST_CHECK int store_luna_remove(struct store *store, int64_t number, struct error *err);
 /* Deletes the rows that have the specified type and parent, except for the newest 'keep' rows. */
 MUST_CHECK int store_luna_clear(

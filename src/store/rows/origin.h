@@ -8,6 +8,7 @@
 #include "base/attributes.h"
 #include "store/store.h"
 
+/* Saves the text that describes where a backup's contents came from, replacing any earlier text. */
 MUST_CHECK int store_origin_put(
     struct store *store, int64_t partition, const char *text, struct error *err);
 /*

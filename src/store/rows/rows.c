@@ -1,4 +1,11 @@
-/* Provides helpers that read and validate columns, and that collect query results into arrays. */
+/*
+ * Provides helpers that read and validate columns, and that collect query results into arrays.
+ *
+ * The other files in this directory each read and write one table or a few related tables. Unless a
+ * function's comment says otherwise, the caller must begin a transaction first, as store.h
+ * describes. The database may have been edited, so check the length and range of each column. The
+ * helpers here return ERR_ESTATE_ALTERED for an invalid value.
+ */
 #include "store/private.h"
 
 #include "base/array.h"

@@ -152,6 +152,10 @@ void result_close(struct result *result);
 void results_free(struct sqlite_db *db);
 
 uint64_t hash_combine(uint64_t hash, uint64_t value);
+/*
+ * Copies the header of the WAL index without locking it. Sets header->is_known to false if the
+ * index isn't mapped into memory.
+ */
 void wal_header_read(const struct sqlite_db *db, struct wal_header *header);
 /*
  * Returns true if the WAL index file was truncated. Pass true for 'resumes' when repeating the

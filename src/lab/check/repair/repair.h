@@ -98,7 +98,15 @@ void repair_quorum_value(struct checker *checker, enum quorum_service service);
  */
 bool repair_may_change_users(const struct checker *checker);
 
+/*
+ * Advises the user to wait for an operation. For a simulated cluster, also suggests a command that
+ * advances the clock.
+ */
 void repair_by_waiting(struct checker *checker);
+/*
+ * Advises the user to add an HSM, or to wait if one is already being created. Suggests the commands
+ * only if an HSM can be added.
+ */
 void repair_by_new_hsm(struct checker *checker);
 /*
  * Chooses the HSMs that must be replaced to end a lockout, and decides whether replacing them is

@@ -1,4 +1,10 @@
-/* Declares the functions that are shared by the output formats of 'localhsm drill'. */
+/*
+ * Declares the functions that are shared by the output formats of 'localhsm drill'.
+ *
+ * This code runs after drill_run() has finished, and never changes the results. causes.c infers why
+ * each test case failed, and groups the cases that have the same cause. advice.c maps each cause to
+ * a fix. page.c, json.c, and junit.c then write the report.
+ */
 #ifndef LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 
@@ -20,6 +26,7 @@
 	"command wrote. It also didn't check session keys, tags, grants, key policies, CloudHSM "  \
 	"Classic resources, or the key material of new keys."
 
+/* Returns the number of test cases that had the specified result. */
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /*
  * Returns the number of requests that were selected for fault injection, but never received a fault
@@ -98,6 +105,7 @@ struct drill_advice {
 	const char *title;
 	const char *sentence, *shell; /* The recommended fix, and an example in shell syntax. */
 };
+/* Returns the static description of why a test case failed, and of the recommended fix. */
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
 
 /* grid.c */

@@ -128,11 +128,13 @@ struct survey {
 	size_t n_gone;
 };
 
+/* Returns the value that a key's Boolean attribute had when the trace was recorded. */
 static inline bool trace_flag(const struct key_trace *trace, enum key_attribute attribute)
 {
 	return (trace->flags >> attribute) & 1U;
 }
 
+/* Returns a pointer to the entry for a source and a destination in the matrix survey->links. */
 static inline bool *survey_link(const struct survey *survey, size_t source, size_t destination)
 {
 	return &survey->links[source * survey->movement->n_sites + destination];

@@ -1,4 +1,10 @@
-/* Declares the functions that render the sections of the status page. */
+/*
+ * Declares the functions that render the sections of the status page.
+ *
+ * status_page_write() in page.c reads a struct status, and then calls these functions. They don't
+ * access the database, so all sections describe the same moment. Names, labels, and tags come from
+ * users, and must be escaped.
+ */
 #ifndef LOCALHSM_LAB_STATUS_PAGE_PRIVATE_H
 #define LOCALHSM_LAB_STATUS_PAGE_PRIVATE_H
 

@@ -1,6 +1,10 @@
 /*
  * Stores and loads the real values that a replica cluster was built from. They are kept in the
  * database setting "twin-facts:<cluster ID>", as a Base64-encoded binary record.
+ *
+ * twin_write() saves the record when it creates the replica, and the record never changes
+ * afterward. Tools read it with twin_facts_read() to distinguish real values from defaults. gaps.c
+ * separately records the data that wasn't collected.
  */
 #include "lab/twin.h"
 

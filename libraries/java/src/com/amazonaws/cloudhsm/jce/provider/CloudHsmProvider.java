@@ -14,7 +14,13 @@ import localhsm.internal.Build;
 import localhsm.internal.Refusal;
 import localhsm.internal.Settings;
 
-/** The CloudHSM JCE provider. Each instance connects to one simulated cluster, and has its own login. */
+/**
+ * The CloudHSM JCE provider. Each instance connects to one simulated cluster, and has its own login.
+ *
+ * <p>The constructor opens a Session, and then registers the algorithms that Services lists. The other classes in this
+ * package send their HSM requests through that Session. Log in before you use a key. Session keys last only until
+ * logout.
+ */
 public class CloudHsmProvider extends AuthProvider {
     public static final String PROVIDER_NAME = "CloudHSM";
     public static final String CLOUDHSM_KEYSTORE_TYPE = "CloudHSM";
