@@ -12,6 +12,7 @@
 int64_t real_time(clockid_t clock); /* returns microseconds */
 /* Sleeps for the full duration, even if a signal arrives. The duration must be under a second. */
 void real_sleep(long microseconds);
+/* Calls libc's own poll() on one file descriptor, so that libfaketime can't change the timeout. */
 int real_poll(struct pollfd *file, int milliseconds);
 
 #endif

@@ -288,6 +288,7 @@ struct create_cluster_request {
 	const struct tag *tags;
 	size_t n_tags;
 };
+/* Implements CreateCluster. On success, the caller must free *cluster with cluster_view_done(). */
 MUST_CHECK int estate_create_cluster(struct estate *estate,
     const struct create_cluster_request *request, struct cluster_view *cluster, struct error *err);
 
@@ -359,6 +360,10 @@ struct describe_backups_request {
 	uint64_t max_results; /* Page size (at most 50), or 0 for the default. */
 	const char *next_token;
 };
+/*
+ * Implements DescribeBackups. On success, the caller must free *backups with backup_views_free(),
+ * and *next_token with free().
+ */
 MUST_CHECK int estate_describe_backups(struct estate *estate,
     const struct describe_backups_request *request, struct backup_view **backups, size_t *count,
     char **next_token, struct error *err);

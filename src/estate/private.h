@@ -450,8 +450,10 @@ MUST_CHECK int estate_lose_hsm(struct estate *estate, struct cluster_row *cluste
     const struct hsm_row *hsm, struct error *err);
 
 /* hsm/sync.c */
+/* Synchronizes token keys from one HSM to another, as AWS does in the background. */
 MUST_CHECK int estate_synchronise_pair(
     struct estate *estate, const struct hsm_row *from, const struct hsm_row *to, struct error *err);
+/* Synchronizes token keys among the cluster's active HSMs. Call this inside a write transaction. */
 MUST_CHECK int estate_synchronise(struct estate *estate, const char *cluster_id, struct error *err);
 
 /* hsm/health.c */
@@ -654,6 +656,7 @@ struct page_mark {
  * Decodes a NextToken, which can be NULL. Returns ERR_API_INVALID_REQUEST if the token is invalid.
  */
 MUST_CHECK int page_mark_read(const char *token, struct page_mark *mark, struct error *err);
+/* Encodes a list position as a NextToken. The caller must free *token. */
 MUST_CHECK int page_mark_write(int64_t created, const char *id, char **token, struct error *err);
 /*
  * Returns true if the item comes after the last item of the previous page ('mark'). Call this

@@ -415,6 +415,7 @@ MUST_CHECK int kms_tag_check_count(
 int kms_refuse_tag_count(struct error *err);
 MUST_CHECK int kms_tag_remove(
     struct store *store, const struct kms_key *key, const char *name, struct error *err);
+/* Lists the key's tags. The caller must free *tags. */
 MUST_CHECK int kms_tag_list(struct store *store, const struct kms_key *key, struct tag **tags,
     size_t *count, struct error *err);
 /*

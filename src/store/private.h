@@ -250,6 +250,7 @@ bool address_exists(const char *home);
  */
 MUST_CHECK int address_read(const char *home, bool *found, struct store_address *address,
     int64_t *generation, struct error *err);
+/* Writes the file estate.shared, which only its owner can read. See address_read(). */
 MUST_CHECK int address_write(const char *home, const struct store_address *address,
     int64_t generation, const struct file_owner *owner, struct error *err);
 

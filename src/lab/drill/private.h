@@ -242,6 +242,7 @@ struct obstacles {
 	/* True if a rename or hard link failed because it crossed a mount point. */
 	bool crosses_mounts;
 };
+/* Searches a test case's output for errors that the sandbox caused. */
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
 /*
  * Returns general troubleshooting advice for a failure that the sandbox might have caused. Use this

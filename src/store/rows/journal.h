@@ -17,6 +17,7 @@
  * change notes are tagged with this ID. Returns the previous ID.
  */
 int64_t store_set_entry(struct store *store, int64_t entry);
+/* Returns the ID of the current command in the command history, or 0 if there is none. */
 int64_t store_entry(const struct store *store);
 /*
  * Tells the store whether the command history is enabled. While it is disabled, store_note_label()

@@ -246,6 +246,7 @@ MUST_CHECK int store_key_count(
  */
 MUST_CHECK int store_key_count_bound(
     struct store *store, int64_t partition, struct key_counts *counts, struct error *err);
+/* Counts the partition's token keys that belong to the user 'owner'. */
 MUST_CHECK int store_key_owned_by(
     struct store *store, int64_t partition, const char *owner, uint64_t *count, struct error *err);
 

@@ -143,6 +143,10 @@ struct state_reader {
 int state_compare_names(const void *a, const void *b);
 void state_add_value(struct state_reader *r, const char *text, enum material_kind material);
 const struct known_value *state_find_value(const struct drill_state *state, const char *text);
+/*
+ * Returns true if the resource ID appeared in the initial state, or if there is no initial state to
+ * compare with.
+ */
 bool state_existed_before(const struct state_reader *r, const char *id);
 
 /*
