@@ -66,8 +66,12 @@ as crypto-user alice cloudhsm-cli key generate-asymmetric-pair ec --curve prime2
 as crypto-user alice cloudhsm-cli key generate-asymmetric-pair rsa --modulus-size-bits 2048 \
 	--public-exponent 65537 --public-label rsa --private-label rsa --private-attributes sign=true >/dev/null
 localhsm serve --port 0 >endpoint &
-trap 'kill %1; wait; rm -rf "$work"' EXIT
-until [ -s endpoint ]; do sleep 0.1; done
+trap 'kill %1 2>/dev/null || :; wait; rm -rf "$work"' EXIT
+until [ -s endpoint ]; do
+	# If the server failed to start, it has already printed the reason.
+	kill -0 $! 2>/dev/null || exit 1
+	sleep 0.1
+done
 endpoint=$(<endpoint)
 echo -n 'Testing My Imported Key!' | openssl base64 -out msg_base64.txt
 
