@@ -2,14 +2,14 @@
 # Defines the parts of `scripts/test release` that CI doesn't run, and remembers which of them have passed.
 #
 # scripts/test sources this file and shares its variables and functions with it. When a part passes, its results are
-# saved in $builds/release/PART. They stay valid until a file in the source tree changes.
+# saved in $builds/release. They stay valid until a file in the source tree changes.
 
 release_parts='sanitize-all tsan-all analyze seeds own-crypto fuzz'
 release_records=$builds/release
 
 # These tests use $LOCALHSM_TEST_SEED to choose random operations.
 random_tests='walk estate-walk key-random-walk compare-walk compare-quoting quorum-single-admin-walk strict-walk
-	migration-runbook-walk migration-copies check-walk interrupted-commands misplaced-passwords'
+	migration-runbook-walk migration-copies check-walk interrupted-commands misplaced-passwords pkcs11-logs kills'
 fuzz_seconds=300
 
 # Prints $LOCALHSM_TEST_SEED if it is set, and otherwise a seed that differs from run to run.
@@ -27,13 +27,14 @@ run_analyze() {
 	build_gcc && check_with LOCALHSM_TEST_FULL_SIZE=1 check-clang-tidy
 }
 
+# $random_tests is unquoted on purpose, so that it is split into test names.
+# shellcheck disable=SC2086
 run_seeds() (
 	build_gcc || return
 	LOCALHSM_TEST_SEED=$(choose_seed)
 	export LOCALHSM_TEST_SEED
 	title "To repeat this part, set LOCALHSM_TEST_SEED=$LOCALHSM_TEST_SEED"
-	# $random_tests is unquoted on purpose, so that it is split into test names.
-	# shellcheck disable=SC2086
+	check_names gcc $random_tests
 	check gcc $random_tests || true
 	check_with LOCALHSM_TEST_ROUNDS=100 verify-verdicts || true
 	check_with LOCALHSM_TEST_ROUNDS=200 check-worlds || true
@@ -59,35 +60,40 @@ is_release_part() {
 	esac
 }
 
-# has_passed PART: succeeds if the part passed and no source file has changed since it started.
-has_passed() {
-	[ -f "$release_records/$1" ] &&
-		[ -z "$(find "$root" \( -samefile "$builds" -o -path "$root/build" -o -name .git \) -prune -o \
-			-type f -newer "$release_records/$1" -print -quit)" ]
+# Prints a checksum of the names and contents of all source files.
+source_checksum() (
+	cd "$root" || return
+	find . \( -samefile "$builds" -o -path ./build -o -name .git \) -prune -o -type f -exec sha256sum {} + |
+		sort | sha256sum | cut -d ' ' -f 1
+)
+
+# record_of PART: prints the path of the file that stores the part's results for the current sources.
+record_of() {
+	mkdir -p "$release_records"
+	echo "$release_records/$1.$(source_checksum)"
 }
 
 # run_recorded PART: runs a part of the release test, and saves its results if it passes.
 run_recorded() {
-	mkdir -p "$release_records"
-	rm -f "$release_records/$1"
-	# The record gets the start time, so that a file that is edited during the run invalidates it.
-	touch "$scratch/$1.started"
+	# Compute the checksum first, so that the results don't count for a file that is edited during the run.
+	part_record=$(record_of "$1")
+	rm -f "$release_records/$1".*
 	first_line=$(($(wc -l <"$results") + 1))
 	run_part "$1"
-	tail -n "+$first_line" "$results" >"$release_records/$1.new"
-	if python3 "$root/tests/runner/summary.py" <"$release_records/$1.new" >/dev/null; then
-		touch -r "$scratch/$1.started" "$release_records/$1.new"
-		mv "$release_records/$1.new" "$release_records/$1"
+	tail -n "+$first_line" "$results" >"$part_record.new"
+	if python3 "$root/tests/runner/summary.py" <"$part_record.new" >/dev/null; then
+		mv "$part_record.new" "$part_record"
 	else
-		rm "$release_records/$1.new"
+		rm "$part_record.new"
 	fi
 }
 
 run_release() {
 	for release_part in $release_parts; do
-		if has_passed "$release_part"; then
+		part_record=$(record_of "$release_part")
+		if [ -f "$part_record" ]; then
 			title "Skipping $release_part, which has already passed with these sources"
-			cat "$release_records/$release_part" >>"$results"
+			cat "$part_record" >>"$results"
 		else
 			run_recorded "$release_part"
 		fi

@@ -191,8 +191,14 @@ class ReleaseTest(unittest.TestCase):
 
     def test_a_changed_source_repeats_all_parts(self):
         self.parts_run()
-        later = (self.root / "build/release/fuzz").stat().st_mtime + 1
-        os.utime(self.source, (later, later))
+        self.source.write_text("int changed;")
+        self.assertEqual(self.PARTS, self.parts_run())
+
+    def test_a_renamed_or_deleted_source_repeats_all_parts(self):
+        self.parts_run()
+        renamed = self.source.rename(self.root / "renamed.c")
+        self.assertEqual(self.PARTS, self.parts_run())
+        renamed.unlink()
         self.assertEqual(self.PARTS, self.parts_run())
 
 
