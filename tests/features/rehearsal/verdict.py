@@ -100,6 +100,7 @@ class Wrapping(Rehearsal):
         self.assertOutcome("keys-left", moved="old new", left="dropped fixed late brief",
                            left_over="t-pub t-pub t-priv")
         self.assertSays("2 of 6 keys were migrated, and 4 exist only on the source.", "not extractable",
+                        "can't tell whether you excluded a key or the key can't be migrated",
                         "3 temporary wrapping keys were not deleted.",
                         f"point your clients to source cluster {self.source}")
 
@@ -382,6 +383,16 @@ class Clones(Rehearsal):
         self.begin()
         self.estate.up("destination", "--source-backup-id", backup)
         self.assertOutcome("keys-left", left="a")
+
+    def test_wrapping_restrictions_do_not_explain_a_key_missing_from_a_clone(self):
+        self.use("hsm2m")
+        backup = self.estate.newest_backup()
+        self.generate("fixed", more="--attributes extractable=false")
+        self.generate("guarded", more="--attributes wrap-with-trusted=true")
+        self.begin()
+        self.estate.up("destination", "--source-backup-id", backup)
+        report = self.assertOutcome("keys-left", left="fixed guarded")
+        self.assertEqual([key.get("note") for key in report["keys"]], [None, None])
 
 
 class InPlace(Rehearsal):

@@ -175,6 +175,21 @@ static bool may_have_copy(const struct survey *survey, const struct key_copy *ke
 	return false;
 }
 
+/* Returns true if one of the destinations of the key's cluster is a clone of that cluster. */
+static bool has_clone_destination(const struct survey *survey, const struct key_copy *key)
+{
+	const struct site_facts *source = &survey->facts[key->site];
+
+	for (size_t site = 0; site < survey->movement->n_sites; site++) {
+		if (*survey_link(survey, key->site, site) &&
+		    !survey->movement->sites[site].is_kms &&
+		    memcmp(survey->facts[site].lineage, source->lineage, sizeof(source->lineage)) ==
+			0)
+			return true;
+	}
+	return false;
+}
+
 static const char *explain(
     const struct survey *survey, const struct material *material, const struct key_copy *key)
 {
@@ -190,7 +205,12 @@ static const char *explain(
 		       "other than the migration's destination.";
 	if (key->was_exported)
 		return "The key was exported, but it doesn't exist on any destination.";
-	if (!key->is_present || key->last->class == KEY_CLASS_PUBLIC)
+	/*
+	 * The remaining notes describe restrictions on wrapping. They would be misleading for a
+	 * public key or a migration to a clone, because neither requires wrapping.
+	 */
+	if (!key->is_present || key->last->class == KEY_CLASS_PUBLIC ||
+	    has_clone_destination(survey, key))
 		return "";
 	if (!trace_flag(key->last, ATTR_EXTRACTABLE))
 		return "The key is not extractable.";

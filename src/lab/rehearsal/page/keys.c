@@ -316,6 +316,11 @@ static void put_outcome(struct page *page, const struct movement *movement,
 		return;
 	keys = keys_with(movement, outcome);
 	page_put(page, PAGE_HEADING, "%s", headings[outcome]);
+	if (outcome == OUTCOME_LEFT)
+		page_put(page, PAGE_PARAGRAPH,
+		    "This report doesn't read the migration plan, so it can't tell whether you "
+		    "excluded a key or the key can't be migrated. To find out, run 'localhsm "
+		    "verify'.");
 	for (size_t from = 0, to = 0; from < count; from = to) {
 		while (to < count && keys[to].site == keys[from].site)
 			to++;
