@@ -334,6 +334,7 @@ void plan_note_cluster_fields(struct planner *planner);
 void plan_note_losses(struct planner *planner);
 void plan_note_people(struct planner *planner);
 void plan_note_registrations(struct planner *planner);
+void plan_note_cutover_participants(struct planner *planner);
 /*
  * These functions return true if the user has MFA or a signing key on the source, but won't have it
  * on the destination.

@@ -200,6 +200,27 @@ class Routes(PlanCase):
             self.assertIn("quorum value (2) for the 'user' service", lost)
             self.assertEqual("keys of these users aren't copied: admin" in lost, not is_clone)
 
+    def test_users_who_register_at_cutover_must_attend(self):
+        enabled = [{"strategy": "token-sign", "status": "enabled"}]
+        estate = self.twin(keys_of({"aes": TABLE["aes"]}), [
+            {**lists.user("carol", "crypto-user"), "quorum": enabled},
+            *({**lists.user(name, "admin"), "quorum": enabled} for name in ("dave", "erin")),
+            {**lists.user("frank", "admin"), "mfa": enabled}], hsm_type="hsm2m.medium")
+        estate.ask("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2", as_user=ADMIN)
+
+        def attendance(*words):
+            return said(self.plan(estate, "--to", *words), "present")
+
+        present = attendance("cluster", "--unrelated")
+        self.assertRegex(present, r"at cutover to register a signing key[^.]*: carol, dave, and erin\.")
+        self.assertRegex(present, r"at cutover to set up MFA[^.]*: frank\.")
+        self.assertNotIn("admin quorum", present)
+        self.assertRegex(attendance("cluster", "--unrelated", "--leave-user", "erin"),
+                         r"admin quorum, at least 2 of these admins[^.]*: admin, dave, erin, and frank\.")
+        self.assertIn("you must create more admins", attendance("cluster", "--unrelated", "--filter", "attr.label=aes"))
+        for destination in "cluster", "kms":
+            self.assertNotIn("cutover", attendance(destination))
+
     def test_cutover_enforces_mutual_tls_on_a_clone_of_an_older_backup(self):
         estate = self.lab.estate("mtls")
         backup = estate.newest_backup()

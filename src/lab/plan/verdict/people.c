@@ -189,6 +189,7 @@ void plan_note_people(struct planner *planner)
 {
 	note_logins(planner);
 	note_approvals(planner);
+	plan_note_cutover_participants(planner);
 	mark_passwords(planner);
 	note_passwords(planner);
 }

@@ -1,6 +1,6 @@
 /*
  * Lists the cutover steps that set up signing keys, quorums, and MFA again on the migration's
- * destination cluster.
+ * destination cluster. Also names the users who must be available to perform those steps.
  */
 #include "lab/plan/private.h"
 
@@ -214,6 +214,81 @@ static void note_service(
 		    name, wanted);
 }
 
+/*
+ * Returns false if the destination is KMS, which has no users, or if the migration method preserves
+ * all signing keys and quorum values.
+ */
+static bool may_need_registrations(const struct plan *plan)
+{
+	return plan->kind != DESTINATION_KMS && !plan_carries_all_keys(plan);
+}
+
+/* Returns the highest quorum value that an admin service will have on the destination. */
+static unsigned highest_admin_quorum(const struct planner *planner)
+{
+	unsigned highest = 0;
+
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		if (planner->source.cluster.quorum[i] > highest)
+			highest = planner->source.cluster.quorum[i];
+		if (planner->destination.cluster.quorum[i] > highest)
+			highest = planner->destination.cluster.quorum[i];
+	}
+	return highest;
+}
+
+static bool admin_loses_signing_key(const struct planner *planner, const struct plan_user *user)
+{
+	return user->role == ROLE_ADMIN && plan_user_loses_signing_key(planner, user);
+}
+
+/*
+ * Adds a note if the destination can't meet its admin quorum even after the migrated admins have
+ * registered their signing keys again. This can happen if the plan excludes an admin.
+ */
+static void note_additional_admins(struct planner *planner)
+{
+	const struct approvers admins = find_admins(planner);
+	const size_t reregistering = plan_name_users(planner, admin_loses_signing_key).count;
+	const unsigned needed = highest_admin_quorum(planner);
+
+	if (needed < QUORUM_MIN || admins.registered + reregistering >= needed)
+		return;
+	if (admins.registered + admins.unregistered.count < needed)
+		plan_note(planner, NOTE_PARTICIPANTS,
+		    "The destination needs %u admins to meet its admin quorum, so you must create "
+		    "more admins. The admins must be available at cutover to register their "
+		    "signing "
+		    "keys.",
+		    needed);
+	else
+		plan_note(planner, NOTE_PARTICIPANTS,
+		    "To meet the destination's admin quorum, at least %u of these admins must be "
+		    "available at cutover to register a signing key: %s.",
+		    needed - admins.registered, name_list_text(planner, &admins.unregistered));
+}
+
+void plan_note_cutover_participants(struct planner *planner)
+{
+	const struct name_list signers = plan_name_users(planner, plan_user_loses_signing_key);
+	const struct name_list with_mfa = plan_name_users(planner, plan_user_loses_mfa);
+
+	if (!may_need_registrations(planner->plan))
+		return;
+	if (signers.count > 0)
+		plan_note(planner, NOTE_PARTICIPANTS,
+		    "These users must be available at cutover to register a signing key on the "
+		    "destination: %s. If you provide a user's private key with --signing-keys, "
+		    "migrate.sh performs this step for that user.",
+		    name_list_text(planner, &signers));
+	note_additional_admins(planner);
+	if (with_mfa.count > 0)
+		plan_note(planner, NOTE_PARTICIPANTS,
+		    "These users must be available at cutover to set up MFA on the destination: "
+		    "%s.",
+		    name_list_text(planner, &with_mfa));
+}
+
 void plan_note_registrations(struct planner *planner)
 {
 	/*
@@ -223,7 +298,7 @@ void plan_note_registrations(struct planner *planner)
 	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	struct approvers admins;
 
-	if (planner->plan->kind == DESTINATION_KMS || plan_carries_all_keys(planner->plan))
+	if (!may_need_registrations(planner->plan))
 		return;
 	note_users(planner);
 	note_keys(planner);
