@@ -434,6 +434,7 @@ bool plan_moves_all(const struct plan *plan);
  * - The saved inventory of the clusters is incomplete.
  * - The source cluster must be repaired before the migration.
  * - No key matches --filter, which probably means that the filter has a typo.
+ * - A user has no migration method yet.
  */
 bool plan_needs_warning(const struct plan *plan);
 /* Returns true if 'localhsm plan --check' should succeed. */

@@ -3,7 +3,7 @@
  * performs these steps in order:
  *
  * 1. Choose the type of destination (side.c).
- * 2. Choose a migration method for each user (users.c), and apply the exclusions (waivers.c).
+ * 2. Find the exclusions (waivers.c), and choose a migration method for each user (users.c).
  * 3. Choose a migration method for each key (the keys directory). A key is wrapped or replicated
  *    only if its users are migrated, which is why users come first.
  * 4. Write the notes (the verdict directory) and the summary (summary.c).
@@ -83,12 +83,13 @@ bool plan_moves_all(const struct plan *plan)
 
 bool plan_needs_warning(const struct plan *plan)
 {
-	return plan->gaps > 0 || plan->needs_repair || plan_filter_matches_nothing(plan);
+	return plan->gaps > 0 || plan->needs_repair || plan_filter_matches_nothing(plan) ||
+	       plan_count_users(plan, ROUTE_UNDECIDED) > 0;
 }
 
 bool plan_passes(const struct plan *plan)
 {
-	return plan_moves_all(plan) && !plan_needs_warning(plan);
+	return plan_moves_all(plan) && !plan_filter_matches_nothing(plan);
 }
 
 bool plan_changes_region(const struct plan *plan)
@@ -214,11 +215,11 @@ static int decide_all(struct planner *planner, struct error *err)
 	if (rc == 0)
 		rc = pool_check(&planner->plan->pool, err);
 	if (rc == 0)
-		rc = plan_users(planner, err);
-	if (rc == 0)
-		rc = plan_exclude_users(planner, err);
+		rc = plan_check_excluded_users(planner, err);
 	if (rc == 0)
 		rc = plan_find_excluded_keys(planner, err);
+	if (rc == 0)
+		rc = plan_users(planner, err);
 	if (rc == 0)
 		rc = plan_keys(planner, err);
 	if (rc != 0)

@@ -107,6 +107,10 @@ struct planner {
 
 	bool *is_needed;       /* For each user, true if the user owns or shares a migrated key. */
 	bool *is_key_excluded; /* For each key on the source, true if --leave-key excludes it. */
+	/*
+	 * Number of users that the plan adds to the destination so far. For a new, empty cluster,
+	 * this includes the built-in users.
+	 */
 	int64_t new_users;
 	/* Number of keys that the plan adds to the destination so far. */
 	struct key_counts added_keys;
@@ -196,7 +200,7 @@ void plan_find_assumed_settings(struct planner *planner);
  */
 bool plan_may_have_key_store(const struct plan_side *side);
 
-/* Chooses a migration method for each user on the source. */
+/* Chooses a migration method for each user on the source. Call plan_find_excluded_keys() first. */
 MUST_CHECK int plan_users(struct planner *planner, struct error *err);
 /*
  * If --filter was specified, removes users from the plan unless they own or share a migrated key.
@@ -211,6 +215,8 @@ const struct merged_user *plan_find_user(const struct plan_side *side, const cha
 /* Returns true if the user has the same role and lock state on every HSM in the cluster. */
 bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user);
 enum route plan_user_route(const struct plan *plan, const struct plan_user *user);
+/* Returns true if the migration script creates or replicates the user. */
+bool plan_adds_user(const struct plan *plan, const struct plan_user *user);
 size_t plan_count_users(const struct plan *plan, enum route route);
 typedef bool plan_user_test(const struct planner *planner, const struct plan_user *user);
 /* Returns the names of the source's users for whom 'test' returns true. */
@@ -263,11 +269,16 @@ typedef int plan_step_fn(struct candidate *candidate, struct error *err);
 MUST_CHECK int plan_run_steps(
     struct candidate *candidate, plan_step_fn *const *steps, struct error *err);
 
+/* Returns ERR_PLAN if --leave-user names a user that neither cluster has. */
+MUST_CHECK int plan_check_excluded_users(const struct planner *planner, struct error *err);
+/* Returns true if --leave-user names this user. */
+bool plan_user_is_excluded(const struct planner *planner, const char *name);
 /*
- * Applies --leave-user. Call this function after plan_users() and before plan_keys(). Returns
- * ERR_PLAN if a specified user doesn't exist.
+ * Sets one entry of 'is_selected' for each source user. The entry is false if there is a --filter
+ * option, and the user has no access to any key that the migration might include. Call
+ * plan_find_excluded_keys() first.
  */
-MUST_CHECK int plan_exclude_users(struct planner *planner, struct error *err);
+void plan_find_selected_users(const struct planner *planner, bool *is_selected);
 /* Finds the keys that --leave-key excludes. Returns ERR_PLAN if a specified key doesn't exist. */
 MUST_CHECK int plan_find_excluded_keys(struct planner *planner, struct error *err);
 /*

@@ -76,6 +76,7 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 	const size_t excluded = plan->by_outcome[OUTCOME_EXCLUDED];
 	const size_t undecided = plan->by_outcome[OUTCOME_UNDECIDED];
 	const size_t unknown = plan->by_outcome[OUTCOME_UNKNOWN];
+	const size_t undecided_users = plan_count_users(plan, ROUTE_UNDECIDED);
 
 	if (plan->gaps > 0)
 		bytes_append_text(
@@ -97,6 +98,11 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 		    " The plan can't choose a migration method for %zu %s (marked 'undecided') "
 		    "until you fix the reported problems.",
 		    COUNTED(undecided, "key"));
+	if (undecided_users > 0)
+		bytes_append_format(out,
+		    " The plan can't choose a migration method for %zu %s until you fix the "
+		    "reported problems.",
+		    COUNTED(undecided_users, "user"));
 	if (unknown > 0)
 		bytes_append_format(out,
 		    " The inventory is missing details that are needed to migrate %zu %s.",

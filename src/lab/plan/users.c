@@ -117,7 +117,6 @@ static int decide_missing(
 	}
 	if (is_clone)
 		rc = check_replicable(planner, user, &refusal, err);
-	planner->new_users++;
 	if (is_clone && refusal.code == ERR_OK && !user->differs)
 		*decision = plan_decide(planner, ROUTE_REPLICATE, NULL,
 		    "migrate.sh copies the user with the 'user replicate' command, which also "
@@ -134,8 +133,15 @@ static int decide_missing(
 	return rc;
 }
 
-static int decide(
-    struct planner *planner, const struct merged_user *user, size_t *decision, struct error *err)
+static size_t decide_unneeded(struct planner *planner)
+{
+	return plan_decide(planner, ROUTE_STAYS, NULL,
+	    "This user won't be migrated, because the user has no access to any of the migrated "
+	    "keys.");
+}
+
+static int decide(struct planner *planner, const struct merged_user *user, bool is_selected,
+    size_t *decision, struct error *err)
 {
 	const enum destination_kind kind = planner->plan->kind;
 	const struct merged_user *there = plan_find_user(&planner->destination, user->row.name);
@@ -165,6 +171,8 @@ static int decide(
 		    "The user is created when the new cluster is activated.");
 	else if (there)
 		*decision = decide_existing(planner, user, there);
+	else if (!is_selected)
+		*decision = decide_unneeded(planner);
 	else if (!plan_has_admin(&planner->destination))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "This user can't be created, because all admins on the destination are locked "
@@ -196,19 +204,44 @@ static void list_destination_users(struct planner *planner)
 			continue;
 		row = POOL_ADD(&plan->pool, plan->destination_users, plan->n_destination_users);
 		row->role = user->role;
+		row->is_excluded = plan_user_is_excluded(planner, user->name);
 		memcpy(row->name, user->name, sizeof(row->name));
 	}
+}
+
+bool plan_adds_user(const struct plan *plan, const struct plan_user *user)
+{
+	const enum route route = plan_user_route(plan, user);
+
+	return route == ROUTE_CREATE || route == ROUTE_REPLICATE;
+}
+
+/*
+ * Applies --leave-user to a user whose migration method has been chosen. The method is unchanged if
+ * the user will be on the destination anyway.
+ */
+static void apply_exclusion(struct planner *planner, struct plan_user *user)
+{
+	const struct plan *plan = planner->plan;
+
+	if (plan_adds_user(plan, user) || plan_user_route(plan, user) == ROUTE_UNDECIDED)
+		user->decision = plan_decide(planner, ROUTE_STAYS, NULL,
+		    "You excluded the user with --leave-user, so migrate.sh doesn't create the "
+		    "user. Also use --leave-key to exclude any keys that are owned by or shared "
+		    "with this user.");
 }
 
 int plan_users(struct planner *planner, struct error *err)
 {
 	const struct merged_users *users = &planner->source.cluster.merged_users;
+	bool *is_selected = pool_array(&planner->scratch, users->count, sizeof(bool));
 	struct plan *plan = planner->plan;
 	int rc = 0;
 
 	planner->is_needed = pool_array(&planner->scratch, users->count, sizeof(bool));
-	if (!planner->is_needed)
+	if (!is_selected || !planner->is_needed)
 		return error_raise(err, ERR_MEMORY);
+	plan_find_selected_users(planner, is_selected);
 	planner->new_users = plan->kind == DESTINATION_NEW_CLUSTER ? BUILT_IN_USERS : 0;
 	for (size_t i = 0; rc == 0 && i < users->count; i++) {
 		const struct merged_user *user = &users->users[i];
@@ -219,7 +252,12 @@ int plan_users(struct planner *planner, struct error *err)
 		memcpy(row->name, user->row.name, sizeof(row->name));
 		row->is_locked = planner->source.cluster.users[i].is_locked;
 		row->is_unlisted = planner->source.cluster.users[i].is_unlisted;
-		rc = decide(planner, user, &row->decision, err);
+		row->is_excluded = plan_user_is_excluded(planner, row->name);
+		/* If both apply, report --leave-user instead of --filter as the reason. */
+		rc = decide(planner, user, is_selected[i] || row->is_excluded, &row->decision, err);
+		if (row->is_excluded)
+			apply_exclusion(planner, row);
+		planner->new_users += plan_adds_user(plan, row);
 	}
 	list_destination_users(planner);
 	return rc == 0 ? pool_check(&plan->pool, err) : rc;
@@ -230,11 +268,7 @@ void plan_drop_unneeded_users(struct planner *planner)
 	struct plan *plan = planner->plan;
 
 	for (size_t i = 0; planner->request->filter->count > 0 && i < plan->n_users; i++) {
-		const enum route route = plan->decisions[plan->users[i].decision].route;
-
-		if (!planner->is_needed[i] && (route == ROUTE_CREATE || route == ROUTE_REPLICATE))
-			plan->users[i].decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "This user won't be migrated, because the user has no access to any of "
-			    "the migrated keys.");
+		if (!planner->is_needed[i] && plan_adds_user(plan, &plan->users[i]))
+			plan->users[i].decision = decide_unneeded(planner);
 	}
 }

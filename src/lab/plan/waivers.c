@@ -31,7 +31,7 @@ static const struct inventory_user *find_user(const struct plan_side *side, cons
 	return NULL;
 }
 
-static bool is_user_excluded(const struct planner *planner, const char *name)
+bool plan_user_is_excluded(const struct planner *planner, const char *name)
 {
 	for (size_t i = 0; i < planner->request->n_excluded_users; i++) {
 		if (strcasecmp(planner->request->excluded_users[i], name) == 0)
@@ -40,10 +40,8 @@ static bool is_user_excluded(const struct planner *planner, const char *name)
 	return false;
 }
 
-int plan_exclude_users(struct planner *planner, struct error *err)
+int plan_check_excluded_users(const struct planner *planner, struct error *err)
 {
-	struct plan *plan = planner->plan;
-
 	for (size_t i = 0; i < planner->request->n_excluded_users; i++) {
 		const char *argument = planner->request->excluded_users[i];
 
@@ -53,21 +51,6 @@ int plan_exclude_users(struct planner *planner, struct error *err)
 			    "Can't exclude the user '%s', because no such user exists. To list all "
 			    "users, run 'localhsm plan' without --leave-user",
 			    argument);
-	}
-	for (size_t i = 0; i < plan->n_destination_users; i++)
-		plan->destination_users[i].is_excluded =
-		    is_user_excluded(planner, plan->destination_users[i].name);
-	for (size_t at = 0; at < plan->n_users; at++) {
-		struct plan_user *user = &plan->users[at];
-		const enum route route = plan->decisions[user->decision].route;
-
-		user->is_excluded = is_user_excluded(planner, user->name);
-		if (user->is_excluded &&
-		    (route == ROUTE_CREATE || route == ROUTE_REPLICATE || route == ROUTE_UNDECIDED))
-			user->decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "You excluded the user with --leave-user, so migrate.sh doesn't create "
-			    "the user. Also use --leave-key to exclude any keys that are owned by "
-			    "or shared with this user.");
 	}
 	return 0;
 }
@@ -152,6 +135,32 @@ static bool is_filtered_out(const struct key_filter *filter, const struct key_re
 	}
 	key_view_done(&view);
 	return is_out;
+}
+
+static void mark_user(const struct inventory *source, const char *name, bool *marks)
+{
+	const struct inventory_user *user = inventory_user(source, name);
+
+	if (user)
+		marks[user - source->users] = true;
+}
+
+void plan_find_selected_users(const struct planner *planner, bool *is_selected)
+{
+	const struct key_filter *filter = planner->request->filter;
+	const struct inventory *source = &planner->source.cluster;
+
+	for (size_t i = 0; i < source->n_users; i++)
+		is_selected[i] = filter->count == 0;
+	for (size_t i = 0; filter->count > 0 && i < source->n_keys; i++) {
+		const struct key_record *key = &source->keys[i];
+
+		if (planner->is_key_excluded[i] || is_filtered_out(filter, key))
+			continue;
+		mark_user(source, key->owner, is_selected);
+		for (const char *const *name = key->sharees; *name; name++)
+			mark_user(source, *name, is_selected);
+	}
 }
 
 enum waiver plan_find_waiver(const struct candidate *candidate)

@@ -326,6 +326,39 @@ class Obstacles(PlanCase):
         plan = self.plan(estate, "--destination-cluster-id", where[1])
         self.assertEqual((routes(plan), user_routes(plan)["alice"]), ({"aes": "undecided"}, "undecided"))
 
+    def test_users_who_are_not_created_need_no_capacity(self):
+        # With the admin and the appliance user, the source has two more users than an hsm1.medium cluster can have.
+        names = [f"user{number:03}" for number in range(249)]
+        estate = self.twin([lists.key("0x0000000000000001", "last", names[-1])],
+                           [lists.user(name, "crypto-user") for name in names], hsm_type="hsm2m.medium")
+        new = "--to", "cluster", "--hsm-type", "hsm1.medium"
+        existing = "--destination-cluster-id", estate.up("other", "--hsm-type", "hsm1.medium")["cluster-id"]
+        for destination in new, existing:
+            for words, undecided, method in (([], names[-2:], "undecided"),
+                                             (["--leave-user", "alice"], names[-1:], "undecided"),
+                                             (["--leave-user", "alice", names[0]], [], "wrap"),
+                                             (["--filter", "attr.label=last"], [], "wrap")):
+                with self.subTest(destination=destination[0], words=words):
+                    plan = self.plan(estate, *destination, *words)
+                    self.assertEqual([name for name, route in user_routes(plan).items() if route == "undecided"],
+                                     undecided)
+                    self.assertEqual(routes(plan), {"last": method})
+
+    def test_an_undecided_user_without_keys_is_a_risk(self):
+        estate = self.twin(keys_of({"aes": TABLE["aes"]}), [lists.user("frank", "crypto-user")])
+        other = estate.up("other")["cluster-id"]
+        estate.ask("user", "create", "--username", "frank", "--role", "admin", "--password", PASSWORD, "--cluster-id",
+                   other, as_user=ADMIN)
+        words = "--destination-cluster-id", other, "--check"
+        result = self.run_plan(estate, *words)
+        # --check tests only whether the keys can be migrated.
+        self.assertEqual((result.status, user_routes(result.data)["frank"]), (0, "undecided"))
+        self.assertIn("can't choose a migration method for 1 user", " ".join(result.stderr.split()))
+        self.assertRegex(said(result.data, "first"), r"for these users: frank\..*--leave-user")
+        self.assertIn('class="verdict warning"', self.run_plan(estate, *words, "--output", "html").stdout)
+        self.assertEqual(self.plan(estate, *words, "--leave-user", "frank")["verdict"]["summary"],
+                         "1 of 1 key can be migrated.")
+
     def test_room_includes_the_transport_keys(self):
         estate = self.twin([lists.key(f"0x{number + 1:016x}", "k") for number in range(3300)], hsm_type="hsm2m.medium")
         plan = self.plan(estate, "--to", "cluster", "--hsm-type", "hsm1.medium")

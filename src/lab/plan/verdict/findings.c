@@ -172,17 +172,10 @@ static bool adds_key(const struct plan *plan, const char *name)
 	return key && key->copy == 0 && route_moves(plan->decisions[key->decision].route);
 }
 
-static bool is_added(const struct plan *plan, const struct plan_user *user)
-{
-	const enum route route = plan->decisions[user->decision].route;
-
-	return route == ROUTE_CREATE || route == ROUTE_REPLICATE;
-}
-
 static bool adds_admin(const struct plan *plan)
 {
 	for (size_t i = 0; i < plan->n_users; i++) {
-		if (plan->users[i].role == ROLE_ADMIN && is_added(plan, &plan->users[i]))
+		if (plan->users[i].role == ROLE_ADMIN && plan_adds_user(plan, &plan->users[i]))
 			return true;
 	}
 	return false;
@@ -205,7 +198,7 @@ static bool adds_subject(const struct planner *planner, const struct check_findi
 	if (!user)
 		return !plan_uses_existing_cluster(plan);
 	row = &plan->users[user - source->users];
-	return plan_uses_existing_cluster(plan) ? is_added(plan, row)
+	return plan_uses_existing_cluster(plan) ? plan_adds_user(plan, row)
 						: route_moves(plan->decisions[row->decision].route);
 }
 

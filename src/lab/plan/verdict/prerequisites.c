@@ -56,6 +56,23 @@ static void note_keys(struct planner *planner)
 		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
+static bool is_undecided(const struct planner *planner, const struct plan_user *user)
+{
+	return plan_user_route(planner->plan, user) == ROUTE_UNDECIDED;
+}
+
+static void note_users(struct planner *planner)
+{
+	const struct name_list undecided = plan_name_users(planner, is_undecided);
+
+	if (undecided.count > 0)
+		plan_note(planner, NOTE_PREREQUISITE,
+		    "The plan can't choose a migration method for these users: %s. Fix the problem "
+		    "that is reported for each user, or exclude the user with --leave-user. Then "
+		    "create a new plan.",
+		    name_list_text(planner, &undecided));
+}
+
 /*
  * Adds to 'list' each user or key for which 'localhsm check' reported a violation of 'rule' with
  * severity 'least' or higher.
@@ -380,6 +397,7 @@ void plan_note_prerequisites(struct planner *planner)
 	note_lockouts(planner, &planner->source);
 	note_lockouts(planner, &planner->destination);
 	note_gaps(planner);
+	note_users(planner);
 	note_keys(planner);
 	note_clashes(planner);
 	note_inexact_labels(planner);
