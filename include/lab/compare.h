@@ -114,13 +114,18 @@ struct difference {
 	enum fix fix;
 	/*
 	 * The key's reference on the destination cluster, which the suggested command uses to
-	 * select the key. NULL if the comparison matches keys by reference, because the reference
-	 * is then the same on both clusters.
+	 * select the key. Set only if both clusters have the key, and keys are matched by key
+	 * material. Keys that are matched by reference don't need this field.
 	 */
 	const char *destination_reference;
 	/* The key owner who must run the command, or NULL if an admin runs it. */
 	const char *owner;
-	const char *reason; /* Why no command is suggested, or NULL if there is a command. */
+	/*
+	 * Explains why no command is suggested. NULL if there is a command. Can also be NULL if the
+	 * clusters are in different simulated accounts, because no commands are ever suggested in
+	 * that case.
+	 */
+	const char *reason;
 	/* True if the command changes the source cluster instead of the destination cluster. */
 	bool changes_source;
 	enum user_role role; /* The user's role, for commands that manage a user. */

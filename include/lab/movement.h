@@ -134,7 +134,12 @@ struct movement_key {
 	const char *label, *owner;
 	enum key_type type;
 	enum key_class class;
-	const char *note; /* An explanation of why the key wasn't migrated, or an empty string. */
+	/*
+	 * An observation about a key that wasn't migrated, such as "The key is not extractable.",
+	 * or an empty string. The observation might not be the cause, because the analysis can't
+	 * tell whether the user excluded the key on purpose.
+	 */
+	const char *note;
 	/*
 	 * ID of the newest backup that contains a deleted key, or an empty string if there is none.
 	 */

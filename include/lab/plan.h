@@ -30,7 +30,10 @@
  * wrapping keys (transport keys) also start with this string.
  */
 #define RUNBOOK_MARK "localhsm-migrate"
-/* The minimum length of the 'id' attribute of the migration script's temporary wrapping keys. */
+/*
+ * Minimum length, in bytes, of the 'id' attribute of the migration script's temporary wrapping
+ * keys.
+ */
 #define TRANSPORT_ID_BYTES 16
 
 /*
@@ -227,8 +230,9 @@ struct plan_key {
 	 */
 	bool shares_label, shares_id;
 	/*
-	 * The KeySpec and KeyUsage that the key will have in KMS, or NULL if it isn't migrated to
-	 * KMS.
+	 * The KeySpec and KeyUsage that the key will have in KMS. Both are NULL if the key isn't
+	 * migrated to KMS. They are also NULL for a public key, which doesn't become a separate KMS
+	 * key.
 	 */
 	const char *kms_spec, *kms_usage;
 	/*
@@ -300,7 +304,8 @@ struct plan_finding {
 	 * destination. This is a bit mask of the types that avoid it (enum destination_kind).
 	 */
 	unsigned resolved_by;
-	const char *advice; /* Explains how to avoid the problem. Can be empty. */
+	/* Explains how to avoid the problem. The string is either empty or starts with a space. */
+	const char *advice;
 };
 
 /* Records whether the migration preserves one field of the DescribeClusters response. */
@@ -308,8 +313,9 @@ struct plan_field {
 	const char *name; /* The field name, such as "NetworkType". */
 	enum field_fate { FATE_PRESERVED, FATE_CHANGED, FATE_UNKNOWN } fate;
 	/*
-	 * Explains how the field changes, or why its value is unknown. NULL if the migration
-	 * preserves the field.
+	 * For FATE_CHANGED, a sentence that explains how the field changes. For FATE_UNKNOWN, the
+	 * name of the setting, such as "the network type". NULL if the migration preserves the
+	 * field.
 	 */
 	const char *what;
 };
@@ -369,7 +375,10 @@ struct plan {
 	 * this is 0.
 	 */
 	size_t gaps;
-	/* Number of keys on the source cluster, including keys that don't match --filter. */
+	/*
+	 * Number of keys on the source cluster, including keys that don't match --filter. The count
+	 * omits keys that couldn't be simulated because too little is known about them.
+	 */
 	size_t total_keys;
 	size_t by_route[ROUTES], n_moving, n_excluded;
 	/*

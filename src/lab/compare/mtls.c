@@ -13,7 +13,10 @@
 /* A CA certificate that is a trust anchor on at least one of the two clusters. */
 struct anchor {
 	const char *certificate; /* In PEM format, as normalized by the HSMs. */
-	/* The certificate's reference number on the source cluster, if it is registered there. */
+	/*
+	 * The certificate's reference number on the source cluster. If only the destination cluster
+	 * has the certificate, this is its reference number there.
+	 */
 	unsigned reference;
 	size_t hsms[SIDES]; /* Number of HSMs in each cluster that have the certificate. */
 };

@@ -28,8 +28,8 @@ struct store;
 enum side { SIDE_SOURCE, SIDE_DESTINATION, SIDES };
 
 /*
- * Records whether a user will be able to own or share keys on each cluster after the suggested user
- * commands have run.
+ * Records whether a user will be able to own keys and receive shared keys on each cluster. The
+ * prediction assumes that the suggested commands for fixing the users have run.
  */
 struct key_holder {
 	const char *name;
@@ -119,8 +119,9 @@ struct compare {
 void compare_add(struct compare *compare, const struct difference *difference);
 
 /*
- * The following functions are in twins.c. They report values that can't be compared because they
- * weren't collected from the real cluster. They report nothing unless 'by_lists' is set.
+ * The following functions are in twins.c and twin-keys.c. They handle values that can't be compared
+ * because they weren't collected from the real cluster. They report nothing unless 'by_lists' is
+ * set.
  */
 
 /*

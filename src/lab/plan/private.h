@@ -105,7 +105,8 @@ struct planner {
 	 */
 	bool assumes_des3_rejection;
 
-	bool *is_needed;       /* For each user, true if the user owns or shares a migrated key. */
+	/* For each source user, true if a migrated key is owned by or shared with the user. */
+	bool *is_needed;
 	bool *is_key_excluded; /* For each key on the source, true if --leave-key excludes it. */
 	/*
 	 * Number of users that the plan adds to the destination so far. For a new, empty cluster,
@@ -203,7 +204,7 @@ bool plan_may_have_key_store(const struct plan_side *side);
 /* Chooses a migration method for each user on the source. Call plan_find_excluded_keys() first. */
 MUST_CHECK int plan_users(struct planner *planner, struct error *err);
 /*
- * If --filter was specified, removes users from the plan unless they own or share a migrated key.
+ * If --filter was specified, cancels the creation of users who have no access to any migrated key.
  * Call this function after plan_keys().
  */
 void plan_drop_unneeded_users(struct planner *planner);

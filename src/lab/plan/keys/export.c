@@ -1,6 +1,6 @@
 /*
- * Checks whether a key can be wrapped and exported from the source. These checks apply to every
- * type of destination.
+ * Checks whether a key can be wrapped and exported from the source cluster. Migrations to another
+ * cluster and to KMS share these checks.
  */
 #include "lab/plan/private.h"
 

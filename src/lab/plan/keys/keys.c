@@ -33,8 +33,8 @@ static int step_excluded(struct candidate *candidate, struct error *err UNUSED)
 }
 
 /*
- * Updates the decision for a key that can't be migrated now, but already has a copy on the
- * destination. The user must keep that copy, because it can't be re-created.
+ * Updates the migration plan for a key that can't be migrated now, but that the destination cluster
+ * already has a copy of. The user must keep that copy, because it can't be re-created.
  */
 static void check_earlier_copy(struct candidate *candidate)
 {

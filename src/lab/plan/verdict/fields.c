@@ -199,8 +199,8 @@ static const struct field {
 
 /*
  * Returns true if there is too little data to tell whether the migration preserves a cluster
- * setting. A new cluster's network settings are always preserved, because migrate.sh copies them
- * from the source cluster.
+ * setting. Some results are known without any data. For example, migrate.sh copies the source's
+ * network settings to a new cluster, and a cluster in another Region always has other subnets.
  */
 static bool is_unknown(const struct planner *planner, const struct field *field)
 {

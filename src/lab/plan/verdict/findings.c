@@ -17,9 +17,11 @@
 enum finding_scope {
 	SCOPE_HSMS, /* Findings about the health of the cluster's HSMs, and about its backups. */
 	SCOPE_INCONSISTENCY, /* Findings about data that differs between the cluster's HSMs. */
-	SCOPE_SETTINGS, /* Findings about the Availability Zones, HSM count, and backup settings. */
+	/* Findings about the Availability Zones, the number of HSMs, and the backup settings. */
+	SCOPE_SETTINGS,
 	SCOPE_HSM_TYPE,
-	SCOPE_CERTIFICATE, /* The cluster certificate, which all clones share. */
+	/* Findings about the cluster certificate, which all clones of a cluster share. */
+	SCOPE_CERTIFICATE,
 	/*
 	 * Findings about policies, lockouts, and other state that is copied only by restoring a
 	 * backup.
