@@ -21,8 +21,8 @@
  * The default rate for estimating how long a migration takes on AWS. It is low because each
  * cloudhsm-cli command must first connect and log in.
  */
-#define CALLS_A_SECOND 1
-#define CALLS_A_SECOND_MAX 10000
+#define CALLS_PER_SECOND_DEFAULT 1
+#define CALLS_PER_SECOND_MAX 10000
 
 enum option { OPT_OUTPUT, OPT_ALL, OPT_PRICE, OPT_CALLS_PER_SECOND };
 
@@ -50,7 +50,7 @@ static const struct option_spec options[] = {
 	    .type = OPTION_U64,
 	    .metavar = "NUMBER",
 	    .min = 1,
-	    .max = CALLS_A_SECOND_MAX,
+	    .max = CALLS_PER_SECOND_MAX,
 	    .default_text = "1",
 	    .help =
 		"Number of commands and API calls per second, used to estimate the migration time",
@@ -107,7 +107,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct app *app = context->app;
 	struct rehearsal_options chosen = {
-	    .calls_per_second = args_number(args, OPT_CALLS_PER_SECOND, CALLS_A_SECOND),
+	    .calls_per_second = args_number(args, OPT_CALLS_PER_SECOND, CALLS_PER_SECOND_DEFAULT),
 	    .shows_all = args_has(args, OPT_ALL),
 	};
 	struct rehearsal rehearsal;

@@ -44,7 +44,7 @@ static bool has_same_material(const struct key_object *a, const struct key_objec
 	       (x->len == 0 || memcmp(x->data, y->data, x->len) == 0);
 }
 
-static void refuse_copy(uint64_t reference, struct error *refusal)
+static void reject_deleting_copy(uint64_t reference, struct error *refusal)
 {
 	char name[KEY_REFERENCE_SIZE];
 
@@ -77,7 +77,7 @@ static int check_hsm_deletion(struct compare *compare, const struct key_object *
 	if (rc == 0 && compare->by_lists && !original)
 		compare_check_twin_deletion(compare, &record, refusal);
 	if (original) {
-		refuse_copy(original->reference, refusal);
+		reject_deleting_copy(original->reference, refusal);
 	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
 		    "Deleting this key would destroy the last copy of its key material, which "
@@ -215,7 +215,7 @@ static const char *coverage_text(const struct merged_pair *pair, enum side side)
 	return coverage_name(is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
 }
 
-static struct difference coverage_of(const struct merged_pair *pair, const char *name,
+static struct difference coverage_difference(const struct merged_pair *pair, const char *name,
     const struct key_object *key, enum side changed)
 {
 	return (struct difference){
@@ -233,7 +233,7 @@ static int report_surplus(const struct merged_pair *pair, const char *name,
     const struct key_object *key, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
-	struct difference coverage = coverage_of(pair, name, key, SIDE_DESTINATION),
+	struct difference coverage = coverage_difference(pair, name, key, SIDE_DESTINATION),
 			  difference = coverage;
 	int rc = check_deletion(pair, NULL, &refusal, err);
 
@@ -257,7 +257,7 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
     const struct key_object *other, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
-	struct difference difference = coverage_of(pair, name, other, side);
+	struct difference difference = coverage_difference(pair, name, other, side);
 	int rc = 0;
 
 	if (pair->merged[side]->differs)
@@ -356,7 +356,7 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 {
 	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
 	struct key_exchange exchange = {.refusal = ERROR_INIT};
-	struct difference difference = coverage_of(pair, name, source, SIDE_DESTINATION);
+	struct difference difference = coverage_difference(pair, name, source, SIDE_DESTINATION);
 	bool is_replaced = false;
 	int rc;
 

@@ -28,7 +28,7 @@ static const char *explain_unreliable_key(const struct key_record *key)
  * attributes that were later changed in the simulator. It also omits the key material, which
  * key_same_material() compares.
  */
-static uint64_t presumed_of(const struct key_record *key)
+static uint64_t assumed_attributes(const struct key_record *key)
 {
 	if (key->provenance != PROVENANCE_LISTED || !key->listed)
 		return 0;
@@ -41,7 +41,8 @@ static uint64_t presumed_of(const struct key_record *key)
  * to assume for the original. Don't report those attributes as unknown if both keys still have the
  * same value.
  */
-static void forget_inherited(struct key_doubt *doubt, const struct key_object *const keys[SIDES])
+static void ignore_inherited_assumptions(
+    struct key_doubt *doubt, const struct key_object *const keys[SIDES])
 {
 	const struct key_view *a = &keys[SIDE_SOURCE]->view, *b = &keys[SIDE_DESTINATION]->view;
 
@@ -66,13 +67,13 @@ struct key_doubt compare_find_unknown_properties(
 		doubt.reason = doubt.reason ? doubt.reason : explain_unreliable_key(key);
 		doubt.real[i] = key->listed ? key->listed : key;
 		doubt.presumed[i] =
-		    presumed_of(key) & ~(pair->compare->by_material ? ORIGIN_FACTS : 0);
+		    assumed_attributes(key) & ~(pair->compare->by_material ? ORIGIN_FACTS : 0);
 		doubt.lacks_quorum_values[i] =
 		    key->provenance == PROVENANCE_LISTED && !key_knows(key, QUORUM_FACTS);
 	}
 	if (doubt.match == MATCH_SAME &&
 	    (a->provenance == PROVENANCE_COPY || b->provenance == PROVENANCE_COPY))
-		forget_inherited(&doubt, keys);
+		ignore_inherited_assumptions(&doubt, keys);
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		doubt.is_partial =
 		    doubt.is_partial || doubt.presumed[i] != 0 || doubt.lacks_quorum_values[i];
@@ -196,7 +197,8 @@ void compare_check_twin_deletion(
 {
 	if (explain_unreliable_key(key))
 		error_raisef(refusal, ERR_LAB, "%s", explain_unreliable_key(key));
-	else if (!find_possible_copy(compare, SIDE_SOURCE, key, refusal) && presumed_of(key) != 0)
+	else if (!find_possible_copy(compare, SIDE_SOURCE, key, refusal) &&
+		 assumed_attributes(key) != 0)
 		error_raisef(refusal, ERR_LAB,
 		    "The inventory is missing some of the key's attributes, so it might not be "
 		    "safe to delete the key");

@@ -52,22 +52,23 @@ bool plan_may_have_key_store(const struct plan_side *side)
 
 void plan_find_assumed_settings(struct planner *planner)
 {
-	const unsigned of_both = SHOWN_TYPE | SHOWN_MODE | SHOWN_REGION | SHOWN_HSMS | SHOWN_USERS |
-				 SHOWN_QUORUM | SHOWN_MTLS;
+	const unsigned common_settings = SHOWN_TYPE | SHOWN_MODE | SHOWN_REGION | SHOWN_HSMS |
+					 SHOWN_USERS | SHOWN_QUORUM | SHOWN_MTLS;
 	struct plan *plan = planner->plan;
-	unsigned of_source = of_both | SHOWN_KEY_STORES, of_destination = of_both;
+	unsigned source_settings = common_settings | SHOWN_KEY_STORES,
+		 destination_settings = common_settings;
 
 	if (plan_creates_cluster(plan))
-		of_source |= SHOWN_RETENTION | (plan->n_tags == 0 ? SHOWN_TAGS : 0);
+		source_settings |= SHOWN_RETENTION | (plan->n_tags == 0 ? SHOWN_TAGS : 0);
 	if (plan->kind == DESTINATION_NEW_CLONE)
-		of_source |= SHOWN_SUBNETS;
+		source_settings |= SHOWN_SUBNETS;
 	if (plan->kind == DESTINATION_CLONE)
-		of_destination |= SHOWN_CLONES;
+		destination_settings |= SHOWN_CLONES;
 	if (planner->source.cluster.twin)
-		plan->source.presumed = of_source & ~planner->source.cluster.twin->shown;
+		plan->source.presumed = source_settings & ~planner->source.cluster.twin->shown;
 	if (planner->destination.cluster.twin)
 		plan->destination.presumed =
-		    of_destination & ~planner->destination.cluster.twin->shown;
+		    destination_settings & ~planner->destination.cluster.twin->shown;
 }
 
 /*

@@ -41,7 +41,7 @@ static void add_entry(
  * Returns true for a public key. Also returns true if the owner is unknown, because the key could
  * then belong to any user.
  */
-static bool is_seen_by_all(const struct plan_key *key)
+static bool is_visible_to_all(const struct plan_key *key)
 {
 	return !key_is_described(key->record) || key->record->class == KEY_CLASS_PUBLIC;
 }
@@ -51,7 +51,7 @@ static void add_label(struct index *index, const struct plan_key *key)
 	if (key->record->label[0] == '\0')
 		return;
 	add_entry(index, key->record->label, ANYBODY, key);
-	if (is_seen_by_all(key)) {
+	if (is_visible_to_all(key)) {
 		add_entry(index, key->record->label, ALL, key);
 		return;
 	}
@@ -125,7 +125,7 @@ static struct matches find_label(const struct index *index, const struct plan_ke
 	struct matches matches = {.count = 0};
 	const char *label = key->needs_label ? key->record->name : key->record->label;
 
-	if (is_seen_by_all(key)) {
+	if (is_visible_to_all(key)) {
 		find(index, label, ANYBODY, key, &matches);
 		return matches;
 	}
@@ -179,7 +179,7 @@ static void check_key(struct planner *planner, struct plan_key *key, const struc
 		    "AWS might reject this key, because another key has the same 'id' attribute.");
 }
 
-static bool arrives(const struct plan *plan, const struct plan_key *key)
+static bool will_be_on_destination(const struct plan *plan, const struct plan_key *key)
 {
 	return key->copy != 0 || route_moves(plan->decisions[key->decision].route);
 }
@@ -207,7 +207,8 @@ void plan_find_clashes(struct planner *planner)
 		const struct plan_key *key =
 		    is_selected ? &plan->keys[i] : &plan->other_keys.rows[i - plan->n_keys];
 
-		if (is_selected ? arrives(plan, key) : carries_all || key->copy != 0) {
+		if (is_selected ? will_be_on_destination(plan, key)
+				: carries_all || key->copy != 0) {
 			add_label(&ours, key);
 			add_id(&ids, key);
 		}

@@ -88,9 +88,9 @@ int plan_step_transport_key(struct candidate *candidate, struct error *err UNUSE
 	 * generic secret to another cluster, it also needs room for a second temporary key, which
 	 * migrate.sh uses to verify the copy.
 	 */
-	const bool has_witness = candidate->key->view.type == KEY_GENERIC_SECRET &&
-				 candidate->planner->plan->kind != DESTINATION_KMS;
-	const struct key_counts transport = {.total = 1U + has_witness, .asymmetric = 1};
+	const bool needs_verification_key = candidate->key->view.type == KEY_GENERIC_SECRET &&
+					    candidate->planner->plan->kind != DESTINATION_KMS;
+	const struct key_counts transport = {.total = 1U + needs_verification_key, .asymmetric = 1};
 	const struct plan_side *source = &candidate->planner->source;
 	struct error refusal = ERROR_INIT;
 

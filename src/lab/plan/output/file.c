@@ -11,7 +11,7 @@
 
 #define INDENT 2
 /* The plan for a full cluster is about 15 MB, so it is written in chunks of this size. */
-#define PIECE 65536
+#define CHUNK_SIZE 65536
 #define HEX_DIGEST_LEN ((size_t)2 * CRYPTO_SHA256_LEN)
 
 struct draft_output {
@@ -35,7 +35,7 @@ static void flush_if_full(void *observer, const char *name UNUSED, char first UN
 {
 	struct draft_output *output = observer;
 
-	if (output->text.len >= PIECE)
+	if (output->text.len >= CHUNK_SIZE)
 		flush(output);
 }
 

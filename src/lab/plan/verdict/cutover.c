@@ -57,7 +57,7 @@ static void note_source_only_keys(struct planner *planner)
 		    name_list_text(planner, &keys));
 }
 
-static bool leaves_sdk3(const struct plan *plan)
+static bool drops_sdk3_support(const struct plan *plan)
 {
 	return hsm_type_takes_sdk3(plan->source.type) &&
 	       !hsm_type_takes_sdk3(plan->destination.type);
@@ -80,7 +80,7 @@ static void note_versions(struct planner *planner, enum note_kind kind)
 		? " Keys that use quorum authentication require Client SDK 5.14 or later."
 		: "",
 	    planner->tally.ed25519 > 0 ? " Ed25519 keys require Client SDK 5.17 or later." : "",
-	    leaves_sdk3(plan)
+	    drops_sdk3_support(plan)
 		? " Avoid Client SDK 5.12.0, which can't read key attributes on hsm2m.medium. "
 		  "Client SDK versions before 5.16.2 don't retry some throttled calls."
 		: "");
@@ -228,7 +228,7 @@ static void note_clients(struct planner *planner)
 		note_mutual_tls(planner);
 		note_reference_files(planner, NOTE_CUTOVER);
 	}
-	if (leaves_sdk3(planner->plan))
+	if (drops_sdk3_support(planner->plan))
 		plan_note(planner, NOTE_CUTOVER,
 		    "Test your applications under load, because logins and key searches are slower "
 		    "on hsm2m.medium.");

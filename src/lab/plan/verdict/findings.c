@@ -251,7 +251,7 @@ struct remainder {
  * Returns true if the plan shows only the number of keys that a finding affects, and not their
  * names. This applies to findings with the lowest severity (advice), which often affect every key.
  */
-static bool is_counted(const struct check_finding *found)
+static bool shows_only_count(const struct check_finding *found)
 {
 	return found->label && found->severity == SEVERITY_ADVICE;
 }
@@ -259,7 +259,7 @@ static bool is_counted(const struct check_finding *found)
 static void add_finding(struct remainder *remainder, const struct check_finding *found)
 {
 	remainder->row.count++;
-	if (!is_counted(found) && strcmp(found->name, found->cluster_id) != 0)
+	if (!shows_only_count(found) && strcmp(found->name, found->cluster_id) != 0)
 		name_list_add_label(&remainder->subjects, found->label ? found->label : found->name,
 		    plan_name_is_plain(found->name) ? found->name : "?");
 	/*
@@ -287,9 +287,10 @@ static void add_group(
 	remainder.row.title = check_rules[first->rule].title;
 	remainder.row.severity = first->severity;
 	remainder.row.is_of_destination = scope == SCOPE_DESTINATION;
-	remainder.row.subjects = is_counted(first) ? pool_format(&plan->pool, "%zu %s",
-							 COUNTED(remainder.row.count, "key"))
-						   : name_list_text(planner, &remainder.subjects);
+	remainder.row.subjects =
+	    shows_only_count(first)
+		? pool_format(&plan->pool, "%zu %s", COUNTED(remainder.row.count, "key"))
+		: name_list_text(planner, &remainder.subjects);
 	remainder.row.details = pool_take(&plan->pool, &remainder.dates);
 	remainder.row.resolved_by = scopes[scope].resolved_by;
 	remainder.row.advice = scopes[scope].advice;

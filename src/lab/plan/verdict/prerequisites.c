@@ -269,9 +269,9 @@ static void note_in_place(struct planner *planner)
  * cluster can raise the simulated quotas. For a replica, the result is therefore capped at the AWS
  * default.
  */
-static uint64_t effective_quota(const struct planner *planner, uint64_t quota, uint64_t by_default)
+static uint64_t effective_quota(const struct planner *planner, uint64_t quota, uint64_t aws_default)
 {
-	return planner->source.cluster.twin && quota > by_default ? by_default : quota;
+	return planner->source.cluster.twin && quota > aws_default ? aws_default : quota;
 }
 
 /*
@@ -280,7 +280,7 @@ static uint64_t effective_quota(const struct planner *planner, uint64_t quota, u
 static void note_quota(struct planner *planner, const struct estate_quotas *quotas,
     const char *region, unsigned clusters, size_t hsms)
 {
-	const uint64_t most_clusters = effective_quota(planner, quotas->clusters, DEFAULT_CLUSTERS);
+	const uint64_t cluster_quota = effective_quota(planner, quotas->clusters, DEFAULT_CLUSTERS);
 	const char *need =
 	    clusters > 0 ? pool_format(&planner->plan->pool,
 			       "Your service quotas must allow for a new cluster with %zu %s.",
@@ -288,7 +288,7 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 			 : "Your service quotas must allow for a temporary HSM in the source "
 			   "cluster.";
 
-	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
+	if ((clusters == 0 || quotas->clusters_used + clusters <= cluster_quota) &&
 	    quotas->hsms_used + hsms <= effective_quota(planner, quotas->hsms, DEFAULT_HSMS))
 		return;
 	if (!planner->source.cluster.twin)
