@@ -44,11 +44,13 @@ class DestinationCheck:
     client: Client
     report: Report
     is_clone: bool  # A clone has the source's key references, MFA settings, and KMS user.
+    has_checked_contents: bool = False
 
     # Before the migration
 
     def check_contents(self, saved: SavedKeys) -> None:
         """Compares the destination's users and keys with the plan. Call destination.list_users first."""
+        self.has_checked_contents = True
         check_agreement(self.destination, self.client, self.report, will_repair=self.users.was_started_earlier)
         self.users.quorum = self.destination.quorum_value("user")
         for name, planned in self.plan.users.items():
@@ -58,6 +60,8 @@ class DestinationCheck:
             if account.name not in ("admin", *self.plan.users, *self.plan.destination_users):
                 self.report.finding(Level.WARNING, "The destination has users that are not in the plan. Find out who "
                                     "created them.", account.name)
+                if not self.source.user(account.name).role:
+                    self._note_if_restored(f"user {account.name}")
         existing_copies = sum(self._check_owner(account, saved) for account in self.destination.accounts(CRYPTO_USER))
         requires_admin = any(map(self.users.is_missing, self.plan.users)) or any(
             copy_requires_admin(self.plan.keys[row.reference].key) for row in self.results.having(PENDING)
@@ -91,7 +95,16 @@ class DestinationCheck:
                 self.report.finding(Level.WARNING, "The destination has keys that are not in the plan. Find out where "
                                     "they came from, and check that their labels don't conflict with migrated keys.",
                                     f"{key} of {account.name}")
+                if not self.source.find_key(key.reference):
+                    self._note_if_restored(f"key {key} of {account.name}")
         return copies
+
+    def _note_if_restored(self, subject: str) -> None:
+        """Adds an unplanned user or key to the summary, if the backup for a new clone may have restored it."""
+        if self.plan.kind == "new-clone":
+            self.report.note("The clone has these users and keys, but the plan doesn't include them. They might have "
+                             "been deleted from the source after the clone's backup was created. Before cutover, check "
+                             "whether they should still exist.", subject)
 
     def _refresh(self, account: Account) -> bool:
         try:

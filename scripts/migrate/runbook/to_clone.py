@@ -137,6 +137,8 @@ class Route(ClusterRoute):
         self.remove_temporary_keys()  # A killed run may have left some.
         if self.options.destination_cluster_id or self.options.backup_id:
             self.backups.delete_extra_hsm_of_earlier_run()
+        # A clone that an earlier run created may come from the backup for an earlier plan.
+        has_old_backup = bool(self.options.backup_id or self.destination.id)
         if self.creates_cluster:
             self._provide_cluster()
         else:
@@ -144,7 +146,7 @@ class Route(ClusterRoute):
         if self.destination.is_assumed:
             self.report.say("Replicate any users and keys that are in the plan but missing from the clone.")
             return
-        if self.options.backup_id and not self.options.dry_run:
+        if has_old_backup and not self.destination_check.has_checked_contents and not self.options.dry_run:
             self.destination_check.check_contents(self.saved_keys())  # An old backup restores deleted users and keys.
         self.provide_users()
         report_missing_mfa(self.source, self.destination, self.plan, self.report)

@@ -96,6 +96,20 @@ class NewClusterTest(SmallEstate):
         self.migrate()
         self.assertMigrated()
 
+    def test_a_clone_from_an_earlier_plan_is_checked_for_deleted_users_and_keys(self):
+        target = "--to", "cluster", "--region", "us-west-2"
+        self.estate.ask("user", "create", "--username", "gone", "--role", "crypto-user", "--password", lab.PASSWORD,
+                        "--cluster-id", SOURCE, as_user=login("admin"))
+        self.make_plan(*target)
+        self.migrate(status=137, env={"KILL_PATTERN": "create-cluster", "KILL_AFTER": "1"})
+        self.estate.ask("key", "delete", "--filter", "attr.label=data", "--cluster-id", SOURCE, as_user=login("user0"))
+        self.estate.ask("user", "delete", "--username", "gone", "--role", "crypto-user", "--cluster-id", SOURCE,
+                        as_user=login("admin"))
+        self.make_plan(*target)
+        for _ in "unfinished clone", "finished clone":
+            summary = self.migrate().stdout.partition("Migration complete.")[2]
+            self.assertRegex(summary, r'deleted from the source after.*\n +user gone\n +key 0x\w+ "data" of user0\n\S')
+
     def test_the_users_ca_is_checked_first_and_then_used(self):
         self.estate.shell("for name in ca other; do openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$name "
                           "-keyout $name.key -out $name.crt 2>&1; done")
