@@ -188,6 +188,7 @@ class Route(BaseRoute):
                         f"this host's clock, the deadline is about {utc_time(time.time() + ROLLBACK_HOURS * 3600)}. To "
                         "roll back, run:\n"
                         f"    {self._rollback_command()}")
+        has_earlier_request = self.progress.read(CHANGE_RECORD) == REQUESTED
         self.progress.save(HSMS_RECORD, self._hsm_ids())
         self.progress.save(CHANGE_RECORD, REQUESTED)
         self._is_request_unconfirmed = not self.options.dry_run
@@ -198,7 +199,7 @@ class Route(BaseRoute):
                 return  # This is a dry run.
             self.source.description = read_description(response["Cluster"])
         except Failure as failure:
-            self._handle_failed_request(failure)
+            self._handle_failed_request(failure, has_earlier_request)
         self.progress.save(CHANGE_RECORD, ACCEPTED)
         self.waiter.pause(START_SECONDS)
         with contextlib.suppress(Failure):  # The wait that follows reports the error, and tries again.
@@ -206,8 +207,11 @@ class Route(BaseRoute):
         if self.source_check.is_changing_type:
             self._print_rollback()
 
-    def _handle_failed_request(self, failure: Failure) -> None:
-        """Stops the run, unless the cluster's state shows that AWS received the request anyway."""
+    def _handle_failed_request(self, failure: Failure, has_earlier_request: bool) -> None:
+        """Stops the run, unless the cluster's state shows that AWS received the request anyway.
+
+        has_earlier_request is true if an earlier run recorded a request, but never learned its outcome.
+        """
         self.waiter.pause(START_SECONDS)
         try:
             self._describe_with_retries()
@@ -223,6 +227,9 @@ class Route(BaseRoute):
             raise Fatal(f"The outcome of the request to change the HSM type is unknown. {failure} {state} Wait a few "
                         "minutes, and run the same command again. The next run will check whether AWS has started the "
                         "migration.")
+        if has_earlier_request:
+            raise Fatal(f"AWS rejected the request to change the HSM type. {failure} {state} However, AWS might have "
+                        "accepted the request of an earlier run. Wait a few minutes, and run the same command again.")
         self._is_request_unconfirmed = False
         self.progress.forget(CHANGE_RECORD)
         advice = " Wait a minute, and run the same command again." if failure.code.startswith("Throttling") else ""

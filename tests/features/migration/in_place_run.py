@@ -186,6 +186,14 @@ class InPlaceTest(RunbookTest):
         record, = self.book.glob("state/*/hsm-type-change")
         self.assertEqual(record.read_text(), "requested\n")
 
+    def test_a_rejection_does_not_hide_the_unconfirmed_request_of_an_earlier_run(self):
+        self.migrate_with(1, MODIFY="echo 'An error occurred (504): Gateway Timeout' >&2; exit 254")
+        result = self.migrate_with(1, MODIFY="echo 'An error occurred (CloudHsmInvalidRequestException)' >&2; exit 254")
+        self.assertRegex(result.stderr, "AWS rejected.*might have accepted the request of an earlier run")
+        self.assertIn(ROLLBACK, result.stdout.partition("Migration stopped")[2])
+        record, = self.book.glob("state/*/hsm-type-change")
+        self.assertEqual(record.read_text(), "requested\n")
+
     def test_a_rejected_request_is_not_taken_for_a_rollback(self):
         result = self.migrate_with(1, MODIFY="echo 'An error occurred (AccessDeniedException)' >&2; exit 254")
         self.assertRegex(result.stderr, f"AWS rejected.*AccessDeniedException.*{SOURCE} is ACTIVE, with hsm1.medium")
