@@ -85,8 +85,10 @@ class Transfer:
         if not self.dry_run:
             self._await_synchronization()
             self.results.each(self.rows, self._verify, percent=30)
-            self.results.each(self.rows, self._check_before_locking)
         for flag, value in FINAL_ATTRIBUTES.items():
+            # Check before each attribute, because repairing one conflict between the HSMs can reveal another.
+            if not self.dry_run:
+                self.results.each(self.rows, self._check_before_locking)
             self._set_final_attribute(flag, value)
         if not self.dry_run:
             self.results.each(self.rows, self._compare_settings)

@@ -227,6 +227,24 @@ class LockingTest(RunbookTest):
             self.assertEqual((copy["destroyable"], copy["modifiable"]), (True, True))
             self.forget_progress()  # The next run has to recognize the copy.
 
+    def test_a_copy_is_not_locked_while_the_hsms_disagree_about_its_users(self):
+        inventory = Inventory(random.Random(3), users=2)
+        inventory.add("root", sharees=["user1"], destroyable=False, modifiable=False)
+        self.make_estate(inventory)
+        other = self.add_cluster()
+        self.make_plan("--destination-cluster-id", other)
+        self.migrate(status=137, env={"KILL_PATTERN": "--name destroyable", "KILL_BEFORE": "1"})
+        hsm = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={other}", "--query",
+                       "Clusters[0].Hsms[0].HsmId")
+        for words in (("unshare", "--username", "user1", "--role", "crypto-user"),
+                      ("set-attribute", "--name", "destroyable", "--value", "false")):
+            self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "lost-write")
+            self.estate.cli("key", *words, "--filter", "attr.label=root", "--cluster-id", other, as_user=login("user0"))
+            self.estate.lab_command("fault", "clear")
+        self.assertIn("different attributes than the original (cluster coverage)", self.migrate(status=1).stderr)
+        copy, = (key["attributes"] for key in self.keys(other).values())
+        self.assertIs(copy["modifiable"], True)
+
 
 class ApprovalTest(SmallEstate):
     def test_it_waits_for_approvers_and_keeps_other_runs_out(self):
