@@ -16,6 +16,24 @@ static ecdsa_sign_fn *sign_unguarded;
 static int (*compute_key_unguarded)(
     unsigned char **secret, size_t *len, const EC_POINT *peer, const EC_KEY *key);
 
+bool ec_point_matches_scalar(const EC_GROUP *group, const EC_POINT *point, const BIGNUM *scalar)
+{
+	EC_POINT *negated = EC_POINT_dup(point, group), *difference = EC_POINT_new(group);
+	/*
+	 * Check that the public point Q equals d*G, where d is the private scalar. We test whether
+	 * d*G - Q is the point at infinity, because for a small d, OpenSSL computes that faster
+	 * than d*G alone.
+	 */
+	const bool matches =
+	    negated && difference && EC_POINT_invert(group, negated, NULL) &&
+	    EC_POINT_mul(group, difference, scalar, negated, BN_value_one(), NULL) &&
+	    EC_POINT_is_at_infinity(group, difference);
+
+	EC_POINT_free(difference);
+	EC_POINT_free(negated);
+	return matches;
+}
+
 /*
  * Returns true if the key's public point matches its private scalar.
  *
@@ -24,27 +42,10 @@ static int (*compute_key_unguarded)(
  */
 static bool has_matching_public_key(const EC_KEY *key)
 {
-	const EC_GROUP *group = EC_KEY_get0_group(key);
-	const EC_POINT *public_point = EC_KEY_get0_public_key(key);
-	EC_POINT *negated, *difference;
-	bool matches;
+	const EC_POINT *point = EC_KEY_get0_public_key(key);
 
-	if (!public_point || (EC_KEY_get_enc_flags(key) & EC_PKEY_NO_PUBKEY))
-		return false;
-	/*
-	 * Check that the public point Q equals d*G, where d is the private scalar. We test whether
-	 * d*G - Q is the point at infinity, because for a small d, OpenSSL computes that faster
-	 * than d*G alone.
-	 */
-	negated = EC_POINT_dup(public_point, group);
-	difference = EC_POINT_new(group);
-	matches = negated && difference && EC_POINT_invert(group, negated, NULL) &&
-		  EC_POINT_mul(group, difference, EC_KEY_get0_private_key(key), negated,
-		      BN_value_one(), NULL) &&
-		  EC_POINT_is_at_infinity(group, difference);
-	EC_POINT_free(difference);
-	EC_POINT_free(negated);
-	return matches;
+	return point && !(EC_KEY_get_enc_flags(key) & EC_PKEY_NO_PUBKEY) &&
+	       ec_point_matches_scalar(EC_KEY_get0_group(key), point, EC_KEY_get0_private_key(key));
 }
 
 /*

@@ -28,6 +28,11 @@ MUST_CHECK bool ec_guard_install(void);
  */
 bool ec_is_reference(const EC_KEY *key, uint64_t *number);
 /*
+ * Returns true if 'point' is the public key that belongs to the private key 'scalar'. Returns false
+ * if memory runs out.
+ */
+bool ec_point_matches_scalar(const EC_GROUP *group, const EC_POINT *point, const BIGNUM *scalar);
+/*
  * Signs a hash with the HSM key that 'number' refers to. On failure, returns NULL and adds the
  * cause to OpenSSL's error queue.
  */

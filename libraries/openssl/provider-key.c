@@ -1,6 +1,9 @@
 /* This file implements the provider's key management. See provider-keymgmt(7). */
 #include "libraries/openssl/provider.h"
 
+#include "libraries/openssl/ec-guard.h"
+#include "localhsm/crypto-context.h"
+
 #include <stdlib.h>
 
 #define PRIVATE OSSL_KEYMGMT_SELECT_PRIVATE_KEY
@@ -68,6 +71,34 @@ static BIGNUM *number_of(const OSSL_PARAM *params, const char *name)
 	return param && OSSL_PARAM_get_BN(param, &number) ? number : NULL;
 }
 
+/*
+ * Returns true if the EC public point in 'params' matches the private scalar, as it does only in a
+ * real key. Returns false if the key file had no public point, because OpenSSL then computes the
+ * point from the scalar.
+ */
+static bool has_matching_point(const OSSL_PARAM *params, const BIGNUM *scalar)
+{
+	const OSSL_PARAM *encoded = OSSL_PARAM_locate_const(params, OSSL_PKEY_PARAM_PUB_KEY);
+	const OSSL_PARAM *included =
+	    OSSL_PARAM_locate_const(params, OSSL_PKEY_PARAM_EC_INCLUDE_PUBLIC);
+	void *before = crypto_context_enter();
+	EC_GROUP *group = EC_GROUP_new_from_params(params, software.library, NULL);
+	EC_POINT *point = group ? EC_POINT_new(group) : NULL;
+	const void *bytes = NULL;
+	int is_included = 1;
+	size_t len = 0;
+	const bool matches = point && (!included || OSSL_PARAM_get_int(included, &is_included)) &&
+			     is_included &&
+			     OSSL_PARAM_get_octet_string_ptr(encoded, &bytes, &len) &&
+			     EC_POINT_oct2point(group, point, bytes, len, NULL) &&
+			     ec_point_matches_scalar(group, point, scalar);
+
+	EC_POINT_free(point);
+	EC_GROUP_free(group);
+	crypto_context_leave(before);
+	return matches;
+}
+
 static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *number)
 {
 	BIGNUM *secret, *prime;
@@ -79,8 +110,9 @@ static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *num
 	secret =
 	    number_of(params, kind == KIND_RSA ? OSSL_PKEY_PARAM_RSA_D : OSSL_PKEY_PARAM_PRIV_KEY);
 	prime = number_of(params, OSSL_PKEY_PARAM_RSA_FACTOR1);
-	matches = kind == KIND_RSA ? reference_read_rsa(secret, prime, number)
-				   : reference_read(secret, number);
+	matches = kind == KIND_RSA
+		      ? reference_read_rsa(secret, prime, number)
+		      : reference_read(secret, number) && !has_matching_point(params, secret);
 	BN_clear_free(secret);
 	BN_clear_free(prime);
 	return matches;

@@ -45,6 +45,7 @@ key = ec.derive_private_key(7, ec.SECP256R1())
 print(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode())
 END
 openssl pkey -in short.key -pubout -out short.pub
+openssl ec -in short.key -conv_form compressed -param_enc explicit -out short.key.explicit
 
 step 'without a library, only cloudhsm-reference-pem is safe'
 providers default
@@ -60,6 +61,8 @@ for order in default,cloudhsm cloudhsm,default; do
 	done
 	providers "${order%,*}" "${order#*,}"
 	never_wrong {ec,rsa}.key{,.der,.pkcs8,.p12,.safe}' sign=good' decrypt=good 'does not support ECDH'
+	says 'short.key sign=good legacy=good agree=good' use short
+	grep -qF 'short.key.explicit sign=good' said || fail "$(cat said)"
 	CLOUDHSM_PIN='' never_wrong 'ec.key sign=error'
 	LOCALHSM_HOME=$lab/none never_wrong 'localhsm up'
 	[ "$sanitizers" != none ] || OPENSSL_CONF=$PWD/hsm.cnf /usr/bin/python3 - <<-'END'
