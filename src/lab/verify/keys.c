@@ -138,6 +138,7 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 				"attribute is %s.",
 				key_fact_name(fact), key_value(copy, fact)));
 	}
+	row->is_stricter = stricter != 0;
 	verification->stricter_keys += (stricter & ~WRAPPING_KEY_USAGE) != 0;
 	verification->restricted_usage_keys += (stricter & WRAPPING_KEY_USAGE) != 0;
 	if (copy->is_inconsistent) {

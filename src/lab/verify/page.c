@@ -349,12 +349,14 @@ static enum result section_of(const struct row *row)
 
 /*
  * Returns true if the row belongs in this section. Plain text has no collapsible sections, so it
- * omits verified keys that have no notes.
+ * shows a verified key only if the key has a note. A key that migrate.sh verified always has a note
+ * about the comparison, so such a key is shown only if its copy is more restricted.
  */
 static bool is_shown(const struct page *page, const struct row *row, enum result section)
 {
-	return section_of(row) == section && (page->form != PAGE_TEXT || section != RESULT_SAME ||
-						 (row->result == RESULT_SAME && row->detail));
+	return section_of(row) == section &&
+	       (page->form != PAGE_TEXT || section != RESULT_SAME || row->is_stricter ||
+		   (row->result == RESULT_SAME && row->detail));
 }
 
 static void put_keys(struct page *page, const struct rows *rows, enum result section)

@@ -221,6 +221,7 @@ struct row {
 	bool has_other_copy, is_other_copy_verified;
 	/* True if the key exists only on the source cluster. Set by verify_count_key(). */
 	bool is_only_on_source;
+	bool is_stricter; /* True if the copy is more restricted than the source key. */
 	bool has_finding; /* True if a separate finding already reports this row's problem. */
 	const char *proof;
 	const char *detail; /* An explanation, or NULL. It can contain user-supplied text. */

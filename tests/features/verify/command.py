@@ -569,6 +569,12 @@ class VerifyTest(LabTest):
                               if "stricter" in each["text"] or "more restrictive" in each["text"]},
                              {"users", "quorum", "cluster"})
 
+    def test_the_text_report_names_a_stricter_key_that_only_the_script_verified(self):
+        self.migrate("new-cluster")
+        self.copy_of("mac")["attributes"]["extractable"] = False
+        text = " ".join(self.run_verify("--output", "text").stdout.split())
+        self.assertRegex(text, r"Verified keys with notes \(1\).* mac .*'extractable' attribute is false")
+
     def test_only_a_wrapping_key_may_lose_an_operation(self):
         for status, original, lost in (
                 (0, {"wrap": True}, ["wrap"]), (0, {"wrap": True}, ["decrypt"]),
