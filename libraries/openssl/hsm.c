@@ -411,7 +411,7 @@ static int report_failure(void *failure, struct error *err UNUSED)
 
 int hsm_result(int rc, struct error *err)
 {
-	const char *joint;
+	const char *separator;
 
 	if (rc == 0)
 		return 1;
@@ -428,23 +428,25 @@ int hsm_result(int rc, struct error *err)
 	application_lock(&application);
 	advise(err);
 	reword_refusal(err);
-	joint = err->hint[0] != '\0' ? error_joint(err) : "";
+	separator = err->hint[0] != '\0' ? error_joint(err) : "";
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
-	    joint, err->hint);
+	    separator, err->hint);
 	/*
 	 * If localhsm's data directory was deleted, there is no log to write to. Print the error to
 	 * standard error instead, but only once. The OpenSSL error queue isn't enough, because
 	 * servers such as HAProxy don't display it.
 	 */
 	if (should_report_missing_estate && !application.is_usable && !application.host.log) {
-		(void)fprintf(stderr, "%s: %s%s%s\n", front_end.name, err->text, joint, err->hint);
+		(void)fprintf(
+		    stderr, "%s: %s%s%s\n", front_end.name, err->text, separator, err->hint);
 		should_report_missing_estate = false;
 	}
 	application_unlock(&application);
 	application_end(&application);
 	(void)run(report_failure, err, NULL);
-	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, joint, err->hint);
+	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, separator, err->hint);
 	if (report_to_application)
-		report_to_application("%s: %s%s%s", front_end.name, err->text, joint, err->hint);
+		report_to_application(
+		    "%s: %s%s%s", front_end.name, err->text, separator, err->hint);
 	return 0;
 }

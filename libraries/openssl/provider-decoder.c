@@ -159,7 +159,7 @@ static int decode_der(void *data, OSSL_CORE_BIO *in, int selection, OSSL_CALLBAC
  * Always fails, because no other provider can use an HSM key. This function must exist, because
  * OpenSSL calls it without checking for NULL.
  */
-static int refuse_export(void *decoder UNUSED, const void *key UNUSED, size_t size UNUSED,
+static int reject_export(void *decoder UNUSED, const void *key UNUSED, size_t size UNUSED,
     OSSL_CALLBACK *callback UNUSED, void *context UNUSED)
 {
 	return 0;
@@ -175,7 +175,7 @@ static int refuse_export(void *decoder UNUSED, const void *key UNUSED, size_t si
 	    FUNCTION(DECODER_FREECTX, free),                                                       \
 	    FUNCTION(DECODER_DOES_SELECTION, does_selection),                                      \
 	    FUNCTION(DECODER_DECODE, decode_der),                                                  \
-	    FUNCTION(DECODER_EXPORT_OBJECT, refuse_export),                                        \
+	    FUNCTION(DECODER_EXPORT_OBJECT, reject_export),                                        \
 	    {0},                                                                                   \
 	};
 EACH_KIND(FUNCTIONS_OF)

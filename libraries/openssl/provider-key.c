@@ -63,7 +63,7 @@ static int set_params(void *data, const OSSL_PARAM *params)
 }
 
 /* Returns the named parameter as a new BIGNUM, or NULL if the parameter is missing. */
-static BIGNUM *number_of(const OSSL_PARAM *params, const char *name)
+static BIGNUM *get_bignum(const OSSL_PARAM *params, const char *name)
 {
 	const OSSL_PARAM *param = OSSL_PARAM_locate_const(params, name);
 	BIGNUM *number = NULL;
@@ -108,8 +108,8 @@ static bool is_reference(enum kind kind, const OSSL_PARAM *params, uint64_t *num
 	    (kind != KIND_EC || !OSSL_PARAM_locate_const(params, OSSL_PKEY_PARAM_PUB_KEY)))
 		return false;
 	secret =
-	    number_of(params, kind == KIND_RSA ? OSSL_PKEY_PARAM_RSA_D : OSSL_PKEY_PARAM_PRIV_KEY);
-	prime = number_of(params, OSSL_PKEY_PARAM_RSA_FACTOR1);
+	    get_bignum(params, kind == KIND_RSA ? OSSL_PKEY_PARAM_RSA_D : OSSL_PKEY_PARAM_PRIV_KEY);
+	prime = get_bignum(params, OSSL_PKEY_PARAM_RSA_FACTOR1);
 	matches = kind == KIND_RSA
 		      ? reference_read_rsa(secret, prime, number)
 		      : reference_read(secret, number) && !has_matching_point(params, secret);
@@ -133,7 +133,7 @@ static int record_public_key(struct provided_key *key, const OSSL_PARAM *params)
 	int rc;
 
 	if (key->kind == KIND_RSA) {
-		BIGNUM *modulus = number_of(params, OSSL_PKEY_PARAM_RSA_N);
+		BIGNUM *modulus = get_bignum(params, OSSL_PKEY_PARAM_RSA_N);
 
 		rc = reference_set_modulus(&key->reference, modulus, &err);
 		BN_free(modulus);

@@ -198,7 +198,7 @@ static bool is_referred_to(
 	       compare_public_key(reference, key, spki, &is_same, NULL) == 0 && is_same;
 }
 
-static int refuse_absent(
+static int raise_key_not_found(
     struct application *application, const struct reference *reference, struct error *err)
 {
 	const struct key_test test = {is_referred_to, reference, sizeof(*reference)};
@@ -243,7 +243,7 @@ int reference_find(struct application *application, const struct reference *refe
 	if (rc != 0)
 		return rc;
 	if (!lookup->is_found)
-		return refuse_absent(application, reference, err);
+		return raise_key_not_found(application, reference, err);
 	*key = lookup->key;
 	return 0;
 }

@@ -23,7 +23,7 @@ static enum identity identify(const struct verify_side *side)
 										 : IDENTITY_OTHER;
 }
 
-static void refuse_other_cluster(struct verification *verification, const struct verify_side *side)
+static void report_other_cluster(struct verification *verification, const struct verify_side *side)
 {
 	verify_fail(verification, TOPIC_LISTS,
 	    "The certificate of cluster %s in the inventory doesn't match the certificate in the "
@@ -67,7 +67,7 @@ void verify_find_source(struct verification *verification)
 		    "The real clusters weren't checked, because this inventory comes "
 		    "from a rehearsal on a local replica with dummy keys.");
 	else if (identity == IDENTITY_OTHER)
-		refuse_other_cluster(verification, source);
+		report_other_cluster(verification, source);
 	else if (!verification->knows_material && source->cluster)
 		verify_warn(verification, TOPIC_PLAN,
 		    "The inventory might come from a local replica with dummy keys. No certificate "
@@ -193,7 +193,7 @@ static void check_destination(struct verification *verification)
 	const struct inventory *cluster = side->cluster, *source = verification->source.cluster;
 
 	if (!(side->is_twin && verification->is_rehearsal) && identify(side) == IDENTITY_OTHER)
-		refuse_other_cluster(verification, side);
+		report_other_cluster(verification, side);
 	if (is_clone(&verification->plan) && source && source->certificate_sha256[0] != '\0' &&
 	    cluster->certificate_sha256[0] != '\0' &&
 	    strcmp(source->certificate_sha256, cluster->certificate_sha256) != 0)
@@ -217,7 +217,7 @@ static void check_destination(struct verification *verification)
  * An in-place migration keeps the cluster ID, so the data that was collected under the source's ID
  * describes the migrated cluster. This function moves that data to 'destination'.
  */
-static void take_source_as_destination(struct verification *verification)
+static void move_source_to_destination(struct verification *verification)
 {
 	struct verify_side *source = &verification->source,
 			   *destination = &verification->destination;
@@ -243,7 +243,7 @@ int verify_find_destination(
 	if (rc != 0 || verification->plan.kind == DESTINATION_KMS)
 		return rc;
 	if (verification->plan.kind == DESTINATION_IN_PLACE) {
-		take_source_as_destination(verification);
+		move_source_to_destination(verification);
 	} else {
 		if (!side->id)
 			find_new_cluster(verification, new_cluster);

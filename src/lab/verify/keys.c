@@ -179,7 +179,7 @@ static void compare_source(
  * Returns true if the key lists that were saved from the cluster cover all of this user's keys. For
  * kmsuser, which owns the keys of a KMS custom key store, an admin's key list is sufficient.
  */
-static bool would_list_keys(const struct verify_side *side, const char *owner)
+static bool covers_keys_of(const struct verify_side *side, const char *owner)
 {
 	return verify_has_key_list(side, owner) ||
 	       (side->cluster && side->cluster->lists.has_admin_list &&
@@ -191,7 +191,7 @@ static void judge_absent(
 {
 	const struct verify_side *side = &verification->destination;
 
-	row->result = would_list_keys(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
+	row->result = covers_keys_of(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
 	if (row->result == RESULT_UNPROVED)
 		verify_add_detail(verification, row,
 		    "This key can't be verified, because the destination's inventory doesn't list "
@@ -392,7 +392,7 @@ static struct row begin_row(struct verification *verification, const struct plan
 	    .owner = owner || !key->copy ? owner : key_value(key->copy, FACT_OWNER),
 	    .route = key->route < ROUTES ? route_name(key->route) : NULL,
 	    .is_planned = key->is_required,
-	    .is_deleted = !key->on_source && would_list_keys(&verification->source, owner),
+	    .is_deleted = !key->on_source && covers_keys_of(&verification->source, owner),
 	    .runbook_result = key->runbook_result,
 	};
 }
@@ -592,7 +592,7 @@ static void report_uncompared_keys(struct verification *verification, const stru
  * keys are recognized by having only a key reference and a label, which is all that an admin's key
  * list shows.
  */
-static bool knows_key_store(const struct migration_plan *plan)
+static bool includes_key_store_keys(const struct migration_plan *plan)
 {
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		if (plan->keys[i].lacks_attributes && !key_is_described(&plan->keys[i].facts))
@@ -613,7 +613,7 @@ static void report_unlisted_users(struct verification *verification)
 		const struct planned_user *user = &plan->users[i];
 
 		if (user->is_unlisted && !user->is_waived &&
-		    (strcmp(user->name, KMS_USER) != 0 || !knows_key_store(plan)))
+		    (strcmp(user->name, KMS_USER) != 0 || !includes_key_store_keys(plan)))
 			verify_fail(verification, TOPIC_PLAN,
 			    "The plan doesn't list the keys of user %s. localhsm therefore can't "
 			    "detect whether any of that user's keys were lost during the in-place "

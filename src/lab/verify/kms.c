@@ -26,7 +26,7 @@ static uint64_t described_reference(const struct verification *verification, con
 	return skip_text(skip_text(text, verification->source.id), " (") ? reference : 0;
 }
 
-static void take_key(struct verification *verification, const struct json *object)
+static void read_kms_key(struct verification *verification, const struct json *object)
 {
 	const struct json *metadata = json_member(object, "KeyMetadata");
 	const char *public_key = json_text(object, "PublicKey");
@@ -68,7 +68,7 @@ void verify_read_kms_keys(struct verification *verification, const struct json *
 	verification->has_kms_list = true;
 	verification->n_unreadable_kms_keys = json_count(json_member(list, "unreadable"));
 	for (const struct json *at = json_first(keys); at; at = json_next(at))
-		take_key(verification, at);
+		read_kms_key(verification, at);
 }
 
 static bool awaits_deletion(const struct kms_key *key)
@@ -112,14 +112,14 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
  * that can no longer be exported may still have a match, because an earlier migration may have
  * imported it into KMS.
  */
-static bool may_have(const struct planned_key *key, const struct kms_key *candidate)
+static bool may_match(const struct planned_key *key, const struct kms_key *candidate)
 {
 	return key->is_required || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
 }
 
-static void offer(struct planned_key *key, struct kms_key *candidate)
+static void keep_best_match(struct planned_key *key, struct kms_key *candidate)
 {
-	if (key && may_have(key, candidate) && key->private_key == 0 &&
+	if (key && may_match(key, candidate) && key->private_key == 0 &&
 	    (!key->kms_key || rank(key, candidate) > rank(key, key->kms_key)))
 		key->kms_key = candidate;
 }
@@ -138,7 +138,8 @@ void verify_pair_kms_keys(struct verification *verification)
 		return;
 	qsort(all, count, sizeof(*all), compare_texts);
 	for (size_t i = 0; i < count; i++)
-		offer(FIND_REFERENCE(plan->keys, plan->n_keys, all[i].facts.reference), &all[i]);
+		keep_best_match(
+		    FIND_REFERENCE(plan->keys, plan->n_keys, all[i].facts.reference), &all[i]);
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
 		const struct kms_key wanted = {
@@ -147,7 +148,7 @@ void verify_pair_kms_keys(struct verification *verification)
 		    bsearch(&wanted, all, count, sizeof(*all), compare_texts);
 
 		if (recorded && recorded->facts.reference == 0 && !recorded->is_paired)
-			offer(key, recorded);
+			keep_best_match(key, recorded);
 		if (key->kms_key)
 			key->kms_key->is_paired = true;
 	}
@@ -168,11 +169,11 @@ void verify_judge_kms_key(
 	 * A public key has no KMS key of its own, so compare it with the KMS key that holds its
 	 * private key.
 	 */
-	const struct planned_key *holder =
+	const struct planned_key *imported_key =
 	    key->private_key != 0 ? FIND_REFERENCE(plan->keys, plan->n_keys, key->private_key)
 				  : key;
-	const struct kms_key *copy = holder ? holder->kms_key : NULL;
-	struct key_record held;
+	const struct kms_key *copy = imported_key ? imported_key->kms_key : NULL;
+	struct key_record comparable;
 
 	row->result = verification->has_kms_list ? RESULT_MISSING : RESULT_UNPROVED;
 	if (!verification->has_kms_list)
@@ -187,8 +188,8 @@ void verify_judge_kms_key(
 	compare(verification, row, "key-state", "Enabled", copy->state);
 	if (!has_material(copy))
 		return;
-	compare(verification, row, "key-spec", holder->kms_spec, copy->spec);
-	compare(verification, row, "key-usage", holder->kms_usage, copy->usage);
+	compare(verification, row, "key-spec", imported_key->kms_spec, copy->spec);
+	compare(verification, row, "key-usage", imported_key->kms_usage, copy->usage);
 	if (copy->expires)
 		compare(verification, row, "expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE",
 		    "KEY_MATERIAL_EXPIRES");
@@ -197,9 +198,9 @@ void verify_judge_kms_key(
 	 * A KMS key has no 'class' attribute, because it contains both the public and the private
 	 * key. Copy the class from the CloudHSM key so that the two can be compared.
 	 */
-	held = copy->facts;
-	key_record_fill_unknown(&held, &key->wanted, FACT(ATTR_CLASS));
-	verify_compare_material(verification, row, &key->wanted, &held);
+	comparable = copy->facts;
+	key_record_fill_unknown(&comparable, &key->wanted, FACT(ATTR_CLASS));
+	verify_compare_material(verification, row, &key->wanted, &comparable);
 	if (!key_evidence(&copy->facts).digits)
 		row->detail = "The key material can't be compared, because KMS doesn't provide a "
 			      "key check value for secret keys.";

@@ -361,7 +361,8 @@ static bool is_shown(const struct page *page, const struct row *row, enum result
 
 static void put_keys(struct page *page, const struct rows *rows, enum result section)
 {
-	static const char *const heads[] = {"Source", "Destination", "Owner", "Label", "Details"};
+	static const char *const headings[] = {
+	    "Source", "Destination", "Owner", "Label", "Details"};
 	static const char *const titles[RESULTS] = {
 	    [RESULT_MISSING] = "Keys that are missing from the destination",
 	    [RESULT_DIFFERS] = "Keys that are different or unusable on the destination",
@@ -380,7 +381,7 @@ static void put_keys(struct page *page, const struct rows *rows, enum result sec
 							      : titles[section],
 	    count);
 	page_fold(page);
-	page_table(page, heads, ARRAY_LENGTH(heads));
+	page_table(page, headings, ARRAY_LENGTH(headings));
 	for (size_t i = 0; i < rows->count; i++) {
 		const struct row *row = &rows->at[i];
 
@@ -397,15 +398,15 @@ static void put_keys(struct page *page, const struct rows *rows, enum result sec
 	page_end_fold(page);
 }
 
-static void put_left(struct page *page, const struct rows *rows)
+static void put_unmigrated_keys(struct page *page, const struct rows *rows)
 {
-	static const char *const heads[] = {"Reference", "Owner", "Label", "Reason"};
+	static const char *const headings[] = {"Reference", "Owner", "Label", "Reason"};
 
 	if (rows->count == 0)
 		return;
 	page_say(page, "Keys that the plan doesn't migrate (%zu)", rows->count);
 	page_fold(page);
-	page_table(page, heads, ARRAY_LENGTH(heads));
+	page_table(page, headings, ARRAY_LENGTH(headings));
 	for (size_t i = 0; i < rows->count; i++) {
 		page_put_quoted(page, rows->at[i].old_reference);
 		page_put_quoted(page, rows->at[i].owner);
@@ -419,13 +420,13 @@ static void put_left(struct page *page, const struct rows *rows)
 
 static void put_users(struct page *page, const struct rows *rows)
 {
-	static const char *const heads[] = {"User", "Role", "Result", "Details"};
+	static const char *const headings[] = {"User", "Role", "Result", "Details"};
 
 	if (rows->count == 0)
 		return;
 	page_say(page, "Users (%zu)", rows->count);
 	page_fold(page);
-	page_table(page, heads, ARRAY_LENGTH(heads));
+	page_table(page, headings, ARRAY_LENGTH(headings));
 	for (size_t i = 0; i < rows->count; i++) {
 		page_put_quoted(page, rows->at[i].name);
 		page_put(page, PAGE_CELL, "%s", rows->at[i].role);
@@ -466,7 +467,7 @@ void verify_write_page(
 	}
 	for (enum result result = 0; result < RESULTS; result++)
 		put_keys(&page, &verification->keys, result);
-	put_left(&page, &verification->left);
+	put_unmigrated_keys(&page, &verification->left);
 	put_users(&page, &verification->users);
 	page_end(&page);
 }

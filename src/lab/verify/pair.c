@@ -68,7 +68,7 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
  * Returns the entry in 'pairing' for the destination key with this reference. Returns NULL if the
  * key doesn't exist, is already matched, or is excluded from matching.
  */
-static struct key_slot *find_free(
+static struct key_slot *find_unmatched(
     const struct verify_side *side, const struct key_pairing *pairing, uint64_t reference)
 {
 	const struct key_record *key = FIND_REFERENCE(side->keys, side->n_keys, reference);
@@ -88,7 +88,7 @@ static void pair_by_results(
 
 		if (original->key && !original->partner && runbook_result &&
 		    verify_parse_reference(runbook_result->new_reference, &reference))
-			copy = find_free(&verification->destination, pairing, reference);
+			copy = find_unmatched(&verification->destination, pairing, reference);
 		if (copy && key_differences(original->key, copy->key, facts) == 0)
 			key_pair(original, copy);
 	}
@@ -104,7 +104,7 @@ static void pair_by_reference(const struct verification *verification, struct ke
 	for (size_t i = 0; i < pairing->n_originals; i++) {
 		const struct planned_key *key = &verification->plan.keys[i];
 		struct key_slot *copy =
-		    find_free(&verification->destination, pairing, key->facts.reference);
+		    find_unmatched(&verification->destination, pairing, key->facts.reference);
 
 		pairing->originals[i].key = key->is_required ? &key->wanted : NULL;
 		if (copy && verify_keeps_reference(&verification->plan, key) &&
@@ -120,13 +120,14 @@ static void pair_by_reference(const struct verification *verification, struct ke
  * removes existing copies of keys that the plan doesn't migrate. Such a copy is matched directly
  * with its original, unless the user excluded the original from the migration.
  */
-static void leave_out(const struct verification *verification, struct key_pairing *pairing)
+static void exclude_from_matching(
+    const struct verification *verification, struct key_pairing *pairing)
 {
 	const struct verify_side *side = &verification->destination;
 
 	for (size_t i = 0; i < pairing->n_originals; i++) {
 		const struct planned_key *key = &verification->plan.keys[i];
-		struct key_slot *copy = find_free(side, pairing, key->earlier_copy);
+		struct key_slot *copy = find_unmatched(side, pairing, key->earlier_copy);
 		const enum key_match match =
 		    copy ? key_same_material(&key->wanted, copy->key, NULL) : MATCH_DIFFERENT;
 
@@ -161,7 +162,7 @@ void verify_pair_keys(struct verification *verification)
 	if (!pairing.originals || !pairing.copies)
 		return;
 	pair_by_reference(verification, &pairing);
-	leave_out(verification, &pairing);
+	exclude_from_matching(verification, &pairing);
 	for (size_t i = 0; i < ARRAY_LENGTH(rounds); i++) {
 		if (rounds[i].purpose == KEY_IN_RESULTS)
 			pair_by_results(verification, &pairing, rounds[i].facts);

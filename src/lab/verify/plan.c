@@ -24,7 +24,7 @@ struct reading {
 	const struct json *object; /* The object that is being read, for error messages. */
 };
 
-static int refuse(const struct reading *reading, const struct json *at, const char *member)
+static int reject_field(const struct reading *reading, const struct json *at, const char *member)
 {
 	return error_raisef(reading->err, ERR_VERIFY,
 	    "%s, line %zu: the field \"%s\" is missing or invalid. For --plan, specify the "
@@ -32,11 +32,11 @@ static int refuse(const struct reading *reading, const struct json *at, const ch
 	    reading->verification->plan_file.path, json_line(at), member);
 }
 
-static int on_fault(void *context, const struct json_fault *fault)
+static int on_invalid_field(void *context, const struct json_fault *fault)
 {
 	const struct reading *reading = context;
 
-	return refuse(reading, fault->value ? fault->value : reading->object,
+	return reject_field(reading, fault->value ? fault->value : reading->object,
 	    fault->name ? fault->name : "an entry");
 }
 
@@ -46,7 +46,7 @@ static int on_fault(void *context, const struct json_fault *fault)
 static int read_object(struct reading *reading, const struct json *object,
     const struct json_field *fields, size_t count, void *into)
 {
-	const struct json_reader reader = {on_fault, reading, JSON_NULL_IS_NONE};
+	const struct json_reader reader = {on_invalid_field, reading, JSON_NULL_IS_NONE};
 
 	reading->object = object;
 	return json_read_object(&reader, object, fields, count, into);
@@ -69,9 +69,9 @@ static bool take_word(const struct json *value, void *place)
 
 static bool take_username(const struct json *value, void *place)
 {
-	struct error refusal = ERROR_INIT;
+	struct error ignored = ERROR_INIT;
 
-	return json_string(value) && user_name_normalise(json_string(value), place, &refusal) == 0;
+	return json_string(value) && user_name_normalise(json_string(value), place, &ignored) == 0;
 }
 
 static bool take_reference(const struct json *value, void *place)
@@ -169,7 +169,7 @@ static int read_sharees(
 		return error_raise(reading->err, ERR_MEMORY);
 	for (const struct json *at = json_first(names); at; at = json_next(at)) {
 		if (!take_username(at, view->sharees[view->n_sharees++].username))
-			return refuse(reading, at, "sharees");
+			return reject_field(reading, at, "sharees");
 	}
 	return 0;
 }
@@ -179,7 +179,7 @@ static int read_attributes(
 {
 	for (const struct json *at = json_first(object); at; at = json_next(at)) {
 		if (!verify_draft_parse_attribute(draft, at))
-			return refuse(reading, at, json_name(at));
+			return reject_field(reading, at, json_name(at));
 	}
 	return 0;
 }
@@ -362,7 +362,7 @@ static int read_quorum(
 		const struct json *value = json_member(values, quorum_service_name(service));
 
 		if (value && !json_uint(value, &side->quorum[service]))
-			return refuse(reading, value, "quorum-values");
+			return reject_field(reading, value, "quorum-values");
 	}
 	return 0;
 }
@@ -469,7 +469,7 @@ int verify_read_plan(struct verification *verification, struct error *err)
 	struct reading reading = {verification, err};
 	const char *path = verification->plan_file.path;
 	struct bytes text = BYTES_INIT;
-	const struct json *answer;
+	const struct json *data;
 	struct stat status;
 	struct json *tree;
 	char reason[200];
@@ -492,8 +492,8 @@ int verify_read_plan(struct verification *verification, struct error *err)
 	/*
 	 * Also accept the JSON output of 'localhsm plan', which wraps the plan in a "data" object.
 	 */
-	answer = json_member(tree, "data");
-	rc = read_root(&reading, answer && json_type_of(answer) == JSON_OBJECT ? answer : tree);
+	data = json_member(tree, "data");
+	rc = read_root(&reading, data && json_type_of(data) == JSON_OBJECT ? data : tree);
 	json_free(tree);
 	return rc == 0 ? pool_check(&verification->pool, err) : rc;
 }

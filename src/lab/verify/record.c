@@ -12,7 +12,8 @@
 
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 
-static bool take_word(struct key_view *view, enum key_attribute attribute, const char *text)
+static bool parse_text_attribute(
+    struct key_view *view, enum key_attribute attribute, const char *text)
 {
 	if (attribute == ATTR_KEY_TYPE)
 		return key_type_from_name(text, &view->type);
@@ -27,7 +28,8 @@ static bool take_word(struct key_view *view, enum key_attribute attribute, const
 	return attribute != ATTR_LABEL || strlen(text) < sizeof(view->label);
 }
 
-static bool take_hex(struct key_view *view, enum key_attribute attribute, const char *text)
+static bool parse_hex_attribute(
+    struct key_view *view, enum key_attribute attribute, const char *text)
 {
 	struct bytes small = BYTES_INIT;
 	struct bytes *value = attribute == ATTR_MODULUS           ? &view->modulus
@@ -72,12 +74,12 @@ bool verify_draft_parse_attribute(struct key_draft *draft, const struct json *me
 						     : &view->modulus_size_bits) = (uint32_t)value;
 		return true;
 	case ATTRIBUTE_HEX:
-		return text && take_hex(view, attribute, text);
+		return text && parse_hex_attribute(view, attribute, text);
 	case ATTRIBUTE_TEXT:
 	case ATTRIBUTE_WORD:
 		break;
 	}
-	return text && take_word(view, attribute, text);
+	return text && parse_text_attribute(view, attribute, text);
 }
 
 void verify_draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key)
@@ -91,10 +93,10 @@ void verify_draft_finish(struct pool *pool, struct key_draft *draft, struct key_
 bool verify_parse_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key)
 {
 	struct crypto_public_info info = {0};
-	struct error refusal = ERROR_INIT;
+	struct error ignored = ERROR_INIT;
 	struct key_draft draft = {.known = FACT(ATTR_KEY_TYPE) | FACT(ATTR_CURVE) | MATERIAL_FACTS};
 
-	if (spki->len == 0 || crypto_public_info(spki->data, spki->len, &info, &refusal) != 0)
+	if (spki->len == 0 || crypto_public_info(spki->data, spki->len, &info, &ignored) != 0)
 		return false;
 	draft.view = (struct key_view){.reference = key->reference,
 	    .type = info.type,

@@ -14,7 +14,7 @@
 
 enum column { OLD_REFERENCE, NEW_REFERENCE, RESULT, PROOF, DETAIL, COLUMNS };
 
-static const char *const heads[COLUMNS] = {
+static const char *const column_names[COLUMNS] = {
     "old-reference", "new-reference", "result", "proof", "detail"};
 
 /*
@@ -25,7 +25,7 @@ struct table {
 	const char *at, *end;
 	char separator;
 	/* The 1-based position of each column, or 0 if the column is missing. */
-	size_t places[COLUMNS];
+	size_t positions[COLUMNS];
 };
 
 static bool skip(struct table *table, char character)
@@ -58,7 +58,7 @@ static bool read_cell(struct table *table, struct bytes *cell)
 	return false;
 }
 
-static bool read_heads(struct table *table)
+static bool read_header(struct table *table)
 {
 	struct bytes cell = BYTES_INIT;
 	const char *separator = table->at;
@@ -69,16 +69,16 @@ static bool read_heads(struct table *table)
 	table->separator = ',';
 	if (separator < table->end)
 		table->separator = *separator;
-	for (size_t place = 1; has_more_cells; place++) {
+	for (size_t position = 1; has_more_cells; position++) {
 		has_more_cells = read_cell(table, &cell);
 		for (enum column column = 0; column < COLUMNS; column++) {
-			if (strcmp(bytes_text(&cell), heads[column]) == 0)
-				table->places[column] = place;
+			if (strcmp(bytes_text(&cell), column_names[column]) == 0)
+				table->positions[column] = position;
 		}
 	}
 	bytes_done(&cell);
-	return table->places[OLD_REFERENCE] > 0 && table->places[NEW_REFERENCE] > 0 &&
-	       table->places[RESULT] > 0;
+	return table->positions[OLD_REFERENCE] > 0 && table->positions[NEW_REFERENCE] > 0 &&
+	       table->positions[RESULT] > 0;
 }
 
 static void read_row(struct verification *verification, struct table *table)
@@ -88,10 +88,10 @@ static void read_row(struct verification *verification, struct table *table)
 	uint64_t reference = 0;
 	bool has_more_cells = true;
 
-	for (size_t place = 1; has_more_cells; place++) {
+	for (size_t position = 1; has_more_cells; position++) {
 		has_more_cells = read_cell(table, &cell);
 		for (enum column column = 0; column < COLUMNS; column++) {
-			if (table->places[column] == place && cell.len > 0)
+			if (table->positions[column] == position && cell.len > 0)
 				cells[column] = pool_take(&verification->pool, &cell);
 		}
 	}
@@ -116,7 +116,7 @@ static int read_table(struct verification *verification, const char *path, struc
 	if (decoded_open(&text, bytes_text(&data), data.len) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	table = (struct table){text.start, text.start + text.len};
-	if (rc == 0 && !read_heads(&table))
+	if (rc == 0 && !read_header(&table))
 		rc = error_raisef(err, ERR_VERIFY,
 		    "The file %s doesn't have the columns 'old-reference', 'new-reference', and "
 		    "'result'. For --results, specify the CSV file that migrate.sh created",
@@ -196,15 +196,15 @@ int verify_read_results(
 {
 	const char *mode = choose_mode(verification);
 	const char *path = path_in_plan_directory(verification, "result", mode, "csv");
-	struct error refusal = ERROR_INIT;
+	struct error failure = ERROR_INIT;
 
 	*new_cluster = read_new_cluster(verification, mode);
 	if (verification->request.results)
 		return read_table(verification, verification->request.results, err);
-	if (file_exists(path) && read_table(verification, path, &refusal) != 0)
+	if (file_exists(path) && read_table(verification, path, &failure) != 0)
 		verify_add_finding(verification,
 		    &(struct verify_finding){TOPIC_RESULTS, false,
 			"The results file from migrate.sh couldn't be read, so it was ignored.",
-			pool_text(&verification->pool, refusal.text)});
+			pool_text(&verification->pool, failure.text)});
 	return 0;
 }

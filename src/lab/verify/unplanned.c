@@ -60,7 +60,7 @@ static void add_transport_keys(struct verification *verification, const struct v
  * Returns the cloned cluster's copy of a key that isn't in the migration plan, or NULL. Such a copy
  * exists if the key was created after the plan but before the backup.
  */
-static const struct key_record *take_from_clone(
+static const struct key_record *claim_copy_on_clone(
     const struct verification *verification, const struct key_record *key)
 {
 	const struct verify_side *side = &verification->destination;
@@ -86,7 +86,7 @@ static void compare_carried_key(struct verification *verification, const struct 
  * Returns true if the key might be older than the migration plan, even though the plan doesn't list
  * it. This is possible if the plan was created without the key list of the key's owner.
  */
-static bool may_be_old(const struct migration_plan *plan, const struct key_record *key)
+static bool may_predate_plan(const struct migration_plan *plan, const struct key_record *key)
 {
 	const struct planned_user *owner = verify_find_user(plan, key->owner);
 
@@ -111,8 +111,8 @@ static bool are_all_filtered(const struct verification *verification)
 static void judge_new_key(struct verification *verification, const struct key_record *key,
     struct row *row, bool is_filtered)
 {
-	const bool lacks_attributes = may_be_old(&verification->plan, key);
-	const struct key_record *copy = take_from_clone(verification, key);
+	const bool lacks_attributes = may_predate_plan(&verification->plan, key);
+	const struct key_record *copy = claim_copy_on_clone(verification, key);
 
 	row->detail = lacks_attributes ? "This key is not in the plan, because the owner's keys "
 					 "couldn't be listed when the plan was created."

@@ -141,7 +141,7 @@ static enum waiver find_waiver(const struct planned_user *user)
 	return strcmp(user->name, KMS_USER) == 0 ? WAIVER_FINAL : WAIVER_FILTER;
 }
 
-static void judge_left_user(const struct planned_user *user, bool is_there, struct row *row)
+static void judge_unmigrated_user(const struct planned_user *user, bool is_there, struct row *row)
 {
 	static const char *const reasons[WAIVERS] = {
 	    [WAIVER_NONE] = ("The plan doesn't specify how to migrate this user. Fix the problem "
@@ -197,7 +197,7 @@ static void check_planned_users(struct verification *verification)
 		if (was_deleted(verification, user)) {
 			judge_deleted_user(verification, user, copy, &row);
 		} else if (!is_required_user(plan, user)) {
-			judge_left_user(user, copy != NULL, &row);
+			judge_unmigrated_user(user, copy != NULL, &row);
 			tally.excluded += !copy && row.state == STATE_NOT_REQUIRED;
 		} else if (copy) {
 			compare_account(verification, user, copy, &row);

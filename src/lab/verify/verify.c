@@ -96,20 +96,20 @@ static int run_steps(struct verification *verification, struct error *err)
 int verify_migration(
     const struct verify_request *request, struct verification **verification, struct error *err)
 {
-	struct verification *made = calloc(1, sizeof(*made));
+	struct verification *created = calloc(1, sizeof(*created));
 	int rc;
 
-	if (!made)
+	if (!created)
 		return error_raise(err, ERR_MEMORY);
-	made->request = *request;
-	made->plan_file.path = request->plan;
-	made->lists.path = request->lists;
-	made->source.name = "source";
-	made->destination.name = "destination";
-	rc = run_steps(made, err);
+	created->request = *request;
+	created->plan_file.path = request->plan;
+	created->lists.path = request->lists;
+	created->source.name = "source";
+	created->destination.name = "destination";
+	rc = run_steps(created, err);
 	if (rc == 0)
-		*verification = made;
+		*verification = created;
 	else
-		verify_free(made);
+		verify_free(created);
 	return rc;
 }
