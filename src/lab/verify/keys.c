@@ -176,8 +176,9 @@ static void compare_source(
 }
 
 /*
- * Returns true if the key lists that were saved from the cluster cover all of this user's keys. For
- * kmsuser, which owns the keys of a KMS custom key store, an admin's key list is sufficient.
+ * Returns true if the key lists that were saved from the cluster would include any key of 'owner'.
+ * An admin's key list is sufficient if 'owner' is NULL (unknown) or kmsuser, which owns the keys of
+ * a KMS custom key store.
  */
 static bool covers_keys_of(const struct verify_side *side, const char *owner)
 {

@@ -56,6 +56,9 @@ struct planned_key {
 	/* The key's migration method, or the sentinel value ROUTES if it has none. */
 	enum route route;
 	const char *reason, *new_label, *kms_spec, *kms_usage;
+	/*
+	 * For a public key in a migration to KMS, the reference of its private key. Otherwise, 0.
+	 */
 	uint64_t private_key;
 	/*
 	 * Reference of a copy that was already on the destination when the plan was created, or 0.
@@ -70,8 +73,8 @@ struct planned_key {
 	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
 				  created. */
 	/*
-	 * 'is_required' is true if the destination must have a copy of the key. A key that is
-	 * neither required nor excluded has no migration method, so it fails verification.
+	 * 'is_required' is true if the destination must have a copy of the key. 'is_transport_key'
+	 * is true for a temporary wrapping key that an earlier migration left behind.
 	 */
 	bool is_required, is_transport_key;
 	struct label_clash clash;
@@ -453,6 +456,7 @@ bool verify_has_key_list(const struct verify_side *side, const char *owner);
  * match in the key's 'copy' field.
  */
 void verify_pair_keys(struct verification *verification);
+/* Returns true if the key's copy must have the same key reference as the original. */
 bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key);
 /* Returns true if the destination already had the key when the plan was created. */
 bool verify_is_preexisting(const struct verification *verification, const struct key_record *key);
@@ -463,6 +467,7 @@ void verify_pair_kms_keys(struct verification *verification);
 /* Compares a planned key with its KMS key, and stores the result in the row. */
 void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row);
+/* Adds a result row for each KMS key that matches no key in the migration plan. */
 void verify_add_extra_kms_keys(struct verification *verification);
 
 /* Records a key that was excluded or can't be migrated. */
