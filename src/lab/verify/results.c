@@ -165,7 +165,9 @@ static bool has_name(const char *path, const char *name)
 {
 	const char *at = path ? strstr(path, name) : NULL;
 
-	return at && at[strlen(name) + strspn(at + strlen(name), "-0123456789/")] == '\0';
+	while (at && at[strlen(name) + strspn(at + strlen(name), "-0123456789/")] != '\0')
+		at = strstr(at + 1, name);
+	return at != NULL;
 }
 
 /*

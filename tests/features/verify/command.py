@@ -765,6 +765,15 @@ class VerifyTest(LabTest):
         self.assertFinding(1, "results", "verifying 2 keys")
         self.assertPaired()
 
+    def test_the_last_part_of_the_inventory_path_selects_the_results_file(self):
+        self.migrate("new-cluster")
+        self.files = {"result-real.csv": "of another run", "result-rehearsal.csv": self.table()}
+        self.verify(1)
+        inventory = "lists-rehearsal.saved/lists-rehearsal-2"
+        shutil.copytree(self.estate.path("book/lists"), self.estate.path(inventory))
+        data = self.estate.lab_command("verify", "--plan", "book/plan.json", "--inventory", inventory).data
+        self.assertEqual(data["inputs"]["results"]["path"], "book/result-rehearsal.csv")
+
     # The following tests cover migration to KMS.
 
     def test_kms(self):
