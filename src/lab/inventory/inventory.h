@@ -145,6 +145,7 @@ struct inventory_anchor {
 	int64_t expires;    /* Expiration time, or 0 if the certificate can't be parsed. */
 	bool is_inconsistent;
 	uint64_t held_by;
+	const char *certificate; /* The CA certificate in PEM format. */
 };
 
 /* A KMS key in the cluster's custom key store. Keys that are pending deletion are excluded. */
