@@ -5,83 +5,26 @@
  */
 #include "lab/compare/private.h"
 
-#include "store/rows/quorum.h"
+#include "lab/inventory/anchors.h"
 
 #include <stdio.h>
-#include <string.h>
 
-/* A CA certificate that is a trust anchor on at least one of the two clusters. */
-struct anchor {
-	const char *certificate; /* In PEM format, as normalized by the HSMs. */
-	/*
-	 * The certificate's reference number on the source cluster. If only the destination cluster
-	 * has the certificate, this is its reference number there.
-	 */
-	unsigned reference;
-	size_t hsms[SIDES]; /* Number of HSMs in each cluster that have the certificate. */
-};
-
-struct anchors {
-	struct anchor *items;
-	size_t count;
-};
-
-static struct anchor *find_or_add(
-    struct pool *pool, struct anchors *anchors, const struct anchor_row *row)
+static const char *presence(const struct inventory *cluster, uint64_t hsms)
 {
-	struct anchor *added;
-
-	for (size_t i = 0; !pool->failed && i < anchors->count; i++) {
-		if (strcmp(anchors->items[i].certificate, row->certificate) == 0)
-			return &anchors->items[i];
-	}
-	added = POOL_ADD(pool, anchors->items, anchors->count);
-	*added = (struct anchor){pool_text(pool, row->certificate), row->reference, {0}};
-	return added;
-}
-
-static int read_anchors(
-    struct compare *compare, enum side side, struct anchors *anchors, struct error *err)
-{
-	const struct inventory *cluster = &compare->sides[side].cluster;
-	int rc = 0;
-
-	for (size_t hsm = 0; rc == 0 && hsm < cluster->n_partitions; hsm++) {
-		struct anchor_row *rows = NULL;
-		size_t count = 0;
-
-		rc = store_anchor_list(
-		    cluster->store, cluster->partitions[hsm].row.id, &rows, &count, err);
-		for (size_t i = 0; rc == 0 && i < count; i++)
-			find_or_add(&compare->pool, anchors, &rows[i])->hsms[side]++;
-		anchor_rows_free(rows, count);
-	}
-	return rc == 0 ? pool_check(&compare->pool, err) : rc;
-}
-
-static bool is_on_every_hsm(
-    const struct compare *compare, const struct anchor *anchor, enum side side)
-{
-	return anchor->hsms[side] == compare->sides[side].cluster.n_partitions;
-}
-
-static const char *presence(
-    const struct compare *compare, const struct anchor *anchor, enum side side)
-{
-	if (anchor->hsms[side] == 0)
+	if (hsms == 0)
 		return "absent";
-	return is_on_every_hsm(compare, anchor, side) ? "present" : "inconsistent";
+	return hsms == cluster->serving ? "present" : "inconsistent";
 }
 
-static const char *explain_anchor(const struct anchor *anchor)
+static const char *explain_anchor(uint64_t source_hsms, uint64_t destination_hsms)
 {
-	if (anchor->hsms[SIDE_DESTINATION] == 0)
+	if (destination_hsms == 0)
 		return "The destination doesn't trust this CA certificate, so it rejects mutual "
 		       "TLS connections from clients whose certificates were issued by this CA. To "
 		       "get the certificate, run 'cluster mtls list-trust-anchors' on the source. "
 		       "Then add the certificate to the destination with 'cluster mtls "
 		       "register-trust-anchor'";
-	if (anchor->hsms[SIDE_SOURCE] == 0)
+	if (source_hsms == 0)
 		return "Only the destination trusts this CA certificate. Deregistering the trust "
 		       "anchor would lock out mutual TLS clients that use a certificate issued by "
 		       "this CA";
@@ -89,21 +32,48 @@ static const char *explain_anchor(const struct anchor *anchor)
 	       "the cluster";
 }
 
-static void compare_anchor(struct compare *compare, const struct anchor *anchor)
+static void compare_anchor(struct compare *compare, const struct inventory_anchor *anchor)
 {
+	const struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;
+	const struct inventory *destination = &compare->sides[SIDE_DESTINATION].cluster;
+	const uint64_t source_hsms = inventory_anchor_hsms(source, anchor->certificate);
+	const uint64_t destination_hsms = inventory_anchor_hsms(destination, anchor->certificate);
 	char name[sizeof("0xffffffff")];
 	const struct difference difference = {
 	    .kind = DIFFERENCE_TRUST_ANCHOR,
 	    .name = name,
-	    .source = presence(compare, anchor, SIDE_SOURCE),
-	    .destination = presence(compare, anchor, SIDE_DESTINATION),
-	    .reason = explain_anchor(anchor),
+	    .source = presence(source, source_hsms),
+	    .destination = presence(destination, destination_hsms),
+	    .reason = explain_anchor(source_hsms, destination_hsms),
 	};
 
 	(void)snprintf(name, sizeof(name), "0x%02x", anchor->reference);
-	if (!is_on_every_hsm(compare, anchor, SIDE_SOURCE) ||
-	    !is_on_every_hsm(compare, anchor, SIDE_DESTINATION))
+	if (source_hsms != source->serving || destination_hsms != destination->serving)
 		compare_add(compare, &difference);
+}
+
+/* Compares each certificate once. If the source has the certificate, uses the source's reference.
+ */
+static int compare_anchors(struct compare *compare, struct error *err)
+{
+	const struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;
+	int rc = 0;
+
+	for (enum side side = SIDE_SOURCE; rc == 0 && side < SIDES; side++)
+		rc = inventory_read_anchors(&compare->sides[side].cluster, err);
+	for (enum side side = SIDE_SOURCE; rc == 0 && side < SIDES; side++) {
+		const struct inventory *cluster = &compare->sides[side].cluster;
+
+		for (size_t i = 0; i < cluster->n_anchors; i++) {
+			const struct inventory_anchor *anchor = &cluster->anchors[i];
+
+			if (inventory_find_anchor(cluster, anchor->certificate) == anchor &&
+			    (cluster == source ||
+				!inventory_find_anchor(source, anchor->certificate)))
+				compare_anchor(compare, anchor);
+		}
+	}
+	return rc;
 }
 
 static void compare_enforcement(struct compare *compare)
@@ -134,16 +104,9 @@ static void compare_enforcement(struct compare *compare)
 
 int compare_mtls(struct compare *compare, struct error *err)
 {
-	struct anchors anchors = {NULL, 0};
-	int rc = 0;
+	const int rc = compare_knows(compare, SHOWN_ANCHORS) ? compare_anchors(compare, err) : 0;
 
-	for (enum side side = SIDE_SOURCE;
-	     rc == 0 && side < SIDES && compare_knows(compare, SHOWN_ANCHORS); side++)
-		rc = read_anchors(compare, side, &anchors, err);
-	if (rc != 0)
-		return rc;
-	for (size_t i = 0; i < anchors.count; i++)
-		compare_anchor(compare, &anchors.items[i]);
-	compare_enforcement(compare);
-	return 0;
+	if (rc == 0)
+		compare_enforcement(compare);
+	return rc;
 }

@@ -90,41 +90,6 @@ static int add_user(struct inventory *cluster, const struct merged_user *merged,
 	return rc;
 }
 
-static void add_anchor(struct inventory *cluster, size_t hsm, const struct anchor_row *row)
-{
-	const int64_t expires = inventory_certificate_expiry(cluster->pool, row->certificate);
-	struct inventory_anchor *anchor = NULL;
-
-	for (size_t i = 0; !anchor && i < cluster->n_anchors; i++) {
-		if (cluster->anchors[i].reference == row->reference &&
-		    cluster->anchors[i].expires == expires)
-			anchor = &cluster->anchors[i];
-	}
-	if (!anchor) {
-		anchor = POOL_ADD(cluster->pool, cluster->anchors, cluster->n_anchors);
-		*anchor = (struct inventory_anchor){row->reference, expires};
-	}
-	anchor->held_by |= inventory_hsm_bit(cluster, hsm);
-	anchor->is_inconsistent = anchor->held_by != inventory_hsms(cluster, HSM_ACTIVE);
-}
-
-int inventory_read_anchors(struct inventory *inventory, struct error *err)
-{
-	int rc = 0;
-
-	for (size_t hsm = 0; rc == 0 && hsm < inventory->n_partitions; hsm++) {
-		struct anchor_row *rows = NULL;
-		size_t count = 0;
-
-		rc = store_anchor_list(
-		    inventory->store, inventory->partitions[hsm].row.id, &rows, &count, err);
-		for (size_t i = 0; rc == 0 && i < count; i++)
-			add_anchor(inventory, hsm, &rows[i]);
-		anchor_rows_free(rows, count);
-	}
-	return rc;
-}
-
 static void add_quorum(struct inventory *cluster, size_t service)
 {
 	cluster->quorum[service] = QUORUM_OFF;

@@ -203,11 +203,12 @@ static void add_policies(struct inventory *inventory, const struct listed_cluste
 		    listed_hsms(true, cluster->mtls_level != MTLS_CLUSTER);
 	memcpy(inventory->quorum, cluster->quorum, sizeof(inventory->quorum));
 	for (size_t i = 0; i < cluster->n_anchors; i++)
-		*POOL_ADD(inventory->pool, inventory->anchors,
-		    inventory->n_anchors) = (struct inventory_anchor){
-		    .expires = inventory_certificate_expiry(inventory->pool, cluster->anchors[i]),
-		    .is_inconsistent =
-			i < HSMS_MAX && ((cluster->evidence->inconsistent_anchors >> i) & 1U)};
+		*POOL_ADD(inventory->pool, inventory->anchors, inventory->n_anchors) =
+		    (struct inventory_anchor){.certificate = cluster->anchors[i],
+			.expires =
+			    inventory_certificate_expiry(inventory->pool, cluster->anchors[i]),
+			.is_inconsistent =
+			    i < HSMS_MAX && ((cluster->evidence->inconsistent_anchors >> i) & 1U)};
 }
 
 int inventory_from_lists(struct pool *pool, const struct lists *lists,

@@ -6,6 +6,7 @@
 #define LOCALHSM_LAB_INVENTORY_PRIVATE_H
 
 #include "base/error.h"
+#include "lab/inventory/anchors.h"
 #include "lab/inventory/inventory.h"
 
 /* Returns the bit that represents partitions[partition] in a mask of HSMs. */
@@ -36,6 +37,5 @@ void inventory_record_backup(struct inventory *inventory, const struct listed_ba
  */
 
 MUST_CHECK int inventory_open_hsms(struct inventory *inventory, struct error *err);
-MUST_CHECK int inventory_read_anchors(struct inventory *inventory, struct error *err);
 
 #endif
