@@ -27,6 +27,7 @@ sources = files(
   'verdict/fields.c',
   'verdict/findings.c',
   'verdict/losses.c',
+  'verdict/mtls.c',
   'verdict/people.c',
   'verdict/prerequisites.c',
   'verdict/registrations.c',

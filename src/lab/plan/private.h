@@ -344,6 +344,8 @@ void plan_note_findings(struct planner *planner);
 void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *side);
 void plan_note_cluster_fields(struct planner *planner);
 void plan_note_losses(struct planner *planner);
+void plan_note_mtls_changes(struct planner *planner);
+void plan_note_mtls_steps(struct planner *planner);
 void plan_note_people(struct planner *planner);
 void plan_note_registrations(struct planner *planner);
 void plan_note_cutover_participants(struct planner *planner);

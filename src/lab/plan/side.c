@@ -124,6 +124,18 @@ static bool needs_fingerprints(const struct planner *planner)
 }
 
 /*
+ * Replaces a local replica's trust anchors with those of the real cluster. The replica omits any
+ * certificate that a simulated HSM rejects, although the real cluster has that certificate.
+ */
+static void use_real_anchors(struct inventory *replica, const struct inventory *real)
+{
+	replica->anchors = NULL;
+	replica->n_anchors = 0;
+	for (size_t i = 0; i < real->n_anchors; i++)
+		*POOL_ADD(replica->pool, replica->anchors, replica->n_anchors) = real->anchors[i];
+}
+
+/*
  * Runs the 'localhsm check' rules on the data that was collected from the real cluster. The
  * temporary local replica isn't sufficient, because it doesn't have the real cluster's states,
  * backups, or certificates.
@@ -140,8 +152,10 @@ static int check_listed(const struct planner *planner, struct plan_side *side, s
 	if (!listed)
 		return 0;
 	rc = inventory_from_lists(&pool, lists, listed, planner->plan->date, &cluster, err);
-	if (rc == 0)
+	if (rc == 0) {
+		use_real_anchors(&side->cluster, &cluster);
 		rc = check_apply(&cluster, SEVERITY_ADVICE, &side->listed_checks, err);
+	}
 	pool_done(&pool);
 	return rc == 0 ? check_sort(&side->listed_checks, err) : rc;
 }

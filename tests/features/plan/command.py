@@ -226,12 +226,28 @@ class Routes(PlanCase):
         backup = estate.newest_backup()
         estate.ask("cluster", "mtls", "set-enforcement", "--level", "cluster", as_user=ADMIN)
         clone = estate.up("clone", "--source-backup-id", backup)["cluster-id"]
-        cutover = said(self.plan(estate, "--destination-cluster-id", clone), "cut-over")
+        plan = self.plan(estate, "--destination-cluster-id", clone)
+        cutover = said(plan, "cut-over")
+        self.assertNotIn("trust anchor", said(plan, "lost"))
         self.assertIn("set-enforcement", cutover)
         self.assertNotIn("register-trust-anchor", cutover)
         self.assertNotIn("set-enforcement", said(self.plan(estate, "--to", "cluster"), "cut-over"))
         self.assertRegex(said(self.plan(estate, "--to", "cluster", "--unrelated"), "cut-over"),
                          "register-trust-anchor.*set-enforcement")
+
+    def test_a_trust_anchor_that_was_replaced_after_cloning_must_be_registered(self):
+        estate = self.lab.estate("mtls")
+        clone = estate.up("clone", "--source-backup-id", estate.newest_backup())["cluster-id"]
+
+        def mtls(cluster, *words):
+            estate.ask("cluster", "mtls", *words, "--cluster-id", cluster, as_user=ADMIN)
+
+        mtls(clone, "deregister-trust-anchor", "--certificate-reference", "0x01")
+        mtls(clone, "register-trust-anchor", "--path", "second.crt")
+        plan = self.plan(estate, "--destination-cluster-id", clone)
+        self.assertRegex(said(plan, "lost"), "missing 1 of the source's.*has 1 mutual TLS trust anchor that")
+        self.assertIn("Register 1 missing mutual TLS trust anchor on", said(plan, "cut-over"))
+        self.assertNotIn("deregister", said(plan, "cut-over"))
 
     def test_in_place_unless_sdk3_was_used(self):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}))

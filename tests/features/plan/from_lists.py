@@ -4,6 +4,7 @@
 import copy
 import json
 import os
+import re
 import signal
 import subprocess
 
@@ -76,6 +77,60 @@ class ListsCase(LabTest):
         result = self.run_plan(files, *words)
         self.assertEqual(result.status, 0, str(result))
         return result.data
+
+
+class MutualTls(ListsCase):
+    def files(self, cluster, anchors, level="none", **description):
+        """Each letter of 'anchors' stands for one certificate. If 'anchors' is None, the anchors are unknown."""
+        files = cluster_files([], cluster, **description)
+        files[f"{cluster}/mtls-enforcement.json"] = answer(**{"mtls-enforcement-level": level})
+        if anchors is not None:
+            line_end = "\n" if cluster == CLUSTER else "\r\n"
+            files[f"{cluster}/trust-anchors.json"] = answer(trust_anchors=[
+                {"certificate-reference": f"0x{number:02x}", "cluster-coverage": "full",
+                 "certificate": line_end.join(["-----BEGIN CERTIFICATE-----", letter * 4, "-----END CERTIFICATE-----"])}
+                for number, letter in enumerate(anchors, 1)])
+        return files
+
+    def notes(self, source, destination, **settings):
+        plan = self.plan({**self.files(CLUSTER, source), **self.files(OTHER, destination, **settings)},
+                         "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER)
+        return said(plan, "lost"), said(plan, "cut-over")
+
+    def test_anchors_are_compared_by_certificate(self):
+        def number(pattern, text):
+            found = re.search(pattern, text)
+            return int(found[1]) if found else 0
+
+        for source, destination, missing, extra, removed in (
+                ("A", "A", 0, 0, 0), ("AB", "BA", 0, 0, 0), ("A", "AB", 0, 1, 0), ("AB", "", 2, 0, 0),
+                ("AB", "B", 1, 0, 0), ("A", "B", 1, 1, 0), ("A", "BC", 1, 2, 1), ("AB", "C", 2, 1, 1),
+                ("AB", "AC", 1, 1, 1), ("AB", "CD", 2, 2, 2)):
+            with self.subTest(source=source, destination=destination):
+                lost, cutover = self.notes(source, destination)
+                self.assertEqual(number(r"missing (\d) of the source's mutual TLS", lost), missing)
+                self.assertEqual(number(r"has (\d) mutual TLS", lost), extra)
+                self.assertEqual(number(r"Register (\d) missing", cutover), missing)
+                self.assertEqual(number(r"at most 2 trust anchors, so you must also remove (\d)", cutover), removed)
+                self.assertEqual("report a failure" in cutover, bool(missing and destination))
+
+    def test_unknown_anchors_are_not_reported_as_missing(self):
+        for source, destination, unknown in ("A", None, "destination"), (None, "A", "source"), (None, None, "source"):
+            lost, cutover = self.notes(source, destination)
+            self.assertNotIn("trust anchor", lost)
+            self.assertIn(f"doesn't show the {unknown} cluster's mutual TLS trust anchors", cutover)
+        self.assertNotIn("trust anchor", "".join(self.notes("", None)))
+        files = self.files(CLUSTER, None)
+        self.assertIn("list-trust-anchors", said(self.plan(files, "--to", "cluster", "--unrelated"), "cut-over"))
+        self.assertNotIn("list-trust-anchors", said(self.plan(files, "--to", "cluster"), "cut-over"))
+
+    def test_a_destination_that_enforces_mutual_tls_needs_client_certificates(self):
+        self.assertIn("every client has a client certificate", self.notes("", "A", level="cluster")[1])
+
+    def test_no_anchor_is_registered_on_hsm1(self):
+        lost, cutover = self.notes("A", None, HsmType="hsm1.medium")
+        self.assertIn("can no longer use mutual TLS", lost)
+        self.assertNotIn("trust anchor", cutover)
 
 
 class ThrowAway(ListsCase):

@@ -110,28 +110,6 @@ static void note_certificates(struct planner *planner)
 		  "clone uses the same CA.");
 }
 
-/*
- * Adds the cutover steps that set up mutual TLS on the destination. Even a clone can need them, if
- * mutual TLS was set up on the source after the clone's backup was created.
- */
-static void note_mutual_tls(struct planner *planner)
-{
-	const struct inventory *from = &planner->source.cluster,
-			       *to = &planner->destination.cluster;
-	const bool is_enforced = from->mtls_level != MTLS_NONE;
-
-	if (plan_carries_all_keys(planner->plan))
-		return;
-	if (from->n_anchors > to->n_anchors || (is_enforced && plan_is_unrelated(planner->plan)))
-		plan_note(planner, NOTE_CUTOVER,
-		    "Register your mutual TLS trust anchors on the destination with 'cluster mtls "
-		    "register-trust-anchor'.");
-	if (is_enforced && to->mtls_level != MTLS_CLUSTER)
-		plan_note(planner, NOTE_CUTOVER,
-		    "Confirm that your clients can connect to the destination with their client "
-		    "certificates. Then enforce mutual TLS with 'cluster mtls set-enforcement'.");
-}
-
 static void note_reference_files(struct planner *planner, enum note_kind kind)
 {
 	if (planner->tally.recreated > 0)
@@ -225,7 +203,7 @@ static void note_clients(struct planner *planner)
 		note_versions(planner, NOTE_CUTOVER);
 		note_security_group(planner);
 		note_certificates(planner);
-		note_mutual_tls(planner);
+		plan_note_mtls_steps(planner);
 		note_reference_files(planner, NOTE_CUTOVER);
 	}
 	if (drops_sdk3_support(planner->plan))

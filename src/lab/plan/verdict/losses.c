@@ -16,14 +16,7 @@ static void note_policies(struct planner *planner)
 			    "the destination.",
 			    from->quorum[i], quorum_service_name(i));
 	}
-	if (from->mtls_level == MTLS_CLUSTER && to->mtls_level != MTLS_CLUSTER)
-		plan_note(planner, NOTE_CHANGE,
-		    "The destination doesn't enforce mutual TLS, and the source's trust anchors "
-		    "aren't copied.");
-	else if (from->n_anchors > to->n_anchors)
-		plan_note(planner, NOTE_CHANGE,
-		    "The destination is missing %zu of the source's mutual TLS trust anchors.",
-		    from->n_anchors - to->n_anchors);
+	plan_note_mtls_changes(planner);
 }
 
 static void note_keys(struct planner *planner)

@@ -1,0 +1,157 @@
+/*
+ * Describes how mutual TLS differs on a migration's destination, and lists the cutover steps that
+ * set it up. Even an existing clone can differ, because either cluster may have changed since the
+ * clone's backup was created.
+ */
+#include "lab/plan/private.h"
+
+#include "lab/inventory/anchors.h"
+#include "localhsm/mtls.h"
+
+/* The result of comparing the trust anchors of the source and the destination. */
+struct anchor_difference {
+	/* False if the inventory has too little data to tell which anchors must be registered. */
+	bool is_known;
+	size_t missing; /* Number of anchors that only the source has, or 0 if unknown. */
+	size_t extra;   /* Number of anchors that only the destination has, or 0 if unknown. */
+};
+
+static bool supports_mtls(const struct plan_endpoint *endpoint)
+{
+	return endpoint->type != HSM_TYPE_HSM1_MEDIUM;
+}
+
+static bool knows_source_anchors(const struct planner *planner)
+{
+	return !supports_mtls(&planner->plan->source) ||
+	       inventory_shows(&planner->source.cluster, SHOWN_ANCHORS);
+}
+
+static struct anchor_difference compare_anchors(const struct planner *planner)
+{
+	const struct inventory *from = &planner->source.cluster;
+	const struct inventory *to = &planner->destination.cluster;
+
+	if (!knows_source_anchors(planner))
+		return (struct anchor_difference){.is_known = false};
+	if (plan_uses_existing_cluster(planner->plan) && !inventory_shows(to, SHOWN_ANCHORS))
+		return (struct anchor_difference){.is_known = from->n_anchors == 0};
+	return (struct anchor_difference){.is_known = true,
+	    .missing = inventory_count_absent_anchors(from, to),
+	    .extra = inventory_count_absent_anchors(to, from)};
+}
+
+void plan_note_mtls_changes(struct planner *planner)
+{
+	const struct inventory *from = &planner->source.cluster;
+	const struct anchor_difference anchors = compare_anchors(planner);
+
+	if (!supports_mtls(&planner->plan->destination)) {
+		if (from->n_anchors > 0 || from->mtls_level != MTLS_NONE)
+			plan_note(planner, NOTE_CHANGE,
+			    "Clients can no longer use mutual TLS, because the destination's HSM "
+			    "type doesn't support it.");
+		return;
+	}
+	if (from->mtls_level == MTLS_CLUSTER &&
+	    planner->destination.cluster.mtls_level != MTLS_CLUSTER)
+		plan_note(planner, NOTE_CHANGE, "The destination doesn't enforce mutual TLS.");
+	if (anchors.missing > 0)
+		plan_note(planner, NOTE_CHANGE,
+		    "The destination is missing %zu of the source's mutual TLS trust anchors.",
+		    anchors.missing);
+	if (anchors.extra > 0)
+		plan_note(planner, NOTE_CHANGE,
+		    "The destination has %zu mutual TLS %s that the source doesn't have. Make sure "
+		    "that you trust every CA that is registered on the destination.",
+		    COUNTED(anchors.extra, "trust anchor"));
+}
+
+/*
+ * Returns the advice to deregister trust anchors from the destination, or an empty string if the
+ * destination has enough capacity for the source's anchors.
+ */
+static const char *advise_on_limit(struct planner *planner, const struct anchor_difference *anchors)
+{
+	const size_t total = planner->destination.cluster.n_anchors + anchors->missing;
+	size_t excess;
+
+	if (total <= MTLS_ANCHORS_MAX || anchors->extra == 0)
+		return "";
+	/* If the source's HSMs are inconsistent, the source alone can exceed the limit. */
+	excess =
+	    total - MTLS_ANCHORS_MAX < anchors->extra ? total - MTLS_ANCHORS_MAX : anchors->extra;
+	return pool_format(&planner->plan->pool,
+	    " A cluster can have at most %d trust anchors, so you must also remove %zu %s that "
+	    "only "
+	    "the destination has. When the destination reaches the limit, remove one anchor with "
+	    "'cluster mtls deregister-trust-anchor', and then register the next. Removing an "
+	    "anchor "
+	    "locks out the clients that depend on it. Before each removal, save the anchor's "
+	    "certificate, and make sure that all clients, including your own, use another "
+	    "registered anchor.",
+	    MTLS_ANCHORS_MAX, COUNTED(excess, "trust anchor"));
+}
+
+static void note_missing_anchors(struct planner *planner, const struct anchor_difference *anchors)
+{
+	/* On an unrelated cluster that has no trust anchors, verification only warns. */
+	const bool fails_verification =
+	    planner->plan->kind == DESTINATION_CLONE || planner->destination.cluster.n_anchors > 0;
+
+	plan_note(planner, NOTE_CUTOVER,
+	    "Register %zu missing mutual TLS %s on the destination with 'cluster mtls "
+	    "register-trust-anchor'. To get the certificates, run 'cluster mtls "
+	    "list-trust-anchors' on the source.%s%s",
+	    COUNTED(anchors->missing, "trust anchor"), advise_on_limit(planner, anchors),
+	    fails_verification
+		? " Consider doing this step before the migration, because "
+		  "migrate.sh and 'localhsm verify' report a failure while an anchor "
+		  "is missing."
+		: "");
+}
+
+static void note_unknown_anchors(struct planner *planner)
+{
+	if (plan_uses_existing_cluster(planner->plan))
+		plan_note(planner, NOTE_CUTOVER,
+		    "Compare the output of 'cluster mtls list-trust-anchors' on both clusters, "
+		    "because the inventory doesn't show the %s cluster's mutual TLS trust anchors. "
+		    "If the destination is missing a certificate, register it there with 'cluster "
+		    "mtls register-trust-anchor'. A cluster can have at most %d trust anchors.",
+		    knows_source_anchors(planner) ? "destination" : "source", MTLS_ANCHORS_MAX);
+	else
+		plan_note(planner, NOTE_CUTOVER,
+		    "Run 'cluster mtls list-trust-anchors' on the source, because the inventory "
+		    "doesn't show the source cluster's mutual TLS trust anchors. Register any "
+		    "listed certificates on the destination with 'cluster mtls "
+		    "register-trust-anchor'.");
+}
+
+static void note_enforcement(struct planner *planner)
+{
+	const struct inventory *from = &planner->source.cluster;
+	const bool is_enforced = planner->destination.cluster.mtls_level == MTLS_CLUSTER;
+
+	if (from->mtls_level != MTLS_NONE && !is_enforced)
+		plan_note(planner, NOTE_CUTOVER,
+		    "Confirm that your clients can connect to the destination with their client "
+		    "certificates. Then enforce mutual TLS with 'cluster mtls set-enforcement'.");
+	else if (from->mtls_level == MTLS_NONE && is_enforced)
+		plan_note(planner, NOTE_CUTOVER,
+		    "Make sure that every client has a client certificate that the destination "
+		    "trusts, because the destination enforces mutual TLS.");
+}
+
+void plan_note_mtls_steps(struct planner *planner)
+{
+	const struct anchor_difference anchors = compare_anchors(planner);
+
+	if (plan_carries_all_keys(planner->plan) || !supports_mtls(&planner->plan->destination))
+		return;
+	if (!anchors.is_known)
+		note_unknown_anchors(planner);
+	else if (anchors.missing > 0)
+		note_missing_anchors(planner, &anchors);
+	note_enforcement(planner);
+}
