@@ -1,44 +1,14 @@
 /* Compares the trust anchors and the enforcement level of mutual TLS on the two clusters. */
 #include "lab/verify/private.h"
 
-#include <string.h>
-
-#define WHITE_SPACE " \t\r\n"
-
-/* Compares two PEM certificates, ignoring whitespace and line breaks. */
-static bool is_same_certificate(const char *a, const char *b)
-{
-	for (;; a++, b++) {
-		a += strspn(a, WHITE_SPACE);
-		b += strspn(b, WHITE_SPACE);
-		if (*a != *b || *a == '\0')
-			return *a == *b;
-	}
-}
-
-/* Counts the trust anchors that 'one' has and 'other' doesn't have. */
-static size_t count_absent(const struct listed_cluster *one, const struct listed_cluster *other)
-{
-	size_t absent = 0;
-
-	for (size_t i = 0; i < one->n_anchors; i++) {
-		size_t at = 0;
-
-		while (at < other->n_anchors &&
-		       !is_same_certificate(one->anchors[i], other->anchors[at]))
-			at++;
-		absent += at == other->n_anchors;
-	}
-	return absent;
-}
+#include "lab/inventory/anchors.h"
 
 static void compare_anchors(struct verification *verification)
 {
-	const struct listed_cluster *from =
-	    verify_find_lists(verification, verification->source.id);
-	const struct listed_cluster *to =
-	    verify_find_lists(verification, verification->destination.id);
-	const size_t missing = count_absent(from, to), added = count_absent(to, from);
+	const struct inventory *from = verification->source.cluster;
+	const struct inventory *to = verification->destination.cluster;
+	const size_t missing = inventory_count_absent_anchors(from, to);
+	const size_t added = inventory_count_absent_anchors(to, from);
 
 	if (missing > 0 && (to->n_anchors > 0 || is_clone(&verification->plan)))
 		verify_fail(verification, TOPIC_MTLS,
