@@ -52,8 +52,7 @@ static void compare_anchor(struct compare *compare, const struct inventory_ancho
 		compare_add(compare, &difference);
 }
 
-/* Compares each certificate once. If the source has the certificate, uses the source's reference.
- */
+/* Compares each certificate once, under the source's reference if the source has it. */
 static int compare_anchors(struct compare *compare, struct error *err)
 {
 	const struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;
