@@ -94,6 +94,11 @@ struct key_record {
 	 * is set if the key has that template.
 	 */
 	uint64_t flags;
+	/*
+	 * For an RSA key, the Boolean attributes that are true for the other key of its key pair.
+	 * Set by key_link_pairs().
+	 */
+	uint64_t paired_flags;
 	struct key_spec spec;
 	enum key_class class;
 	unsigned manage_quorum, use_quorum;
@@ -154,6 +159,11 @@ void key_record_set_owner(struct key_record *key, const char *owner);
  */
 void key_record_normalize(struct pool *pool, struct key_record *key);
 /*
+ * Sets 'paired_flags' for each RSA key of one cluster. A public key and a private key form a pair
+ * if they have the same modulus and the same owner.
+ */
+void key_link_pairs(struct pool *pool, struct key_record *keys, size_t count);
+/*
  * Converts a record to a struct key_view, which key filters and HSM policy checks require. The
  * caller must call key_view_done(), even on failure.
  */
@@ -176,6 +186,8 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
  * - The copy is harder to export, change, or delete.
  * - The copy doesn't allow an operation that 'localhsm check' recommends turning off, such as
  *   decryption with a wrapping key.
+ *
+ * The result for an RSA key depends on its key pair, so call key_link_pairs() first.
  */
 uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy);
 /*

@@ -14,7 +14,7 @@ from .client import Client, Login, LoginFailed
 from .connection import KMS_USER, Connection, User
 from .credentials import Passwords
 from .errors import Failure, PermanentFailure, Silence, Throttled
-from .keys import Key, key_from_list, owners_of, read_reference
+from .keys import Key, key_from_list, link_pairs, owners_of, read_reference
 from .report import Report
 from .signing import Signer
 from .state import RejectedPasswords
@@ -112,7 +112,7 @@ class Account:
                 own[read_reference(entry)] = key_from_list(entry, self.name)
             else:
                 other_labels[read_reference(entry)] = entry["attributes"]["label"].text_or("")
-        self.keys = own
+        self.keys = link_pairs(own)
         return other_labels
 
     # Logins

@@ -18,7 +18,7 @@ from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
 from .files import OWNERSHIP_MARK, choose_directory, remove
 from .host import Host, sleep
-from .keys import Key, key_from_inventory
+from .keys import Key, key_from_inventory, link_pairs
 from .plan import OWNERLESS_KEYS
 from .report import Report
 from .signing import Signer
@@ -93,7 +93,7 @@ class FinalInventory:
         if cluster.side not in self._keys:
             try:
                 entries = Json.load(self.keys_file(cluster))["data"]["matched_keys"].array()
-                self._keys[cluster.side] = {key.reference: key for key in map(key_from_inventory, entries)}
+                self._keys[cluster.side] = link_pairs({key.reference: key for key in map(key_from_inventory, entries)})
             except Failure:
                 self._keys[cluster.side] = None
         return self._keys[cluster.side]

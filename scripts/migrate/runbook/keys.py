@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Dict, Mapping, Tuple, Union
 
 from .errors import Failure
@@ -19,6 +19,8 @@ FLAGS = ("encrypt", "decrypt", "sign", "verify", "wrap", "unwrap", "derive", "ex
 ORIGIN_FLAGS = ("local", "always-sensitive", "never-extractable")
 # These values only protect a key from export or change, so a copy that has them still works for applications.
 STRICTER_VALUES = {"extractable": False, "wrap-with-trusted": True, "destroyable": False, "modifiable": False}
+# These attributes describe an RSA key pair as a whole, although only one of its two keys has them.
+PAIR_FLAGS = ("wrap", "decrypt", "trusted")
 # The length of a public point in bytes.
 POINT_LENGTHS = {"secp224r1": 57, "prime256v1": 65, "secp256k1": 65, "secp384r1": 97, "secp521r1": 133, "ed25519": 32}
 INCONSISTENT = "inconsistent"  # cloudhsm-cli prints this instead of a value that differs between HSMs.
@@ -41,6 +43,7 @@ class Key:
     origin: Values  # ORIGIN_FLAGS.
     is_on_every_hsm: bool = True
     has_conflicts: bool = False  # True if the HSMs disagree about the key's attributes or users.
+    paired_flags: frozenset[str] = frozenset()  # The PAIR_FLAGS that are true for the other key of an RSA key pair.
 
     def __str__(self) -> str:
         return f"{self.reference} {quoted(self.label)}"
@@ -115,17 +118,32 @@ def differences(expected: Mapping[str, Value], actual: Mapping[str, Value]) -> l
     return [name for name, value in expected.items() if value is not None and actual.get(name) != value]
 
 
+def link_pairs(keys: Mapping[str, Key]) -> dict[str, Key]:
+    """Returns the keys with paired_flags set. The two keys of an RSA key pair have the same modulus and owner."""
+    rsa_keys = [key for key in keys.values() if "modulus" in key.material]
+    flags: dict[tuple[Value, str, str], frozenset[str]] = {}
+    for key in rsa_keys:
+        pair = key.material["modulus"], key.owner, key.key_class
+        flags[pair] = flags.get(pair, frozenset()).union(filter(key.has, PAIR_FLAGS))
+    linked = dict(keys)
+    for key in rsa_keys:
+        other_class = "private-key" if key.key_class == "public-key" else "public-key"
+        paired_flags = flags.get((key.material["modulus"], key.owner, other_class), frozenset())
+        linked[key.reference] = replace(key, paired_flags=paired_flags)
+    return linked
+
+
 def optional_usage(copy: Key) -> list[str]:
     """Returns the operations that a copy may lose, because "localhsm check" advises turning them off.
 
     "localhsm verify" applies the same rules. A key must keep one purpose, and may lose "decrypt" only if it is trusted
-    or if the change can be undone. KMS relies on all attributes of its own keys.
+    or if the change can be undone. An RSA key pair counts as one key. KMS relies on all attributes of its own keys.
     """
-    is_for_wrapping = copy.has("unwrap" if copy.key_class == "private-key" else "wrap")
-    is_for_data = copy.has("encrypt" if copy.key_class == "public-key" else "decrypt")
+    is_for_wrapping, is_for_data, is_trusted = (copy.has(flag) or flag in copy.paired_flags
+                                                for flag in ("wrap", "decrypt", "trusted"))
     rules = {"wrap": is_for_data,
-             "decrypt": is_for_wrapping and (copy.has("modifiable") or copy.has("trusted")),
-             "unwrap": (is_for_wrapping or is_for_data) and copy.has("trusted")}
+             "decrypt": is_for_wrapping and (copy.has("modifiable") or is_trusted),
+             "unwrap": (is_for_wrapping or is_for_data) and is_trusted}
     return [name for name, is_optional in rules.items() if is_optional and copy.owner != "kmsuser"]
 
 

@@ -300,7 +300,9 @@ int inventory_read_keys(struct inventory *inventory, struct store *fingerprints,
 			 : add_key(inventory, find_shared(inventory, i) ? NULL : fingerprints, err);
 	}
 	store_key_expect(inventory->store, 0, NULL, 0);
-	if (rc == 0)
-		add_omitted_keys(inventory);
-	return rc;
+	if (rc != 0)
+		return rc;
+	add_omitted_keys(inventory);
+	key_link_pairs(pool, inventory->keys, inventory->n_keys);
+	return pool_check(pool, err);
 }

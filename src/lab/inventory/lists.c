@@ -119,6 +119,7 @@ static void add_keys(struct inventory *inventory, const struct listed_cluster *c
 	if (cluster->n_omitted > 0)
 		array_sort(inventory->keys, inventory->n_keys, sizeof(*inventory->keys),
 		    compare_references);
+	key_link_pairs(inventory->pool, inventory->keys, inventory->n_keys);
 }
 
 static void add_hsms(struct inventory *inventory, const struct listed_cluster *cluster)

@@ -379,21 +379,80 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
 	return differing;
 }
 
+/* An entry in the index that key_link_pairs() sorts. */
+struct rsa_entry {
+	const char *modulus;
+	struct key_record *key;
+};
+
+static int by_modulus_and_owner(const void *a, const void *b)
+{
+	const struct rsa_entry *x = a, *y = b;
+	const int order = strcmp(x->modulus, y->modulus);
+
+	return order != 0 ? order : strcmp(x->key->owner, y->key->owner);
+}
+
+/* Links the public and private keys among 'entries', which all have the same modulus and owner. */
+static void link_pair(const struct rsa_entry *entries, size_t count)
+{
+	uint64_t public_flags = 0, private_flags = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct key_record *key = entries[i].key;
+
+		if (key->class == KEY_CLASS_PUBLIC)
+			public_flags |= key->flags & key->known;
+		else
+			private_flags |= key->flags & key->known;
+	}
+	for (size_t i = 0; i < count; i++)
+		entries[i].key->paired_flags =
+		    entries[i].key->class == KEY_CLASS_PUBLIC ? private_flags : public_flags;
+}
+
+void key_link_pairs(struct pool *pool, struct key_record *keys, size_t count)
+{
+	struct rsa_entry *entries = calloc(count + 1, sizeof(*entries));
+	size_t n_entries = 0;
+
+	if (!entries) {
+		pool->failed = true;
+		return;
+	}
+	for (size_t i = 0; i < count; i++) {
+		const char *modulus = key_is_described(&keys[i]) && keys[i].spec.type == KEY_RSA
+					  ? key_evidence(&keys[i]).digits
+					  : NULL;
+
+		if (modulus)
+			entries[n_entries++] = (struct rsa_entry){modulus, &keys[i]};
+	}
+	array_sort(entries, n_entries, sizeof(*entries), by_modulus_and_owner);
+	for (size_t first = 0, end = 0; first < n_entries; first = end) {
+		while (end < n_entries && by_modulus_and_owner(&entries[first], &entries[end]) == 0)
+			end++;
+		link_pair(&entries[first], end - first);
+	}
+	free(entries);
+}
+
 /*
  * Returns the usage attributes that may be turned off on a migrated key without counting as a
  * mismatch. 'localhsm check' recommends these restrictions:
- * - A key that can both wrap keys and encrypt data may be limited to one of those purposes.
+ * - A key that can both wrap keys and decrypt data may be limited to one of those purposes.
  * - Unwrapping may be turned off on a trusted key.
+ *
+ * An RSA key pair counts as one key, because its public key wraps and its private key decrypts.
  *
  * Keep these rules in sync with stricter_settings() in the migration script.
  */
 static uint64_t optional_usage(const struct key_record *copy)
 {
-	const uint64_t flags = copy->flags & copy->known;
-	const bool is_for_wrapping =
-	    flags & FACT(copy->class == KEY_CLASS_PRIVATE ? ATTR_UNWRAP : ATTR_WRAP);
-	const bool is_for_data =
-	    flags & FACT(copy->class == KEY_CLASS_PUBLIC ? ATTR_ENCRYPT : ATTR_DECRYPT);
+	const uint64_t pair_facts = FACT(ATTR_WRAP) | FACT(ATTR_DECRYPT) | FACT(ATTR_TRUSTED);
+	const uint64_t flags = (copy->flags & copy->known) | (copy->paired_flags & pair_facts);
+	const bool is_for_wrapping = flags & FACT(ATTR_WRAP);
+	const bool is_for_data = flags & FACT(ATTR_DECRYPT);
 	uint64_t optional = is_for_data ? FACT(ATTR_WRAP) : 0;
 
 	/*

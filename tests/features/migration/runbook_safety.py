@@ -246,6 +246,31 @@ class LockingTest(RunbookTest):
         self.assertIs(copy["modifiable"], True)
 
 
+class KeyPairTest(RunbookTest):
+    def test_the_plan_the_script_and_verify_treat_an_rsa_key_pair_as_one_key(self):
+        def turn_off(label, name):
+            self.estate.ask("key", "set-attribute", "--filter", f"attr.label={label}", "--name", name, "--value",
+                            "false", "--cluster-id", other, as_user=login("user0"))
+
+        self.make_estate(Inventory(random.Random(3), users=1))
+        self.estate.ask("key", "generate-asymmetric-pair", "rsa", "--public-label", "public", "--private-label",
+                        "private", "--modulus-size-bits", "2048", "--public-exponent", "65537", "--public-attributes",
+                        "wrap=true", "--private-attributes", "decrypt=true", "unwrap=true", as_user=login("user0"))
+        other = self.add_cluster()
+        self.make_plan("--destination-cluster-id", other)
+        self.migrate()
+        turn_off("public", "wrap")
+        self.make_plan("--destination-cluster-id", other)
+        self.assertEqual(self.planned(False), [])
+        result = self.migrate()
+        self.assertIn('"public" (wrap)', result.stdout)
+        self.verify(result)
+        turn_off("private", "decrypt")
+        result = self.migrate(status=1)
+        self.assertRegex(result.stderr, r'"private" failed.*\(decrypt\)')
+        self.verify(result, status=1)
+
+
 class ApprovalTest(SmallEstate):
     def test_it_waits_for_approvers_and_keeps_other_runs_out(self):
         self.plan_to_other("guarded")

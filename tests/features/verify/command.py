@@ -590,6 +590,37 @@ class VerifyTest(LabTest):
                 notes = [each for each in self.verify(status)["findings"] if "is turned off" in each["text"]]
                 self.assertEqual(len(notes), 1 - status)
 
+    def test_an_rsa_key_pair_may_lose_an_operation_like_a_single_key(self):
+        """Each case lists the attributes that each key of the pair has, and the attributes that the copies lose."""
+        for status, public, private, lost in (
+                (0, "wrap encrypt", "decrypt unwrap modifiable", "wrap"), (0, "wrap", "decrypt", "wrap"),
+                (0, "wrap encrypt", "decrypt unwrap modifiable", "decrypt"),
+                (0, "wrap", "decrypt modifiable", "decrypt"), (0, "wrap trusted", "decrypt unwrap", "decrypt unwrap"),
+                (1, "wrap encrypt", "decrypt unwrap modifiable", "wrap decrypt"),
+                (1, "encrypt", "decrypt unwrap modifiable", "decrypt"), (1, "wrap encrypt", "unwrap", "wrap"),
+                (1, "wrap", "decrypt unwrap", "decrypt"), (1, "wrap", "decrypt unwrap modifiable", "unwrap"),
+                (1, "wrap encrypt", None, "wrap"), (1, None, "decrypt unwrap modifiable", "decrypt")):
+            with self.subTest(public=public, private=private, lost=lost):
+                self.migrate("new-clone")
+                for number, key_class, flags in (20, "public-key", public), (21, "private-key", private):
+                    if flags:
+                        self.add_rsa_key(number, key_class, flags.split(), lost.split())
+                notes = [each for each in self.verify(status)["findings"] if "is turned off" in each["text"]]
+                self.assertEqual(len(notes), 1 - status)
+                self.assertEqual({name for _, *names in self.failures().values() for name in names},
+                                 set(lost.split() * status))
+
+    def add_rsa_key(self, number, key_class, flags, lost):
+        """Adds an RSA key to the plan and both clusters. On the destination, the attributes in 'lost' are false."""
+        key = make_key(number, "rsa", key_type="rsa", modulus="0x" + "c5" * 256, modulus_size_bits=2048,
+                       public_exponent="0x010001", **{"class": key_class},
+                       **{name: name in flags for name in ("encrypt", "decrypt", "wrap", "unwrap", "trusted",
+                                                           "modifiable")})
+        self.plan["keys"].append({"key-reference": key["key-reference"], "label": "rsa", "owner": "alice",
+                                  "route": "restore", "attributes": key["attributes"]})
+        self.source.keys.append(key)
+        self.destination.keys.append({**key, "attributes": {**key["attributes"], **dict.fromkeys(lost, False)}})
+
     def test_a_quorum_that_cannot_be_met_fails(self):
         self.migrate("new-cluster")
         self.destination.users[2]["quorum"] = []
