@@ -86,8 +86,7 @@ static const char *advise_on_limit(struct planner *planner, const struct anchor_
 	    "only the destination has. When the destination reaches the limit, remove one anchor "
 	    "with 'cluster mtls deregister-trust-anchor', and then register the next. Removing an "
 	    "anchor locks out the clients that depend on it. Before each removal, save the "
-	    "anchor's "
-	    "certificate, and make sure that all clients, including your own, use another "
+	    "anchor's certificate, and make sure that all clients, including your own, use another "
 	    "registered anchor.",
 	    MTLS_ANCHORS_MAX, COUNTED(excess, "trust anchor"));
 }
