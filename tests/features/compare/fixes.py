@@ -140,7 +140,7 @@ class FixingTest(LabTest):
         self.assertFalse([each for each in left["differences"] if "command" in each], left)
         return left
 
-    def test_a_mixed_lot_is_fixed(self):
+    def test_suggested_commands_fix_user_key_and_quorum_differences(self):
         self.change_source()
         self.change_destination()
         kinds = {each["kind"] for each in self.compare()["differences"]}
@@ -149,7 +149,7 @@ class FixingTest(LabTest):
         left = self.fix()
         self.assertTrue(left["equal"], left)
 
-    def test_what_no_command_fixes_is_left(self):
+    def test_password_difference_of_a_key_owner_has_no_command(self):
         """For a user who owns keys, commands can fix the registered signing key, but not the password."""
         self.register_as(self.destination, "alice", "crypto-user", "officer1")
         self.must(self.destination, "admin", self.change("alice"))
@@ -161,7 +161,7 @@ class FixingTest(LabTest):
 
 
 class ClientEntryTest(LabTest):
-    def test_the_settings_of_an_entry_without_an_id_count(self):
+    def test_client_options_apply_to_an_entry_without_a_cluster_id(self):
         estate = self.lab.estate("single")
         estate.run("configure-cli", "--disable-key-availability-check", check=True)
         config = estate.config()
@@ -179,7 +179,7 @@ class ClientEntryTest(LabTest):
             self.assertEqual("command" in key, takes_one_hsm, key)
 
 
-class ValuesTest(LabTest):
+class ReplacedCredentialsTest(LabTest):
     """Tests that 'localhsm compare' detects a replaced trust anchor or signing key, which counting would miss."""
 
     def clone(self, recipe):
@@ -197,7 +197,7 @@ class ValuesTest(LabTest):
     def on_source(self, line):
         self.estate.ask(*line.split(), "--cluster-id", self.source, as_user=lab.ADMIN)
 
-    def test_a_trust_anchor_is_replaced_under_the_same_reference(self):
+    def test_detects_a_replaced_trust_anchor_with_the_same_reference(self):
         self.clone("mtls")
         self.estate.shell("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout new.key "
                           "-out new.crt -subj /CN=new -days 3650")
@@ -209,7 +209,7 @@ class ValuesTest(LabTest):
         self.assertEqual(self.differences(), [("trust-anchor", "0x01", "present", "absent"),
                                               ("trust-anchor", "0x01", "absent", "present")])
 
-    def test_a_signing_key_is_replaced(self):
+    def test_detects_a_replaced_signing_key(self):
         self.clone("quorum")
         self.estate.shell("cp alice.key bob.key && cp alice.pub bob.pub")
         with Registering(self.estate, self.source) as users:
@@ -218,7 +218,7 @@ class ValuesTest(LabTest):
 
 
 class QuorumOrderTest(LabTest):
-    def test_the_value_of_user_never_exceeds_that_of_quorum(self):
+    def test_command_order_keeps_user_value_at_or_below_quorum_value(self):
         estate = self.lab.estate("quorum")
         estate.up("destination", "--source-backup-id", estate.newest_backup())
         high, low = estate.clusters["source"], estate.clusters["destination"]

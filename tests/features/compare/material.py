@@ -69,7 +69,7 @@ class UnrelatedTest(MovingTest):
     def setUp(self):
         self.prepare("empty_strangers")
 
-    def test_a_perfect_migration_leaves_no_difference(self):
+    def test_complete_migration_has_no_differences(self):
         self.must(self.source, f"{AES} data --share-crypto-users bob --attributes encrypt=true id=0x01",
                   "key generate-asymmetric-pair ec --curve secp256r1 --public-label pub --private-label priv",
                   "key generate-file --encoding pem --path pub.pem --filter attr.label=pub")
@@ -83,17 +83,17 @@ class UnrelatedTest(MovingTest):
             data = self.compare(*words)
             self.assertEqual((data["differences"], data["paired-by"], data["paired-keys"]), ([], "material", 3))
 
-    def test_halves_pair_by_class(self):
+    def test_public_key_is_not_matched_with_its_private_key(self):
         only_there, = (each for each in self.compare()["differences"] if each["kind"] == "key")
         self.assertEqual((only_there["label"], only_there["source"]), ("transport-private", "absent"))
 
-    def test_a_missing_key_points_to_the_plan(self):
+    def test_missing_key_suggests_the_plan_command(self):
         self.make(f"{AES} data")
         missing, = self.differences()
         self.assertIn(f"localhsm plan --source-cluster-id {self.source} --destination-cluster-id {self.destination}",
                       missing["reason"])
 
-    def test_commands_have_the_new_reference_and_work(self):
+    def test_suggested_commands_fix_a_key_with_a_new_reference(self):
         old = self.make(f"{AES} data --share-crypto-users bob --attributes encrypt=true destroyable=false")
         self.wrap("data")
         new = self.unwrap("data", "other")
@@ -107,14 +107,14 @@ class UnrelatedTest(MovingTest):
         self.assertEqual({(each["name"], each["destination-key-reference"]) for each in found}, {(old, new)})
         self.assertEqual(self.fix(), [])
 
-    def test_what_cannot_be_changed_has_no_command(self):
+    def test_key_with_a_different_owner_has_no_repair_command(self):
         self.make(f"{AES} data --share-crypto-users bob")
         self.wrap("data")
         self.unwrap("data", "data", user="bob")
         self.assertEqual([(each["kind"], "command" in each) for each in self.fix()],
                          [("owner", False), ("sharee", False)])
 
-    def test_a_dropped_quorum_is_shown(self):
+    def test_lost_key_quorum_values_are_reported(self):
         """Swaps the source and destination, because wrapping a key that has a quorum would require approvals."""
         self.make(f"{AES} data")
         self.move("data", "--share-crypto-users bob --manage-key-quorum-value 2 --use-key-quorum-value 2")
@@ -122,7 +122,7 @@ class UnrelatedTest(MovingTest):
         self.assertEqual([(each["member"], each["source"], each["destination"]) for each in self.fix()],
                          [("manage-key-quorum-value", "2", "0"), ("use-key-quorum-value", "2", "0")])
 
-    def test_a_wrong_type_is_named_and_not_made_permanent(self):
+    def test_key_with_the_wrong_type_is_reported_and_kept_deletable(self):
         self.make("key generate-symmetric generic-secret --key-length-bytes 24 --label data "
                   "--attributes destroyable=false")
         self.move("data", kind="aes")
@@ -132,7 +132,7 @@ class UnrelatedTest(MovingTest):
         self.assertIn("--key-type-class", wrong["reason"])
         self.assertIn("Fix those differences first", held["reason"])
 
-    def test_the_best_match_pairs_and_other_copies_stay(self):
+    def test_closest_copy_is_matched_and_other_copies_are_kept(self):
         old = self.make(f"{AES} data")
         self.wrap("data")
         extra = {self.unwrap("data", "other"), self.unwrap("data", "data", user="bob"),
@@ -153,7 +153,7 @@ class UnrelatedTest(MovingTest):
 
 
 class ClonesTest(MovingTest):
-    def test_clones_pair_by_reference_and_keep_a_wrapped_key(self):
+    def test_clones_match_keys_by_reference_and_keep_a_wrapped_copy(self):
         self.prepare("hsm1_clones")
         old = self.make(f"{AES} data")
         new = self.move("data")

@@ -77,7 +77,7 @@ class HostileTextTest(LabTest):
         result = self.estate.run("bash", "-c", f"LC_ALL={locale} {shell} <commands", env=CREDENTIALS, timeout=600)
         self.assertEqual(result.status, 0, str(result))
 
-    def test_a_shell_runs_what_is_offered_and_nothing_else(self):
+    def test_labels_cannot_inject_commands_into_a_shell(self):
         for shell, locale in (("bash", "C"), ("bash", "C.UTF-8"), ("zsh", "C"), ("zsh", "C.UTF-8")):
             if not shutil.which(shell):
                 continue
@@ -86,7 +86,7 @@ class HostileTextTest(LabTest):
                 self.run_by(shell, locale)
                 self.expect(wanted)
 
-    def test_a_session_runs_what_is_offered_and_nothing_else(self):
+    def test_labels_cannot_inject_commands_into_an_interactive_session(self):
         for _ in range(4):
             wanted = self.rename_all()
             commands = self.commands()
@@ -97,7 +97,7 @@ class HostileTextTest(LabTest):
             self.assertEqual([0] * (1 + len(commands)), codes, str(result))
             self.expect(wanted)
 
-    def test_no_user_has_such_a_name(self):
+    def test_usernames_with_special_characters_are_rejected(self):
         for piece in PIECES:
             if piece in ("quit", "x", "1"):
                 continue

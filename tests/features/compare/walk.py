@@ -139,7 +139,7 @@ class Chance:
         self.clones.ask(name, cluster, *lines)
 
 
-class FollowingTest(LabTest):
+class RandomChangesTest(LabTest):
     def setUp(self):
         self.seed = lab.SEED
         print(f"LOCALHSM_TEST_SEED={self.seed}", flush=True)
@@ -183,23 +183,23 @@ class FollowingTest(LabTest):
                   + lines[-1]["data"]["wrapped_key_data"])
         self.assertEqual(clones.ask("alice", clones.source, unwrap)[0]["error_code"], 0)
 
-    def test_a_fips_clone(self):
+    def test_random_changes_to_fips_clones(self):
         self.walk(self.clones("hsm2m"))
 
-    def test_a_clone_of_any_mode(self):
+    def test_random_changes_to_non_fips_clones(self):
         self.walk(self.clones("nonfips"))
 
-    def test_a_newer_clone_that_refuses_3des(self):
+    def test_random_changes_with_an_hsm2m_clone_that_rejects_3des(self):
         clones = self.clones("hsm1_clones")
         self.make_des3(clones)
         reasons = [each["reason"] for each in clones.follow() if each.get("label") == "des3"]
         self.assertEqual(["A 3DES key is not permitted on hsm2m.medium in FIPS mode"], reasons)
         self.walk(clones)
 
-    def test_back_to_an_older_one(self):
+    def test_random_changes_from_hsm2m_to_hsm1(self):
         self.walk(self.clones("hsm1_clones", backwards=True))
 
-    def test_hsms_that_come_and_go(self):
+    def test_random_changes_with_temporarily_unreachable_hsms(self):
         """Unreachable HSMs miss changes, so users and keys also differ between the HSMs of one cluster."""
         clones = self.clones("hsm2m")
         config = self.estate.config()
@@ -222,7 +222,7 @@ class FollowingTest(LabTest):
         for cluster, keys in zip((clones.source, clones.destination), before):
             self.assertFalse(set(keys) - set(clones.keys(cluster)), "keys were lost")
 
-    def test_a_full_destination(self):
+    def test_full_destination_is_reported_and_loses_no_keys(self):
         """A key that doesn't fit is reported with that reason, and no existing key is deleted to make space."""
         clones = self.clones("hsm1_clones", backwards=True)
         shared = [f"key generate-symmetric aes --key-length-bytes 16 --label shared-{i}" for i in range(2)]

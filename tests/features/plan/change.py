@@ -49,7 +49,7 @@ class ChangeCase(PlanCase):
 
 
 class Description(ChangeCase):
-    def test_keys_are_described_as_lists_show_them(self):
+    def test_plan_has_key_attributes_certificate_hash_and_date(self):
         self.start()
         self.make(self.source, f"{AES} shared --attributes id=0x0a0b --share-crypto-users bob",
                   f"{PAIR} --public-label pub --private-label priv",
@@ -70,7 +70,7 @@ class Description(ChangeCase):
         self.estate.lab_command("clock", "set", "--time", "2031-02-03T04:05:00Z")
         self.assertRegex(self.to("kms")["date"], r"^2031-02-03T04:\d\d:\d\dZ$")
 
-    def test_a_new_cluster_is_like_the_source(self):
+    def test_new_cluster_gets_the_settings_of_the_source(self):
         self.start("--hsms", "3")
         self.aws("modify-cluster", "--cluster-id", self.source, "--backup-retention-policy", "Type=DAYS,Value=365")
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.source, "--tag-list",
@@ -88,7 +88,7 @@ class Description(ChangeCase):
                 self.assertIn(words, page, form)
         self.assertNotIn("extra-hsm", self.to("cluster", "--mode", "NON_FIPS"))
 
-    def test_actions_and_quotas_follow_the_route(self):
+    def test_iam_actions_and_quotas_depend_on_the_migration_method(self):
         def actions(*words):
             return {name.split(":")[1] for name in self.to(*words)["iam-actions"] if name.startswith("cloudhsm:")} - {
                 "DescribeClusters", "DescribeBackups", "ListTags"}
@@ -110,7 +110,7 @@ class Description(ChangeCase):
         self.assertIn("quotas in Region us-east-1. Your service quotas must allow for a temporary HSM", first)
         self.assertNotIn("quotas in Region eu-west-1", first)
 
-    def test_a_long_plan_is_whole(self):
+    def test_plan_with_200_keys_is_not_truncated(self):
         self.start()
         self.make(self.source, *(f"{AES} k{number}" for number in range(200)))
         plan = self.to("kms", "--runbook", "book")
@@ -118,7 +118,7 @@ class Description(ChangeCase):
 
 
 class Destination(ChangeCase):
-    def test_labels_and_ids_that_name_two_keys(self):
+    def test_label_and_id_conflicts_are_reported(self):
         self.start()
         other = self.cluster("other")
         self.make(self.source, f"{AES} master", f"{AES} free", f"{AES} lent --share-crypto-users bob",
@@ -145,7 +145,7 @@ class Destination(ChangeCase):
         self.assertNotIn("unique", json.dumps(self.to("--destination-cluster-id", other, "--filter",
                                                       "attr.label=one")["verdict"]))
 
-    def test_a_clone_has_what_was_deleted_since_its_backup(self):
+    def test_reports_users_and_keys_that_remain_only_on_a_clone(self):
         self.start()
         self.make(self.source, f"{AES} kept", f"{AES} renewed", f"{AES} renamed")
         self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", "us-east-1a")
@@ -162,10 +162,10 @@ class Destination(ChangeCase):
         self.assertIn("older backup", said(self.to("cluster"), "method"))
 
 
-class Situations(ChangeCase):
+class Warnings(ChangeCase):
     """Tests warnings about known migration problems. The Destination class covers labels, IDs, and old backups."""
 
-    def test_each_route_has_its_warnings(self):
+    def test_warnings_depend_on_the_migration_method(self):
         self.start("--hsm-type", "hsm1.medium")
         self.make(self.source, f"{AES} k")
         plans = {"in place": self.to("cluster"), "clone": self.to("cluster", "--region", "eu-west-1"),
@@ -200,7 +200,7 @@ class Situations(ChangeCase):
                 with self.subTest(words=words, plan=name):
                     (self.assertRegex if name in expected else self.assertNotRegex)(said(plan, part), words)
 
-    def test_a_key_store_stays_with_the_source(self):
+    def test_warns_about_a_key_store_that_uses_the_source(self):
         self.estate = lab.Estate(self.lab, "store")
         self.estate.lab_command("set", "password-cost", "fast")
         self.estate.clusters["source"] = self.estate.lab_command("apply", "-", stdin=json.dumps({
@@ -218,7 +218,7 @@ class Situations(ChangeCase):
         self.assertIn("only KMS knows the password for kmsuser", said(plan, "not-checked"))
         self.assertIn("only to a clone", said(self.to("cluster", "--mode", "NON_FIPS"), "cut-over"))
 
-    def test_hsms_that_disagree_outside_the_filter(self):
+    def test_inconsistent_hsms_fail_the_check_despite_a_filter(self):
         self.start("--hsm-type", "hsm1.medium", "--hsms", "3")
         self.make(self.source, f"{AES} whole")
         words = "--to", "cluster", "--filter", "attr.label=whole", "--check"
@@ -235,7 +235,7 @@ class Situations(ChangeCase):
         self.assertIn("HSMs of the source cluster: 1 user (bob) and 1 key.", said(result.data, "first"))
         self.assertIn("data of only one HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
 
-    def test_a_client_that_knows_one_hsm_by_its_address_uses_no_key(self):
+    def test_key_availability_check_blocks_a_single_hsm_migration(self):
         estate = self.lab.estate("single")
         estate.run("configure-cli", "--disable-key-availability-check", check=True)
         estate.ask(*f"{AES} alone".split(), as_user=lab.ALICE)

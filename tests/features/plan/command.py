@@ -109,7 +109,7 @@ class PlanCase(LabTest):
 
 
 class Routes(PlanCase):
-    def test_decision_table(self):
+    def test_migration_method_for_each_key_type(self):
         estate = self.twin(keys_of(TABLE), hsm_type="hsm2m.medium", mode="NON_FIPS")
         targets = (["--to", "cluster", "--mode", "FIPS"], ["--to", "kms"])
         for column, words in enumerate(targets, 1):
@@ -159,7 +159,7 @@ class Routes(PlanCase):
             self.assertIn("reject 3DES keys", said(plan, "guesses"))
             self.assertEqual("from FIPS to NON_FIPS" in said(plan, "lost"), words[1] == "NON_FIPS")
 
-    def test_better_plans_reckon_with_keys_outside_the_filter(self):
+    def test_split_advice_considers_keys_outside_the_filter(self):
         words = "--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.key-type=aes"
         estate = self.twin(keys_of({label: TABLE[label] for label in ("sealed", "des3")}))
         self.assertIn("migrate 1 more key if you run two", said(self.plan(estate, *words), "split"))
@@ -181,13 +181,13 @@ class Routes(PlanCase):
         excluded = self.plan(estate, "--to", "cluster", "--unrelated", "--leave-key", "sealed")
         self.assertEqual(said(excluded, "split"), "")
 
-    def test_no_backup_reaches_another_partition(self):
+    def test_keys_are_wrapped_for_another_aws_partition(self):
         estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed")}))
         plan = self.plan(estate, "--to", "cluster", "--region", "us-gov-west-1")
         self.assertEqual(routes(plan), {"aes": "wrap", "sealed": "rotate"})
         self.assertIn("another AWS partition", said(plan, "method"))
 
-    def test_what_an_existing_destination_lacks_is_lost(self):
+    def test_quorum_settings_missing_on_the_destination_are_reported(self):
         estate = self.lab.estate("quorum")
         clone = estate.up("clone", "--source-backup-id", estate.newest_backup())["cluster-id"]
         estate.ask("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2", "--cluster-id",
@@ -264,7 +264,7 @@ class Routes(PlanCase):
         self.assertEqual(routes(plan), {"sealed": "restore"})
         self.assertRegex(said(plan, "method"), "can't be migrated in place.*SDK")
 
-    def test_an_existing_clone(self):
+    def test_methods_for_keys_and_users_with_an_existing_clone(self):
         estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed")}))
         clone = estate.lab_command("up", "--region", "eu-west-1", "--source-backup-id", self.backup(estate)).data
         where = ["--cluster-id", CLUSTER]
@@ -286,7 +286,7 @@ class Routes(PlanCase):
 
 
 class Obstacles(PlanCase):
-    def test_keys_that_need_a_repair(self):
+    def test_keys_with_unresolved_problems_are_undecided(self):
         def key(number, label, owner="alice", sharees=(), **info):
             made = lists.key(f"0x{number:016x}", label, owner)
             made["key-info"].update(info, **{"shared-users": [{"username": name} for name in sharees]})
@@ -360,7 +360,7 @@ class Obstacles(PlanCase):
                                      undecided)
                     self.assertEqual(routes(plan), {"last": method})
 
-    def test_an_undecided_user_without_keys_is_a_risk(self):
+    def test_undecided_user_without_keys_causes_only_a_warning(self):
         estate = self.twin(keys_of({"aes": TABLE["aes"]}), [lists.user("frank", "crypto-user")])
         other = estate.up("other")["cluster-id"]
         estate.ask("user", "create", "--username", "frank", "--role", "admin", "--password", PASSWORD, "--cluster-id",
@@ -375,7 +375,7 @@ class Obstacles(PlanCase):
         self.assertEqual(self.plan(estate, *words, "--leave-user", "frank")["verdict"]["summary"],
                          "1 of 1 key can be migrated.")
 
-    def test_room_includes_the_transport_keys(self):
+    def test_capacity_check_counts_the_temporary_wrapping_keys(self):
         estate = self.twin([lists.key(f"0x{number + 1:016x}", "k") for number in range(3300)], hsm_type="hsm2m.medium")
         plan = self.plan(estate, "--to", "cluster", "--hsm-type", "hsm1.medium")
         self.assertEqual(plan["routes"], [{"route": "wrap", "keys": 3297}, {"route": "undecided", "keys": 3}])
@@ -383,13 +383,13 @@ class Obstacles(PlanCase):
         full = self.twin([lists.key(f"0x{number + 1:016x}", "k") for number in range(3300)])
         self.assertIn("doesn't have enough capacity", self.plan(full, "--to", "kms")["keys"][0]["reason"])
 
-    def test_a_fault_stops_clients_but_no_backup(self):
+    def test_unreachable_hsm_prevents_key_export_but_not_a_restore(self):
         estate = self.twin(keys_of({"aes": TABLE["aes"]}))
         estate.lab_command("fault", "set", "--hsm-id", lists.hsm(0)["HsmId"], "--kind", "unreachable")
         self.assertIn("a simulated fault is active", self.plan(estate, "--to", "kms")["keys"][0]["reason"])
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "us-west-2")), {"aes": "restore"})
 
-    def test_locked_admins_add_nothing(self):
+    def test_locked_admins_leave_keys_and_new_users_undecided(self):
         for side in "source", "destination":
             estate = self.lab.estate("clones")
             estate.make_users("carol", cluster=estate.clusters["source"])
@@ -444,7 +444,7 @@ class Output(PlanCase):
     def document(self, form):
         return self.run_plan(self.estate, "--to", "kms", "--output", form).stdout
 
-    def test_labels_stay_text(self):
+    def test_labels_are_escaped_in_every_output_format(self):
         self.assertEqual([key["label"] for key in self.plan(self.estate, "--to", "kms")["keys"]], ODD_LABELS)
         rows = list(csv.DictReader(io.StringIO(self.document("csv"))))
         self.assertEqual([row["label"] for row in rows if row["kind"] == "secret-key"],
@@ -457,7 +457,7 @@ class Output(PlanCase):
             self.assertNotIn("\x1b", self.document(form))
         self.assertIn("`` `a\\|b` ``", self.document("markdown"))
 
-    def test_labels_in_sentences_stay_text(self):
+    def test_labels_in_markdown_sentences_are_escaped(self):
         labels = ["www.example.com", "_root_", "[a](b) *c* @d"]
         self.estate = self.twin([lists.key(f"0x{number + 1:016x}", label, extractable=False)
                                  for number, label in enumerate(labels)])
@@ -465,7 +465,7 @@ class Output(PlanCase):
         self.assertIn("`_root_`", markdown.split("## Cutover")[1])
         self.assertNotRegex(re.sub("`[^`]*`", "", markdown), r"www|_root|\[a\]|\*c|@d")
 
-    def test_the_headline_and_the_cutover_steps_name_what_stays_on_the_source(self):
+    def test_summary_and_cutover_report_keys_left_on_the_source(self):
         estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed", "guarded", "signer")}))
         words = "--to", "cluster", "--unrelated", "--filter", "attr.key-type=aes", "--leave-key", "guarded"
         plan = self.plan(estate, *words)
@@ -488,7 +488,7 @@ class Output(PlanCase):
         self.plan(self.estate, "--to", "cluster", "--region", "ap-south-1", "--runbook", "book")
         self.assertEqual(contents(), before)
 
-    def test_a_key_that_has_moved_is_recognized(self):
+    def test_already_migrated_key_is_recognized(self):
         other = self.estate.up("other")["cluster-id"]
         self.estate.make_users("alice", cluster=other)
         self.estate.session(

@@ -133,8 +133,8 @@ class MutualTls(ListsCase):
         self.assertNotIn("trust anchor", cutover)
 
 
-class ThrowAway(ListsCase):
-    def test_it_gives_the_routes_of_a_twin_and_makes_no_estate(self):
+class InventoryOption(ListsCase):
+    def test_chooses_the_same_methods_as_a_twin_and_creates_no_estate(self):
         table = {**TABLE, "rsa-public": (rsa(1, **{"class": "public-key", "sensitive": False}), "pem", "kms")}
         files = cluster_files(keys_of(table), Mode="NON_FIPS")
         for column, words in (1, ["cluster", "--mode", "FIPS"]), (2, ["kms"]):
@@ -143,7 +143,7 @@ class ThrowAway(ListsCase):
             self.assertEqual(json.loads(self.estate.read("book/plan.json")), plan)
         self.assertFalse(os.path.exists(self.estate.home) or os.path.exists(self.estate.client))
 
-    def test_errors_name_the_clusters_of_the_lists(self):
+    def test_errors_for_an_ambiguous_or_invalid_cluster_or_region(self):
         both = {**cluster_files([]), **cluster_files([], OTHER)}
         self.assertUsage(self.run_plan(both, "--to", "kms"), "--source-cluster-id", CLUSTER, OTHER)
         self.assertIn(f"cluster {OTHER}. It contains only {CLUSTER}",
@@ -152,7 +152,7 @@ class ThrowAway(ListsCase):
                       self.run_plan(cluster_files([]), "--destination-cluster-id", CLUSTER).data)
         self.assertIn("mars-1", self.run_plan(cluster_files([]), "--to", "kms", "--region", "mars-1").data)
 
-    def test_names_of_the_lists_stand_for_ids(self):
+    def test_name_tags_are_accepted_as_cluster_ids(self):
         def named(first, second):
             return {**cluster_files([], TagList=[{"Key": "Name", "Value": first}]),
                     **cluster_files([], OTHER, TagList=[{"Key": "Name", "Value": second}])}
@@ -173,7 +173,7 @@ class ThrowAway(ListsCase):
         for words in ["plan", "--to", "kms"], ["check"]:
             self.assertUsage(self.estate.run("localhsm", *words, "--inventory", saved, "--lists", saved), "only one")
 
-    def test_ctrl_c_leaves_nothing(self):
+    def test_ctrl_c_leaves_no_temporary_files_or_runbook(self):
         many = [key(number, f"k{number}") for number in range(1, 3000)]
         words = ["plan", "--lists", self.save(cluster_files(many)), "--to", "kms", "--runbook", "book"]
         with subprocess.Popen([self.lab.program("localhsm"), *words], cwd=self.estate.work, stdout=subprocess.PIPE,
@@ -186,7 +186,7 @@ class ThrowAway(ListsCase):
         self.assertEqual((process.returncode, os.listdir(self.temporary)), (-signal.SIGINT, []))
         self.assertFalse(os.path.exists(self.estate.path("book")))
 
-    def test_gaps_are_reported(self):
+    def test_missing_inventory_data_is_reported(self):
         unseen = {"key-reference": "0x0000000000000009", "attributes": {"label": "payroll"}}
         files = cluster_files([key(1, "orders"), unseen], users=("alice", "bob"))
         result = self.run_plan(files, "--to", "kms", "--check")
@@ -198,8 +198,8 @@ class ThrowAway(ListsCase):
                          r"(?s)Data missing from the inventory.*user bob")
 
 
-class Facts(ListsCase):
-    def test_material_is_that_of_the_lists(self):
+class InventoryData(ListsCase):
+    def test_key_attributes_come_from_the_inventory(self):
         keys = [key(1, "aes"), key(2, "ec", **{**half(1, "private-key"), "ec-point": POINT}), key(3, "rsa", **rsa(1)),
                 key(4, "vague", "extractable", "check-value")]
         del keys[3]["key-info"]["key-quorum-values"]
@@ -217,7 +217,7 @@ class Facts(ListsCase):
         self.assertEqual(list(routes(self.plan(cluster_files(keys), "--to", "kms", "--filter",
                                                "attr.check-value=0x000001"))), ["aes"])
 
-    def test_what_the_lists_lack_is_unknown(self):
+    def test_settings_missing_from_the_inventory_are_reported_as_unknown(self):
         files = cluster_files([key(1, "k")], users=("alice", "kmsuser"), Hsms=None, BackupRetentionPolicy=None,
                               Certificates=None)
         for name in f"{CLUSTER}/quorum-values.json", f"{CLUSTER}/mtls-enforcement.json", "key-stores.json":
@@ -231,7 +231,7 @@ class Facts(ListsCase):
         self.assertIn("doesn't show whether a KMS key store uses the source", said(plan, "cut-over"))
         self.assertNotIn("has only one HSM", said(plan, "first"))
 
-    def test_what_the_lists_show_is_planned_for(self):
+    def test_plan_accounts_for_the_settings_in_the_inventory(self):
         files = cluster_files([key(1, "k", trusted=True, wrap=True)], Hsms=[lists.hsm(0)])
         files[f"{CLUSTER}/mtls-enforcement.json"] = answer(**{"mtls-enforcement-level": "cluster"})
         files["key-stores.json"] = {"CustomKeyStores": [{
@@ -243,7 +243,7 @@ class Facts(ListsCase):
         self.assertRegex(said(plan, "lost"), "1 copied key as trusted.*doesn't enforce mutual TLS")
         self.assertIn("key store cks-1234567890abcdef0 uses the source", said(plan, "cut-over"))
 
-    def test_quotas_are_not_those_of_the_twin(self):
+    def test_quota_advice_ignores_the_simulated_quotas(self):
         hsms = [{**lists.hsm(0), "HsmId": f"hsm-{letter * 11}", "EniIp": f"172.31.0.{ord(letter)}"}
                 for letter in "abcdefg"]
         plan = self.plan(cluster_files([], Hsms=hsms), "--to", "cluster", "--region", "us-west-2")
@@ -251,7 +251,7 @@ class Facts(ListsCase):
                          "us-west-2 in Service Quotas.*new cluster.*eu-west-1 in .*doesn't show.*temporary HSM")
 
 
-class CatchingUp(ListsCase):
+class ExistingDestination(ListsCase):
     SOURCE = [key(1, "moved"), key(2, "new"), key(3, "taken"), key(4, "weakened", extractable=True, sign=True),
               key(5, "ec", **{**half(1, "private-key"), "ec-point": POINT}), hmac(6, "hmac", local=True),
               hmac(7, "own-hmac", local=True), key(8, "unseen")]
@@ -276,14 +276,14 @@ class CatchingUp(ListsCase):
         self.assertIn('a copy of 2 source keys: "hmac" and "unseen"', said(plan, "unknown"))
         self.assertEqual(sorted(by_label(plan["destination"]["other-keys"])), ["hmac", "own-hmac", "taken", "unseen"])
 
-    def test_keys_are_paired_by_what_the_lists_show(self):
+    def test_keys_are_matched_by_their_inventory_attributes(self):
         files = {**cluster_files(self.SOURCE), **cluster_files(self.destination(), OTHER)}
         self.check(self.plan(files, "--destination-cluster-id", OTHER))
         self.estate.lab_command("twin", self.save(files), "--password", PASSWORD)
         self.check(self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id",
                                            OTHER).data)
 
-    def test_a_twin_of_an_earlier_version_has_no_facts(self):
+    def test_twin_from_an_earlier_version_has_unknown_key_attributes(self):
         files = {**cluster_files([key(1, "k")]), **cluster_files([key(2, "k")], OTHER)}
         self.estate.lab_command("twin", self.save(files), "--password", PASSWORD)
         self.estate.sql("DELETE FROM setting WHERE name LIKE 'twin-facts:%'")
@@ -303,7 +303,7 @@ class CatchingUp(ListsCase):
             self.assertNotIn("delete", row["reason"].lower())
             self.assertNotIn("only on the source", plan["verdict"]["summary"])
 
-    def test_a_wrapped_copy_takes_the_label_of_a_replica(self):
+    def test_wrapped_copy_on_a_clone_is_a_label_conflict(self):
         source = cluster_files([key(1, "k")])
         certificates = source[f"{CLUSTER}/clusters.json"]["Clusters"][0]["Certificates"]
         clone = cluster_files([key(2, "k", **{"check-value": "0x000001"})], OTHER, Certificates=certificates)

@@ -45,7 +45,7 @@ class Case(LabTest):
 
 
 class FilesTest(Case):
-    def test_each_route_gets_exactly_the_modules_that_it_imports(self):
+    def test_each_method_gets_exactly_the_modules_that_it_imports(self):
         used = set()
         for route, options in ROUTES.items():
             with self.subTest(route=route):
@@ -65,7 +65,7 @@ class FilesTest(Case):
         self.assertEqual(used, {path.name for path in PACKAGE.glob("*.py")})
         self.assertFalse({"to_kms.py", "to_cluster.py", "temporary.py"} & set(os.listdir(self.book / "runbook")))
 
-    def test_an_edited_or_foreign_file_stops_it(self):
+    def test_edited_or_unknown_file_prevents_regeneration(self):
         self.plan(*TO_KMS)
         for name in "migrate.sh", "collect", "runbook/gate.py", "runbook/to_kms.py", "runbook/notes.txt":
             with self.subTest(name=name):
@@ -78,7 +78,7 @@ class FilesTest(Case):
                 if original:
                     path.write_bytes(original)
 
-    def test_another_programs_plan_is_kept(self):
+    def test_unrecognized_plan_json_is_not_overwritten(self):
         self.book.mkdir(parents=True)
         (self.book / "plan.json").write_text("mine")
         self.assertRegex(self.plan(*TO_KMS, status=1).data, r"would have to overwrite the file .*plan\.json")
@@ -154,7 +154,7 @@ class LauncherTest(Case):
         (self.book / "runbook" / "gate.py").unlink()
         self.assertIn("runbook/gate.py is missing", self.launch(1))
 
-    def test_it_runs_no_code_from_the_environment_or_beside_the_package(self):
+    def test_it_ignores_python_modules_outside_the_package(self):
         # The standard library tries to import msvcrt on every system.
         for name in "json.py", "msvcrt.py", "sitecustomize.py":
             (self.book / name).write_text("raise SystemExit(9)\n")

@@ -40,7 +40,7 @@ def fates(plan):
     return {row["member"]: row["fate"] for row in plan["members"]}
 
 
-class Runs(ChangeCase):
+class Predictions(ChangeCase):
     def make_neglected_source(self, *options):
         """Creates a source cluster with several problems, including a certificate that expires in three weeks.
 
@@ -115,7 +115,7 @@ class Runs(ChangeCase):
         self.make_neglected_source()
         self.assertIn("certificate-expiry", kept(self.assertComesTrue("new-clone", "cluster", "--region", "eu-west-1")))
 
-    def test_the_advised_route_ends_the_expiry(self):
+    def test_unrelated_cluster_resolves_the_certificate_expiry_finding(self):
         self.make_neglected_source()
         self.assertNotIn("certificate-expiry", kept(self.assertComesTrue("new-cluster", "cluster", "--unrelated")))
 
@@ -131,7 +131,7 @@ class Runs(ChangeCase):
         self.make_neglected_source()
         self.assertComesTrue("kms", "kms")
 
-    def test_a_dual_stack_is_carried_over_also_if_the_lists_lack_it(self):
+    def test_dual_stack_is_kept_even_if_missing_from_the_inventory(self):
         self.estate = lab.Estate(self.lab, self._testMethodName)
         self.estate.lab_command("set", "password-cost", "fast")
         lists.write(self.estate.path("lists"), cluster_files([], NetworkType="DUALSTACK"))
@@ -149,7 +149,7 @@ class Runs(ChangeCase):
         self.assertEqual(self.aws("describe-clusters", "--region", "eu-west-1", "--query", "Clusters[].NetworkType"),
                          ["DUALSTACK"] * 2)
 
-    def test_each_call_in_the_scripts_has_an_action_on_some_route(self):
+    def test_planned_iam_actions_cover_every_aws_call_in_the_scripts(self):
         """Scans the source code, so that the calls that only --real makes are also covered."""
         self.start("--hsm-type", "hsm1.medium")
         routes = ["cluster"], ["cluster", "--region", "eu-west-1"], ["cluster", "--unrelated"], ["kms"]
@@ -174,8 +174,8 @@ class Runs(ChangeCase):
             self.assertRegex(said(plan, "first"), rf"label of 1 key: 0x\w+\. .*U\+FFFD.*{fate}")
 
 
-class Lists(ListsCase):
-    def test_the_findings_are_those_of_the_real_cluster(self):
+class InventoryPredictions(ListsCase):
+    def test_findings_match_those_of_check_on_the_inventory(self):
         self.estate.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-keyout", "key", "-out", "crt", "-subj", "/CN=old", "-days", "20", check=True)
         certificates = {"ClusterCertificate": self.estate.read("crt").decode()}
@@ -189,7 +189,7 @@ class Lists(ListsCase):
         self.estate.lab_command("twin", directory, "--password", PASSWORD)
         self.assertIn("certificate-expiry", kept(self.estate.lab_command("plan", "--to", "cluster").data))
 
-    def test_what_they_do_not_show_is_neither_carried_nor_lost(self):
+    def test_missing_destination_settings_are_unknown_instead_of_lost(self):
         files = {**cluster_files([], NetworkType="DUALSTACK"),
                  **cluster_files([], OTHER, NetworkType=None, BackupRetentionPolicy=None)}
         plan = self.run_plan(files, "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data

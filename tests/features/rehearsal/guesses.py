@@ -394,7 +394,7 @@ class Guesses(LabTest):
         self.assertEqual({*TRIGGERS}, {name for name, guess in GUESSES.items() if guess.is_recorded or guess.other})
         self.assertEqual({*OTHER_ANSWERS}, {name for name, guess in GUESSES.items() if guess.other})
 
-    def test_triggers(self):
+    def test_each_trigger_records_its_guess_and_shows_the_alternative(self):
         for name, (recipe, near_miss, trigger) in TRIGGERS.items():
             with self.subTest(name):
                 sign, *sequel = OTHER_ANSWERS.get(name, (None,))
@@ -412,7 +412,7 @@ class Guesses(LabTest):
     def under(self, name, estate, commands):
         return self.shell(estate, commands, "localhsm", "run", "--network", "--guess", name, "--")
 
-    def test_run_takes_a_name_in_either_spelling_and_logs_it(self):
+    def test_run_guess_option_parsing_logging_and_completion(self):
         estate = self.lab.estate("keys")
         result = self.under("cli-exit-status", estate, "alice key delete --filter attr.label=none; echo $?; "
                             "alice key nothing 2>/dev/null; echo $?; localhsm snapshot load none; echo $?; "
@@ -426,7 +426,7 @@ class Guesses(LabTest):
                          (2, names))
         self.assertEqual(estate.lab_command("__complete", "run", "--guess", "").stdout.split(), sorted(names))
 
-    def test_only_guessed_texts_are_reworded(self):
+    def test_only_guessed_error_messages_are_reworded(self):
         estate = self.lab.estate("keys")
         commands = """
             alice key delete --filter attr.key-type=aes
@@ -439,7 +439,7 @@ class Guesses(LabTest):
                             "CLOUDHSM_ROLE=crypto-user cloudhsm-cli key list")
         self.assertRegex(result.stdout, r'(?s)"Message": ?"Declined \(E\d+\)".*"data": "Declined \(E400\)"')
 
-    def test_a_library_rewords_and_records_a_guessed_text(self):
+    def test_openssl_engine_rewords_and_records_a_guessed_message(self):
         if not os.path.exists(ENGINE):
             self.skipTest("this OpenSSL has no engines")
         estate = self.estate_for("keys")
@@ -447,7 +447,7 @@ class Guesses(LabTest):
         self.assertIn("Declined (E400)", result.stderr)
         self.assertIn("REFUSAL_TEXTS", journal_lines(estate))
 
-    def test_an_id_is_unique_wherever_a_key_gets_one(self):
+    def test_duplicate_key_id_alternative_rejects_every_reuse_of_an_id(self):
         result = self.under("DUPLICATE_KEY_ID", self.lab.estate("clones"), """
             on() { "${@:2}" --cluster-id "${!1}" >/dev/null; echo $?; }
             pair() { on SOURCE ec secp256r1 --public-attributes "id=$1" --private-attributes "id=$2"; }
@@ -460,7 +460,7 @@ class Guesses(LabTest):
         self.assertEqual(result.stdout.split()[:6], ["0", "1", "1", "0", "0", "0"])
         self.assertIn("Another key has this id", result.stdout)
 
-    def test_lists_in_another_order_have_each_item_once(self):
+    def test_list_order_alternative_reverses_lists_across_pages(self):
         estate = self.estate_for("clones")
         self.shell(estate, "for i in 1 2 3; do localhsm kms create-key; done")
         commands = """
@@ -483,7 +483,7 @@ class Guesses(LabTest):
         self.assertIn("LIST_ORDER", rows)
         self.assertEqual(programs.count("library"), len(rows) - rows.count("LIST_ORDER"))
 
-    def test_guessed_messages_of_the_api_are_quoted(self):
+    def test_report_quotes_guessed_api_error_messages(self):
         estate = self.lab.estate("keys")
         estate.lab_command("set", "journal", "on")
         missing = "cluster-aaaaaaaaaaa"
@@ -507,11 +507,11 @@ class Guesses(LabTest):
         self.assertEqual(report["guesses"], [{"refusal": each["refusal"], "commands": 1} for each in guessed])
         self.assertIn(f"Cluster '{missing}' does not exist.", guessed[0]["refusal"])
 
-    def test_twin_names_its_backups(self):
+    def test_twin_reports_backups_as_a_difference_not_as_missing_data(self):
         differences = self.lab.estate("twin_with_backup").twin["differences"]
         self.assertEqual([each["gap"] for each in differences if each["what"] == "backups"], [False])
 
-    def test_a_guess_belongs_to_one_line_of_a_session(self):
+    def test_guess_is_recorded_for_only_one_command_of_a_session(self):
         estate = self.lab.estate("keys")
         estate.lab_command("set", "journal", "on")
         estate.session(lab.LOGIN_ALICE, "key list --starting-token 99", "key list")

@@ -9,7 +9,7 @@ AES = ("key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"
 KMU = ("key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s", "alice", "-p", PASSWORD)
 
 
-class Statements(LabTest):
+class JournalEntries(LabTest):
     def begin(self, recipe):
         self.estate = self.lab.estate(recipe)
         self.estate.lab_command("set", "journal", "on")
@@ -26,7 +26,7 @@ class Statements(LabTest):
         self.estate.run(*words)
         return self.report()["seconds"] - before
 
-    def test_labels_are_those_of_that_time(self):
+    def test_records_the_key_label_at_the_time_of_each_change(self):
         self.begin("hsm2m")
         self.estate.ask(*AES, "old", as_user=ALICE)
         self.estate.ask("key", "set-attribute", "--filter", "attr.label=old", "--name", "label", "--value", "new",
@@ -44,19 +44,19 @@ class Statements(LabTest):
         self.estate.sql("DELETE FROM journal_note")
         self.assertEqual(self.changes(), [[("key generated", "kept", 2)], [("key deleted", None, 2)]])
 
-    def test_wrapping_changes_no_hsm(self):
+    def test_wrapping_a_key_is_recorded_without_an_hsm_count(self):
         self.begin("keys")
         self.estate.ask("key", "wrap", "aes-no-pad", "--payload-filter", "attr.label=data",
                         "--wrapping-filter", "attr.label=kek", as_user=ALICE)
         self.assertEqual(self.changes(), [[("key wrapped", "data", None)]])
 
-    def test_a_mistyped_line_changes_nothing(self):
+    def test_mistyped_command_records_no_changes_or_time(self):
         self.begin("hsm2m")
         self.estate.session(lab.LOGIN_ALICE, " ".join(AES) + " x", "key lst", "key lst", "key lst")
         self.assertEqual(self.changes()[:5], [[], [("key generated", "x", 2)], [], [], []])
         self.assertEqual(self.report()["seconds"], 2)
 
-    def test_repeated_changes_without_a_command_are_not_more_hsms(self):
+    def test_repeated_unattributed_changes_do_not_inflate_the_hsm_count(self):
         self.begin("keys")
         for value in "true", "false":
             self.estate.ask("key", "set-attribute", "--filter", "attr.label=data", "--name", "encrypt",
@@ -64,7 +64,7 @@ class Statements(LabTest):
         self.estate.sql("DELETE FROM journal")
         self.assertEqual([each["hsms"] for each in self.report()["changes-without-command"]], [2, 2])
 
-    def test_what_takes_time(self):
+    def test_estimated_duration_of_each_type_of_command(self):
         self.begin("sdk3")
         for seconds, *words in ((1, "cloudhsm-cli", "user", "list"), (0, "cloudhsm-cli", "user", "lst"),
                                 (2, *KMU, "findKey"), (0, *KMU, "findKey", "-nonsense"),
@@ -75,7 +75,7 @@ class Statements(LabTest):
                                 (0, "configure-cli", "--log-level", "debug")):
             self.assertEqual(self.seconds(*words), seconds, words)
 
-    def test_own_commands_that_change_nothing_are_not_counted(self):
+    def test_simulator_commands_that_change_nothing_are_not_counted(self):
         self.begin("hsm2m")
         counted = ["set journal on", "clock advance --by 1m", "set lag none", "kms list-keys", "kms describe-key",
                    "--region eu-west-1 cloudhsmv2 describe-clusters"]
@@ -111,14 +111,14 @@ class Statements(LabTest):
             self.assertEqual(self.seconds(*modify, "--hsm-type", "hsm1.medium"), hsms * 1800)
             self.estate.lab_command("clock", "advance", "--by", "2h")
 
-    def test_changes_on_a_luna_are_not_followed(self):
+    def test_report_says_that_luna_changes_are_not_tracked(self):
         self.begin("luna")
         page = "localhsm", "report", "--output", "text"
         self.assertNotIn("doesn't track", self.estate.run(*page).stdout)
         self.estate.run("lunash", "hsm", "show", check=True)
         self.assertIn("doesn't track changes to CloudHSM Classic", self.estate.run(*page).stdout)
 
-    def test_a_bystander_changes_nothing(self):
+    def test_due_tasks_are_not_attributed_to_the_next_command(self):
         """The next command processes any tasks that are due, but their changes aren't attributed to that command."""
         self.begin("hsm2m")
         self.estate.lab_command("set", "lag", "realistic")

@@ -67,7 +67,7 @@ class Rehearsal(LabTest):
                 told[cluster_id, CHANGES[opcode] == "key deleted", int(handle.group(1))] += 1
         return told
 
-    def test_every_change_is_named(self):
+    def test_reported_key_changes_match_the_audit_logs(self):
         named = collections.Counter()
         for command in self.report["commands"]:
             for change in command["changes"]:
@@ -78,14 +78,14 @@ class Rehearsal(LabTest):
         self.assertEqual(sum(deleted for _, deleted, _ in named), KEYS + 1)
         self.assertEqual(self.report["changes-without-command"], [])
 
-    def test_every_refusal_is_named(self):
+    def test_every_failed_command_is_reported(self):
         refused = [f"{each['program']} {each['line']}" for each in self.report["commands"] if each["status"]]
         self.assertEqual(refused, self.estate.read("refused").decode().splitlines())
         self.assertEqual(self.report["refused"], 3)
         for command in self.report["commands"]:
             self.assertEqual(bool(command["status"]), "refusal" in command)
 
-    def test_control_plane(self):
+    def test_control_plane_changes_and_estimated_duration(self):
         made = [(change["what"], change["name"]) for command in self.report["commands"]
                 for change in command["changes"] if "hsms" not in change]
         self.assertEqual([what for what, _ in made],
@@ -97,7 +97,7 @@ class Rehearsal(LabTest):
                        each["line"].startswith("cloudhsmv2 describe-") for each in self.report["commands"])
         self.assertEqual(self.report["seconds"], 3 * 313 + 120 + 30 + commands)
 
-    def test_differences(self):
+    def test_resource_counts_before_and_after(self):
         rows = {(each["cluster-id"], each.get("username"), each["kind"]): (each["before"], each["after"])
                 for each in self.report["differences"]}
         self.assertEqual(rows[lists.CLUSTER, "user2", "aes keys, 256 bits"], (KEYS // USERS, 0))
@@ -105,11 +105,11 @@ class Rehearsal(LabTest):
         self.assertEqual(rows[self.green, None, "HSMs, hsm2m.medium"], (0, 2))
         self.assertNotIn((lists.CLUSTER, "user2", "crypto-user"), rows)
 
-    def test_guesses(self):
+    def test_report_lists_only_the_guesses_that_were_used(self):
         self.assertEqual({each.get("refusal") or each["guess"] for each in self.report["guesses"]},
                          {GUESSES["NO_KEY_MATCHES"].text})
 
-    def test_page_of_2000_commands_is_short(self):
+    def test_text_report_of_2000_commands_is_short(self):
         page = self.estate.run("localhsm", "report", "--output", "text", check=True).stdout
         self.assertLess(len(page.split("\nFailed commands\n")[1].splitlines()), 400)
         self.assertIn(f"{KEYS + 1} of {KEYS + 1} keys were migrated.", page)
@@ -147,7 +147,7 @@ class Journal(LabTest):
         estate.ask("user", "list", as_user=ADMIN)
         self.assertEqual([each["line"] for each in estate.lab_command("report").data["commands"]], ["set journal on"])
 
-    def test_text_of_users_stays_text(self):
+    def test_labels_are_escaped_in_every_output_format(self):
         estate = self.lab.estate("hsm2m")
         estate.lab_command("set", "journal", "on")
         labels = ["<script>alert(1)</script>", "a\nb\u202egnp.exe", "=HYPERLINK(1)", "``` x `` `", "| a | b |",
@@ -178,7 +178,7 @@ class Journal(LabTest):
                                            "dl", "dt", "dd", "hr", "details", "summary"})
         self.assertLessEqual(set(shown), set(reader.code))
 
-    def test_another_program_in_between(self):
+    def test_session_opened_before_the_journal_is_recorded(self):
         """The journal also records a session that was already open when the journal was turned on."""
         estate = self.lab.estate("hsm2m")
         with lab.LiveSession(estate) as session:

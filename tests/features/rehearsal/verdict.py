@@ -88,7 +88,7 @@ class Rehearsal(LabTest):
 
 
 class Wrapping(Rehearsal):
-    def test_moved_left_and_deleted(self):
+    def test_migrated_remaining_and_deleted_keys_are_counted(self):
         self.use("empty_strangers")
         self.generate("old", "dropped")
         self.generate("fixed", more="--attributes extractable=false")
@@ -111,7 +111,7 @@ class Wrapping(Rehearsal):
         self.assertSays("2 of 6 keys were migrated, and 2 exist only on the source. "
                         "2 keys were deleted without being migrated.")
 
-    def test_undone(self):
+    def test_deleting_the_only_migrated_key_undoes_the_migration(self):
         self.use("empty_strangers")
         self.generate("a")
         self.begin()
@@ -125,7 +125,7 @@ class Wrapping(Rehearsal):
         self.assertOutcome("no-migration")
         self.assertSays("1 migrated key was later deleted from its destination.")
 
-    def test_transport_key_from_before_does_not_reverse_the_flow(self):
+    def test_existing_transport_key_does_not_reverse_the_direction(self):
         self.use("empty_strangers")
         self.generate("a")
         self.make_transport()
@@ -136,7 +136,7 @@ class Wrapping(Rehearsal):
         self.wrap("a")
         self.assertOutcome("all-moved", moved="a", left_over="t-pub")
 
-    def test_another_type_is_no_copy(self):
+    def test_key_unwrapped_as_another_type_is_not_migrated(self):
         self.use("empty_strangers")
         self.generate("a")
         self.begin()
@@ -146,7 +146,7 @@ class Wrapping(Rehearsal):
         self.assertOutcome("keys-left", left="a")
         self.assertSays("unwrapped as a different key type")
 
-    def test_an_older_clone_is_no_destination(self):
+    def test_clone_created_before_the_journal_is_not_a_destination(self):
         self.use("empty_strangers")
         self.generate("a", "b")
         self.estate.up("standby", "--hsms", "1", "--source-backup-id", self.backup())
@@ -163,7 +163,7 @@ class Wrapping(Rehearsal):
         self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", self.estate.zone())
         return self.aws("describe-backups", "--filters", f"clusterIds={self.source}")["Backups"][0]["BackupId"]
 
-    def test_protection(self):
+    def test_weakened_security_settings_are_reported(self):
         self.use("quorum")
         self.destination = self.estate.up("destination", "--mode", "NON_FIPS")["cluster-id"]
         self.estate.make_users("alice", "bob", cluster=self.destination)
@@ -186,7 +186,7 @@ class Wrapping(Rehearsal):
         self.assertSays("Some security settings were weakened.", "no longer in FIPS mode (1 key)",
                         "quorum signing key not registered (3 users)", "requires quorum approval")
 
-    def test_copy_is_weaker_than_a_guarded_key(self):
+    def test_copy_with_less_protection_than_the_source_key_is_reported(self):
         """The key is wrapped for the destination first, and then re-created on the source with more protection."""
         self.use("quorum")
         self.destination = self.estate.up("destination")["cluster-id"]
@@ -209,7 +209,7 @@ class Wrapping(Rehearsal):
             ("extractable", "q", "extractable=true"),
             ("modifiable", "q", "modifiable=true")})
 
-    def test_another_owner(self):
+    def test_owner_change_is_reported(self):
         self.use("empty_strangers")
         self.generate("a")
         self.begin()
@@ -226,7 +226,7 @@ class Wrapping(Rehearsal):
         self.assertEqual(self.lowered(), {("owner", "a", "from alice to bob")})
         self.assertSays("owner changed (1 key)")
 
-    def test_second_factor_and_mtls_stay_behind(self):
+    def test_lost_mfa_and_mtls_enforcement_are_reported(self):
         self.use("mtls")
         self.estate.ask("cluster", "mtls", "set-enforcement", "--level", "cluster", as_user=ADMIN)
         recipes.make_user_keys(self.estate, "bob")
@@ -243,7 +243,7 @@ class Wrapping(Rehearsal):
                                            "the mutual TLS enforcement level changed from 'cluster' to 'none'")})
         self.assertSays("MFA not enabled (1 user)", "mutual TLS not enforced")
 
-    def test_from_outside(self):
+    def test_externally_imported_key_is_not_a_migration(self):
         self.use("empty_strangers")
         self.begin()
         self.make_transport()
@@ -274,7 +274,7 @@ class Library(Rehearsal):
             finally:
                 module.call("C_Finalize", None)
 
-    def test_moved_under_a_session_key(self):
+    def test_key_wrapped_with_a_session_key_counts_as_migrated(self):
         self.use("nonfips")
         self.estate.make_users("alice", cluster=self.estate.up("destination", "--mode", "NON_FIPS")["cluster-id"])
         self.generate("a", "b")
@@ -287,7 +287,7 @@ class Library(Rehearsal):
         report = self.assertOutcome("keys-left", moved="a", left="b")
         self.assertEqual([flow.get("route") for flow in report["flows"]], ["wrap", None])
 
-    def test_a_derived_key_is_not_from_outside(self):
+    def test_derived_key_is_not_reported_as_imported(self):
         self.use("nonfips")
         self.begin()
         with self.sessions() as (session,):
@@ -299,7 +299,7 @@ class Library(Rehearsal):
 
 
 class Sdk3(Rehearsal):
-    def test_exported_and_imported_in_clear(self):
+    def test_plaintext_export_and_import_counts_as_migrated(self):
         self.use("sdk3")
         self.generate("data", "other")
         data = self.estate.ask("key", "list", "--filter", "attr.label=data", as_user=ALICE)["matched_keys"][0]
@@ -333,7 +333,7 @@ class Kms(Rehearsal):
                                 "--expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE")
         return key
 
-    def test_public_half_counts_with_its_private_key(self):
+    def test_public_key_counts_as_migrated_with_its_private_key(self):
         self.use("hsm2m")
         self.generate("secret", "other")
         self.do(self.source, "key generate-asymmetric-pair ec --curve secp256r1 --public-label pub "
@@ -351,7 +351,7 @@ class Kms(Rehearsal):
 
 
 class Clones(Rehearsal):
-    def test_source_is_deleted(self):
+    def test_deleting_the_source_leaves_only_backups_for_rollback(self):
         self.use("hsm2m")
         self.generate("early")
         self.begin()
@@ -376,7 +376,7 @@ class Clones(Rehearsal):
         self.estate.lab_command("clock", "advance", "--by", "8d")
         self.assertEqual(self.report()["rollback"][0]["way"], "none")
 
-    def test_backup_had_none_of_the_keys(self):
+    def test_key_created_after_the_backup_is_not_migrated(self):
         self.use("hsm2m")
         backup = self.estate.newest_backup()
         self.generate("a")
@@ -403,7 +403,7 @@ class InPlace(Rehearsal):
         self.aws("modify-cluster", "--cluster-id", self.source, "--hsm-type", "hsm2m.medium")
         self.generate("after")
 
-    def test_deadline(self):
+    def test_rollback_expires_after_24_hours(self):
         self.migrate()
         way, = self.assertOutcome("all-moved", moved="a b")["rollback"]
         self.assertEqual(way["way"], "in-place")
@@ -417,8 +417,8 @@ class InPlace(Rehearsal):
         self.assertOutcome("rolled-back", deleted="after")
 
 
-class Pages(Rehearsal):
-    def test_no_migration_is_no_alarm(self):
+class Output(Rehearsal):
+    def test_report_without_a_migration_is_neutral(self):
         self.use("clones")
         self.begin()
         self.generate("new")
@@ -448,13 +448,13 @@ class Pages(Rehearsal):
         self.assertLess(first.count("<code>"), 60)
         self.assertEqual(len(re.findall("<code>&lt;b&gt;", details)), 300)
 
-    def test_a_username_is_not_markup(self):
+    def test_usernames_are_escaped_in_markdown(self):
         self.use("hsm2m")
         self.begin()
         self.estate.make_users("_x_")
         self.assertNotIn("_x_", re.sub("`[^`]*`", "", self.page("markdown")))
 
-    def test_long_log_is_summed_up(self):
+    def test_long_command_history_is_summarized(self):
         self.use("hsm2m")
         self.begin()
         self.estate.session(LOGIN_ALICE, *["user list", "key list", "key delete --filter attr.label=none"] * 60)
