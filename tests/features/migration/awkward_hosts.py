@@ -153,7 +153,7 @@ class Case(RunbookTest):
         return {row["label"]: row["proof"] for row in self.rows().values() if row["route"] == "wrap"}
 
 
-class TableTest(Case):
+class HostMatrixTest(Case):
     def test_each_script_on_each_host(self):
         self.become(Host())
         lists, answers = self.collect(), self.probe()
@@ -179,21 +179,21 @@ class TableTest(Case):
                                                 region="us-west-2")["TagList"])
 
 
-class LackTest(Case):
-    def test_no_password_goes_to_a_history(self):
+class HostLimitationTest(Case):
+    def test_passwords_are_not_written_to_the_cli_history(self):
         self.become(Host("history"))
         self.assertRegex(self.collect(status=1), r"user1: the MFA login was skipped.*\.cloudhsm_history")
         self.assertRegex(self.run_runbook("--preflight", status=1), r"including passwords, .*\.cloudhsm_history")
         self.assertNotIn(b"login", self.estate.read(".cloudhsm_history"))
 
-    def test_a_missing_pass_phrase_costs_no_login(self):
+    def test_wrong_signing_key_passphrase_is_reported(self):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": "wrong"}))
         self.assertIn("user1: the user's private key requires a passphrase", self.collect(status=1))
         output = self.run_runbook("--preflight", status=1)
         self.assertRegex(output, r"user1 can't log in to the source. .*user1.pem requires a passphrase")
         self.assertRegex(output, r"can't use them to sign quorum approvals.\n.*user0.pem requires a passphrase")
 
-    def test_a_pass_phrase_is_typed_once(self):
+    def test_passphrase_prompt_repeats_only_after_a_wrong_entry(self):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": ""}))
         self.make_plan("--to", "kms")
         for command in (f'bash "{self.book}/migrate.sh" --preflight --credentials people',
@@ -222,7 +222,7 @@ class LackTest(Case):
         self.assertIn(b"user1.pem: ", os.read(ours, 9999))
         self.assertTrue(termios.tcgetattr(theirs)[3] & termios.ECHO)
 
-    def test_what_could_not_be_checked_is_not_wrong(self):
+    def test_check_that_the_host_cannot_run_is_not_a_failure(self):
         self.become(Host("no-secp256k1 no-verification"))
         output = self.run_runbook()
         self.assertRegex(output, r"Not checked: .* doesn't support these curves.*\n +secp256k1\n")
@@ -237,7 +237,7 @@ class LackTest(Case):
         self.assertEqual(self.run_runbook(status=1).count("the signature is not valid"), 1)
         self.assertCountEqual([self.proofs()[label] for label in ("wallet", "pair")], ["", "public key and signature"])
 
-    def test_the_client_must_know_the_planned_keys(self):
+    def test_client_version_must_support_the_planned_keys(self):
         self.become(Host("version", variables={"CLIENT_VERSION": "cloudhsm-cli 5.14.0"}))
         self.assertIn("older than 5.15", self.run_runbook("--preflight", status=1))
         wallet = next(key for key in self.plan["keys"] if key["label"] == "wallet")

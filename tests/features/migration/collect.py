@@ -87,7 +87,7 @@ class CollectTest(Case):
         self.estate.restore()
         self.before = self.files()
 
-    def test_a_busy_cluster_is_asked_again(self):
+    def test_throttled_commands_are_retried(self):
         self.wrap("sleep", "exit 0")
         self.estate.run("configure-cli", "--default-retry-mode", "off", check=True)
         self.estate.lab_command("fault", "set", "--kind", "throttled", "--requests", "3")
@@ -96,7 +96,7 @@ class CollectTest(Case):
         self.estate.lab_command("fault", "set", "--kind", "throttled")
         self.assertGap(self.collect(), "Response Code: 187")
 
-    def test_pages_in_one_line_between_log_lines(self):
+    def test_single_line_json_pages_between_log_lines_are_parsed(self):
         self.wrap("cloudhsm-cli", SMALL_PAGES + 'echo "INFO {x}"; cloudhsm-cli "$@" | tr -d "\\n"; echo bye; exit')
         self.assertWhole(self.collect(shell="bash"))
         self.assertEqual(self.files(), self.before)
@@ -105,7 +105,7 @@ class CollectTest(Case):
         self.assertEqual(self.keys(), {"matched_keys": keys, "total_key_count": 4, "returned_key_count": 4,
                                        "listed_by": ["alice", "bob"]})
 
-    def test_failures_replace_nothing(self):
+    def test_failures_do_not_overwrite_existing_files(self):
         refusal = """{ echo '{"error_code": 1, "data": "No \\"HSM\\""}'; exit 0; }"""
         for program, script, gap in (
                 ("cloudhsm-cli", f'[ "$1" != quorum ] || {refusal}', "list-quorum-values' failed: No"),
@@ -128,19 +128,19 @@ class CollectTest(Case):
         self.assertWhole(self.collect())
         self.assertEqual(self.files(), self.before)
 
-    def test_list_moves_and_keeps_its_length(self):
+    def test_key_list_that_changes_between_pages_is_incomplete(self):
         first = self.keys()["matched_keys"][0]["key-reference"]
         self.wrap("cloudhsm-cli", SMALL_PAGES + f"""case $* in *--verbose*--starting-token*)
             cloudhsm-cli key delete --filter key-reference={first} >&2; cloudhsm-cli {GENERATE} late >&2; esac""")
         self.assertGap(self.collect("new"), "alice: the key list is incomplete", "new")
         self.assertEqual(self.keys("new")["listed_by"], ["bob"])
 
-    def test_token_that_repeats(self):
+    def test_repeated_pagination_token_leaves_the_key_list_incomplete(self):
         self.wrap("cloudhsm-cli", '[ "$1" != key ] || set -- key list --verbose --max-items 1')
         self.assertGap(self.collect("new"), "the key list is incomplete", "new")
         self.assertEqual((self.keys("new")["returned_key_count"], self.keys("new")["total_key_count"]), (2, 3))
 
-    def test_a_line_for_an_unknown_user_is_a_gap_only_if_it_may_be_a_slip(self):
+    def test_unknown_user_in_credentials_fails_only_if_it_may_be_a_typo(self):
         stale = f"admin officer:{PASSWORD}\n"
         self.assertGap(self.collect("new", people=ALICE + BOB + stale), "on the cluster with the role admin", "new")
         self.assertWhole(self.collect("new", people=ALICE + BOB + ADMIN + stale), "new")
@@ -151,7 +151,7 @@ class CollectTest(Case):
         self.assertGap(self.collect("new", ALICE), "bob: the user has different roles on different HSMs", "new")
         self.assertEqual(self.marks("new"), ["bob"])
 
-    def test_missing_user(self):
+    def test_user_without_credentials_leaves_the_inventory_incomplete(self):
         self.assertGap(self.collect(people=ALICE + ADMIN), "only an admin saw 1 of the keys")
         self.assertEqual(self.files(), self.before)
         self.assertGap(self.collect("new", ALICE), "bob: no credentials", "new")
@@ -159,7 +159,7 @@ class CollectTest(Case):
         self.assertGap(self.collect("new", ALICE), "bob: no credentials", "new")
         self.assertEqual(len(self.keys("new")["matched_keys"]), 2)
 
-    def test_an_admins_list_stands_in_if_it_shows_its_width(self):
+    def test_complete_admin_key_list_makes_up_for_missing_credentials(self):
         self.estate.make_users("carol")
         self.estate.ask(*"key generate-asymmetric-pair ec --curve secp256r1 --public-label pub --private-label priv"
                         .split(), as_user=lab.ALICE)
@@ -177,7 +177,7 @@ class CollectTest(Case):
             self.assertEqual(self.marks(f"new{number}"), ["carol"])
             self.assertIs(self.keys(f"new{number}")["admin_list_is_whole"], False)
 
-    def test_a_large_page_follows_a_login_that_worked(self):
+    def test_large_page_size_is_tried_only_after_a_successful_login(self):
         small = "100 20000" + 4 * " 100"
         for refusal, sizes in ((":", "100 20000 100"), ("echo error: invalid value >&2; exit 2", small),
                                ('set -- "$@" --filter attr.label=none', small)):
@@ -188,7 +188,7 @@ class CollectTest(Case):
             self.assertEqual(self.files(), self.before)
             self.assertEqual(self.estate.read("sizes").decode().split(), sizes.split())
 
-    def test_logins_that_would_be_in_vain(self):
+    def test_locked_user_is_skipped_and_inconsistent_user_is_tried_once(self):
         for _ in range(14):
             self.estate.cli("key", "list", as_user={**lab.BOB, "CLOUDHSM_PIN": "bob:mistaken"})
         self.estate.run("lose-hsm", self.cluster, check=True)
@@ -201,7 +201,7 @@ class CollectTest(Case):
         self.assertNotIn("check the password", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice", b"carol"])
 
-    def test_key_stores_may_be_unknown(self):
+    def test_key_stores_are_omitted_if_kms_denies_access(self):
         self.assertEqual(self.load("lists/key-stores.json"), {"CustomKeyStores": []})
         self.wrap("aws", NO_KMS)
         result = self.collect()
@@ -245,12 +245,12 @@ class CollectTest(Case):
         self.assertGap(self.collect(f"{first} {second} both"), "describe-clusters in eu-west-1 failed", "both")
         self.assertEqual(self.estate.read("both/clusters.json"), before)
 
-    def test_lists_with_an_id_replace_those_without(self):
+    def test_inventory_with_a_cluster_id_replaces_one_without(self):
         self.estate.ask("key", "delete", "--filter", "attr.label=payroll0", as_user=lab.ALICE)
         self.assertWhole(self.collect(f"--cluster-id {self.cluster} lists"))
         self.assertEqual([(each["keys"], each["complete"]) for each in self.twin()["clusters"]], [(3, True)])
 
-    def test_a_cluster_without_an_id_among_others(self):
+    def test_cluster_collected_without_an_id_is_identified_among_others(self):
         address = self.estate.config()["clusters"][0]["cluster"]["servers"][0]["hostname"]
         ca = shutil.copy(self.estate.config()["clusters"][0]["cluster"]["hsm_ca_file"], self.estate.work)
         other = self.estate.up("other")["cluster-id"]
@@ -302,7 +302,7 @@ class CollectTest(Case):
         self.assertEqual(self.load("lists/kms-keys.json")["kms-keys"], saved)
         self.assertGap(self.collect(), "kms-keys.json: some KMS keys could not")
 
-    def test_twin_reads_credentials_alike(self):
+    def test_collect_and_twin_accept_the_same_credentials_files(self):
         both = "# ours\r\n\r\n  " + ALICE.replace(" ", " \t") + ALICE.replace("alice", "ALICE") + BOB.rstrip()
         for text, is_taken in ((both.encode("utf-8-sig"), True), (both.encode("utf-16"), True),
                                (b"\xfe\xff" + both.encode("utf-16-be"), True), ((both + "é").encode("utf-16"), False),
@@ -319,7 +319,7 @@ class CollectTest(Case):
         self.assertEqual([each["what"] for each in self.twin("lists", "--credentials", self.estate.path("people"))
                           ["differences"] if "part of the password" in each["reason"]], ["user bob"])
 
-    def test_refused_password_is_tried_once(self):
+    def test_rejected_password_is_tried_once(self):
         other = self.estate.lab_command("up", "--source-backup-id", self.estate.newest_backup()).data["cluster-id"]
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         result = self.collect(f"--cluster-id {self.cluster} --cluster-id {other} new",
@@ -355,7 +355,7 @@ class CollectTest(Case):
         self.assertWhole(night()[0], "new")
         self.assertFalse(marker.exists())
 
-    def test_only_a_possible_rejection_is_remembered(self):
+    def test_only_a_possible_password_rejection_is_recorded(self):
         def refuse(text):
             return f"""{{ echo '{{"error_code": 1, "data": "{text}"}}'; exit 1; }}"""
 
@@ -383,7 +383,7 @@ class CollectTest(Case):
         for encoding in ("utf-8-sig", "utf-16"):
             self.assertWhole(self.collect(people=text.encode(encoding)))
 
-    def test_bad_credentials_cost_no_login(self):
+    def test_malformed_credentials_are_rejected_before_any_login(self):
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         for line in (PASSWORD, "crypto-user alice:another", "crypto-user bob:", (BOB + ADMIN).replace("\n", "\r")):
             result = self.collect(people=ALICE + line)
@@ -392,7 +392,7 @@ class CollectTest(Case):
             self.assertNotIn(PASSWORD, result.stderr)
         self.assertFalse(os.path.exists(self.estate.path("logins")))
 
-    def test_passwords_reach_no_file(self):
+    def test_passwords_are_not_written_to_files_or_stderr(self):
         self.wrap("cloudhsm-cli", 'case $CLOUDHSM_PIN in bob:*) echo "error: $CLOUDHSM_PIN" >&2; exit 1; esac')
         self.wrap("aws", f"""env >new/environment; cp -r tmp new
             aws "$@" | sed 's/"BackupPolicy"/"PreCoPassword": "{PASSWORD}", &/'; exit""")
@@ -400,7 +400,7 @@ class CollectTest(Case):
         self.assertGap(result, "bob: the 'key list' command failed: the error message is hidden", "new")
         self.assertNotIn(PASSWORD, result.stderr + "".join(self.files("new").values()))
 
-    def test_mask(self):
+    def test_mask_hides_user_names_labels_and_tags(self):
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.cluster,
                                 "--tag-list", "Key=payroll,Value=alice")
         self.estate.newest_backup()
@@ -413,7 +413,7 @@ class CollectTest(Case):
         self.assertEqual(cluster["TagList"], [{"Key": "tag-0001", "Value": "user0001"}])
         self.assertEqual(cluster["BackupRetentionPolicy"]["Value"], "90")
 
-    def test_mask_names_files_of_earlier_runs(self):
+    def test_mask_reports_files_left_by_earlier_runs(self):
         self.assertGap(self.collect("--mask lists", ALICE), "cluster/keys.json: this run didn't write this file")
         self.assertWhole(self.collect("--mask lists"))
 
@@ -444,7 +444,7 @@ class KeyStore(Case):
         self.assertEqual(self.estate.read("logins").count(b"kmsuser"), 1)
 
 
-class SecondFactor(Case):
+class MfaTest(Case):
     """Tests MFA logins. Alice uses MFA, owns a key, and has a password that needs quoting."""
     PASSWORD = "it's a \\ \"$x\" #1"
     ALICE = f"crypto-user alice:{PASSWORD}\n"
@@ -467,7 +467,7 @@ class SecondFactor(Case):
     def setUp(self):
         self.estate.shell("rm -rf bin lists logins")
 
-    def test_login(self):
+    def test_login_with_mfa_does_not_leak_the_password(self):
         self.wrap("cloudhsm-cli", 'echo "$*" >>logins')
         self.wrap("openssl", 'echo "$*" >>logins; cat tmp/*/session/* >>logins; env >>logins')
         result = self.collect("--signing-keys keys lists", self.ALICE, shell="sh -ax")
@@ -477,11 +477,11 @@ class SecondFactor(Case):
         self.assertNotIn("$x", result.stderr + self.estate.read("logins").decode(errors="replace"))
         self.assertEqual(os.listdir(self.estate.path("tmp")), [])
 
-    def test_key_of_the_old_cluster(self):
+    def test_key_for_mfa_is_found_under_another_cluster_id(self):
         self.estate.shell("mkdir -p old/cluster-aaaaaaaaaaa && cp alice.key old/cluster-aaaaaaaaaaa/alice.pem")
         self.assertWhole(self.collect("--signing-keys old lists", self.ALICE + BOB, shell="bash"))
 
-    def test_failures(self):
+    def test_failed_mfa_logins_are_reported(self):
         self.estate.shell("mkdir -p wrong broken && cp bob.key wrong/alice.pem && cp bob.pub broken/alice.pem")
         for words, gap in (("", "directory has no private key"), ("--signing-keys broken", "openssl cannot sign"),
                            ("--signing-keys wrong",

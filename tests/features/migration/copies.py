@@ -165,7 +165,7 @@ class CopiesTest(LabTest):
                 key["attributes"].pop("check-value", None)
         return keys
 
-    def test_worlds(self):
+    def test_plan_compare_and_verify_pair_the_same_keys(self):
         certainties = set()
         for world in range(WORLDS):
             with self.subTest(seed=lab.SEED, world=world):

@@ -34,7 +34,7 @@ class InPlaceTest(LabTest):
         if state == "ACTIVE":
             self.assertEqual([hsm["HsmType"] for hsm in cluster["Hsms"]], [hsm_type] * 2)
 
-    def test_either_tool_stops_it_for_seven_days(self):
+    def test_either_sdk3_tool_blocks_the_migration_for_seven_days(self):
         self.use_key_mgmt_util()
         self.assertEqual(self.modify(), "MODIFY_IN_PROGRESS")
         self.expect("ACTIVE", "hsm1.medium", blames_sdk3=True)
@@ -48,7 +48,7 @@ class InPlaceTest(LabTest):
         self.modify()
         self.expect("ACTIVE", "hsm2m.medium", blames_sdk3=False)
 
-    def test_the_seven_days_end_when_it_begins(self):
+    def test_seven_day_window_ends_when_the_migration_starts(self):
         self.estate.lab_command("set", "lag", "realistic")
         self.use_key_mgmt_util()
         self.advance("6d23h45m")
@@ -59,7 +59,7 @@ class InPlaceTest(LabTest):
         self.advance("30m")
         self.expect("ACTIVE", "hsm1.medium", blames_sdk3=True)
 
-    def test_a_connection_to_an_old_hsm_during_it_counts(self):
+    def test_sdk3_connection_during_the_migration_causes_a_rollback(self):
         self.estate.lab_command("set", "lag", "realistic")
         self.modify()
         self.advance("31m")
@@ -67,7 +67,7 @@ class InPlaceTest(LabTest):
         self.advance("2h")
         self.expect("ACTIVE", "hsm1.medium", blames_sdk3=True)
 
-    def test_strict_mode_wants_a_client_in_the_last_seven_days(self):
+    def test_strict_mode_requires_a_client_in_the_last_seven_days(self):
         self.estate.lab_command("set", "strict", "on")
         self.estate.ask("user", "list")
         self.advance("7d1m")
@@ -79,7 +79,7 @@ class InPlaceTest(LabTest):
         self.modify()
         self.expect("ACTIVE", "hsm2m.medium", blames_sdk3=False)
 
-    def test_the_client_that_made_the_lists_of_a_twin_counts(self):
+    def test_new_twin_meets_the_recent_client_requirement(self):
         lists.write(self.estate.path("lists"), lists.example())
         self.estate.lab_command("twin", "lists", "--password", PASSWORD)
         self.estate.lab_command("set", "strict", "on")
@@ -89,14 +89,14 @@ class InPlaceTest(LabTest):
         twin, = self.estate.lab_command("cloudhsmv2", "describe-clusters", *where).answer["Clusters"]
         self.assertEqual((twin.get("StateMessage"), twin["HsmType"]), (None, "hsm2m.medium"))
 
-    def test_another_cluster_does_not_count(self):
+    def test_sdk3_use_on_another_cluster_does_not_block_the_migration(self):
         self.use_key_mgmt_util()
         self.cluster = self.estate.up("clone", "--hsm-type", "hsm1.medium", "--source-backup-id",
                                       self.estate.newest_backup())["cluster-id"]
         self.modify()
         self.expect("ACTIVE", "hsm2m.medium", blames_sdk3=False)
 
-    def test_what_a_rollback_loses_can_be_recovered(self):
+    def test_key_lost_in_a_rollback_can_be_recovered_from_a_backup(self):
         self.modify()
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "late", "--key-length-bytes", "32",
                         as_user=ALICE)

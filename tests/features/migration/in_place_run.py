@@ -103,7 +103,7 @@ class InPlaceTest(RunbookTest):
                                      f"--credentials people <{os.ttyname(theirs)}", str(self.book / "migrate.sh"))
             self.assertEqual((result.status, self.cluster()["HsmType"]), (status, hsm_type), str(result))
 
-    def test_a_plan_cannot_reverse_the_direction(self):
+    def test_plan_from_hsm2m_to_hsm1_is_rejected(self):
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
         self.plan["source"]["hsm-type"], self.plan["destination"]["hsm-type"] = "hsm2m.medium", "hsm1.medium"
         (self.book / "plan.json").write_text(json.dumps(self.plan))
@@ -119,14 +119,14 @@ class InPlaceTest(RunbookTest):
                                              "BEFORE": f"{modify} hsm1.medium"})
         self.assertIn("someone may have started a rollback", result.stdout)
 
-    def test_a_request_that_aws_does_not_show_yet_is_not_reported_as_idle_or_failed(self):
+    def test_unconfirmed_request_is_not_reported_as_idle_or_failed(self):
         output = self.migrate_with(130, MODIFY='kill -TERM "$RUNBOOK"; echo {}; exit').stdout
         self.assertRegex(output, f"was sent, but AWS doesn't show the migration yet(?s:.*){ROLLBACK}")
         self.assertNotIn("no operation in progress", output)
         self.assertRegex(self.migrate_with(1, MODIFY="exit 255").stderr, "The outcome of the request .* is unknown")
         self.migrate_with(0)
 
-    def test_a_resumed_run_that_cannot_reach_the_hsms_does_not_blame_a_password(self):
+    def test_unreachable_hsms_are_not_reported_as_a_password_error(self):
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
         self.estate.lab_command("fault", "set", "--cluster-id", SOURCE, "--kind", "unreachable")
         result = self.migrate("--single-commands", status=1)
@@ -152,7 +152,7 @@ class InPlaceTest(RunbookTest):
         self.assertIn("Can't tell whether another run holds the lock", self.migrate(status=1).stderr)
         self.assertTrue(lock.exists())
 
-    def test_the_advice_for_a_lost_key_keeps_its_record(self):
+    def test_advice_for_a_lost_key_preserves_the_original_inventory(self):
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
         self.estate.ask("key", "delete", "--filter", "attr.label=ledger", as_user=login("user0"))
         result = self.migrate(status=1)
@@ -169,17 +169,17 @@ class InPlaceTest(RunbookTest):
         self.assertIn("will be retried", self.migrate_with(0, FAILURES="3").stderr)
         self.assertMigrated()
 
-    def test_an_interrupted_run_says_that_aws_is_still_working(self):
+    def test_interrupted_run_reports_the_migration_in_progress(self):
         self.estate.lab_command("set", "lag", "realistic")
         output = self.migrate_with(130, MODIFY='kill -TERM "$RUNBOOK"').stdout
         self.assertRegex(output, f"interrupted(?s:.*)is still in progress on {SOURCE}(?s:.*){ROLLBACK}")
         self.assertIn("AWS is already changing the HSM type", self.migrate_with(0, MODIFY="exit 9").stdout)
 
-    def test_a_lost_response_is_not_taken_for_a_rejection(self):
+    def test_lost_response_is_not_treated_as_a_rejection(self):
         self.assertIn("AWS has accepted it", self.migrate_with(0, MODIFY='aws "$@" >/dev/null; exit 255').stderr)
         self.assertMigrated()
 
-    def test_a_gateway_timeout_is_not_taken_for_a_rejection(self):
+    def test_gateway_timeout_is_not_treated_as_a_rejection(self):
         result = self.migrate_with(1, MODIFY="echo 'An error occurred (504): Gateway Timeout' >&2; exit 254")
         self.assertRegex(result.stderr, "The outcome of the request .* is unknown")
         self.assertIn(ROLLBACK, result.stdout.partition("Migration stopped")[2])
@@ -194,12 +194,12 @@ class InPlaceTest(RunbookTest):
         record, = self.book.glob("state/*/hsm-type-change")
         self.assertEqual(record.read_text(), "requested\n")
 
-    def test_a_rejected_request_is_not_taken_for_a_rollback(self):
+    def test_rejected_request_is_not_treated_as_a_rollback(self):
         result = self.migrate_with(1, MODIFY="echo 'An error occurred (AccessDeniedException)' >&2; exit 254")
         self.assertRegex(result.stderr, f"AWS rejected.*AccessDeniedException.*{SOURCE} is ACTIVE, with hsm1.medium")
         self.assertNotIn("rolled", self.migrate("--preflight").stdout)
 
-    def test_a_throttled_request_is_repeated_by_the_user_and_not_by_the_aws_cli(self):
+    def test_throttled_request_is_not_retried_automatically(self):
         result = self.migrate_with(1, MODIFY='echo "An error occurred (ThrottlingException): $AWS_MAX_ATTEMPTS attempt"'
                                              " >&2; exit 254")
         self.assertRegex(result.stderr, "AWS rejected.*: 1 attempt.*run the same command again")

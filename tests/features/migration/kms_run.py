@@ -9,7 +9,7 @@ from runbook_case import REGION, SmallEstate
 ONE_KEY = "--to", "kms", "--filter", "attr.label=data"
 
 
-class CatchUpTest(SmallEstate):
+class ExistingKmsKeyTest(SmallEstate):
     def test_a_key_with_an_edited_description_is_found_by_its_tags(self):
         self.make_plan(*ONE_KEY)
         self.migrate()

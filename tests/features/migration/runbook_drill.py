@@ -83,7 +83,7 @@ class DrillTest(RunbookTest):
         self.drill_chosen("CreateHsm:1:lost-answer")
 
     @whole
-    def test_to_a_clone_that_lacks_a_user_and_a_key(self):
+    def test_to_a_clone_that_is_missing_a_user_and_a_key(self):
         self.make_source()
         hsm = self.aws("cloudhsmv2", "create-hsm", "--cluster-id", SOURCE, "--availability-zone", REGION + "a")["Hsm"]
         self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", SOURCE, "--hsm-id", hsm["HsmId"])
@@ -106,14 +106,14 @@ class DrillTest(RunbookTest):
         self.make_plan("--to", "kms")
         self.drill_chosen("CreateKey:1:lost-answer", "ListKeys:1:throttled")
 
-    def test_a_key_that_no_rsa_key_may_wrap_names_its_empty_kms_key(self):
+    def test_empty_kms_key_is_reported_if_rsa_keys_cannot_be_trusted(self):
         self.make_source(wrap_with_trusted=True)
         self.make_plan("--to", "kms", "--filter", "attr.label=data")
         trial, = self.drill("--only", "guess:TRUSTED_RSA").values()
         self.assertEqual(trial["verdict"], "stuck")
         self.assertRegex(trial["runs"][-1]["output"], r"may have no key material.*\n +arn:aws:kms:")
 
-    def test_an_hsm_that_came_with_an_internal_failure_is_removed(self):
+    def test_hsm_created_despite_an_internal_failure_is_deleted(self):
         self.make_source()
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.estate.write("shims/aws", """#!/bin/sh
@@ -124,7 +124,7 @@ class DrillTest(RunbookTest):
         self.migrate()
         self.assertMigrated()
 
-    def test_collect_changes_nothing_and_needs_no_guess(self):
+    def test_collect_is_read_only_and_independent_of_aws_assumptions(self):
         self.make_source()
         self.make_plan("--to", "kms")
         trials = self.drill(command=("sh", "the user's runbook/collect", "--region", REGION, "--credentials", "people",

@@ -44,7 +44,7 @@ class FaultTest(Estate):
         return self.migrate(status=status, env={"HOOK_PATTERN": pattern, "AFTER": ":" if lasts else CLEAR,
                                                 "BEFORE": f"localhsm fault set --hsm-id {hsm} --kind {kind}"})
 
-    def test_a_change_that_misses_an_hsm_is_repeated(self):
+    def test_change_that_fails_on_one_hsm_is_retried_if_needed(self):
         for pattern, kind in (("user create", "unreachable"), ("token-sign register", "lost-write"),
                               ("generate-asymmetric-pair", "lost-write"), ("--name trusted", "lost-write"),
                               ("--name destroyable", "lost-answer")):
@@ -54,7 +54,7 @@ class FaultTest(Estate):
                 self.assertMigrated()
                 self.assertEqual(self.count_calls(pattern), 1 if kind == "lost-answer" or "pair" in pattern else 2)
 
-    def test_no_key_is_made_twice(self):
+    def test_fault_during_unwrap_creates_no_duplicate_key(self):
         for kind in "lost-write", "lost-answer", "throttled":
             with self.subTest(kind=kind):
                 self.setUp()
@@ -62,7 +62,7 @@ class FaultTest(Estate):
                 self.assertMigrated()
                 self.assertEqual(self.count_calls("--label=key-2"), 2 if kind == "throttled" else 1)
 
-    def test_a_transport_key_on_one_hsm_is_a_failure(self):
+    def test_transport_key_left_on_one_hsm_fails_the_run(self):
         result = self.migrate_with("key delete", "lost-write", lasts=True, status=1)
         self.assertIn("may remain on the destination", result.stdout)
         self.verify(result, status=1)
@@ -72,14 +72,14 @@ class FaultTest(Estate):
         config.write_text(re.sub('"cluster_id": *"[^"]*"', rf"\g<0>, {advice}", config.read_text()))
         self.verify(self.migrate())
 
-    def test_nothing_is_proved_or_deleted_while_an_hsm_is_away(self):
+    def test_no_key_is_verified_or_locked_while_an_hsm_is_unreachable(self):
         result = self.migrate_with("key unwrap.*key-2", "unreachable", lasts=True, status=1)
         self.assertEqual((self.count_calls("--name modifiable"), result.stdout.count(" -> ")), (0, 0))
         self.estate.lab_command("fault", "clear")
         self.migrate()
         self.assertMigrated()
 
-    def test_a_signal_still_removes_the_transport_keys(self):
+    def test_transport_keys_are_deleted_after_a_signal(self):
         signal = 'grep -q "key unwrap" "$CALLS" && mkdir signalled && kill "$RUNBOOK"'
         output = self.migrate(status=130, env={"HOOK_PATTERN": "key list", "HOOK_TIMES": "99", "BEFORE": signal}).stdout
         self.assertIn("7 keys haven't been migrated yet", output)
@@ -91,11 +91,11 @@ class FaultTest(Estate):
         self.assertRegex(log.read_text(), r"Change (\d+).*--label=key-1.*\n\S+ Result \1: done: 0x")
         self.assertEqual(self.count_calls("--label=key-2"), 0)
 
-    def test_a_stray_error_line_gives_no_key_the_answer_of_another(self):
+    def test_stray_error_line_does_not_mix_up_responses(self):
         self.migrate(env={"HOOK_PATTERN": "key unwrap.*key-1", "AFTER": "echo Error: noise"})
         self.assertMigrated()
 
-    def test_an_outage_bars_no_password_that_has_worked(self):
+    def test_outage_does_not_mark_a_working_password_as_rejected(self):
         away = f"localhsm fault set --kind unreachable --cluster-id {SOURCE}"
         self.estate.write("outage.sh", f"""case $(grep -c 'user list --cluster-id {SOURCE}' "$CALLS") in
             2) {away} ;; 4) {CLEAR} ;; esac""")
@@ -153,7 +153,7 @@ class SessionTest(Estate):
         return [call.split()[2] for call in self.calls if "# as " in call and " key list " not in call and
                 "mtls" not in call]
 
-    def test_a_label_with_blanks_takes_a_process_only_if_the_client_reads_no_quotes(self):
+    def test_label_with_spaces_bypasses_a_session_without_quoting(self):
         self.migrate(env={"PIPE": "literally"})
         self.assertMigrated()
         self.assertEqual(self.single_commands(), ["unwrap"])
@@ -164,16 +164,16 @@ class SessionTest(Estate):
         ids = [word for call in self.calls for word in call.split() if word.startswith("id=0x")]
         self.assertEqual((len(ids), len(set(ids))), (3, 3))
 
-    def test_a_client_that_holds_its_answers_back(self):
+    def test_client_that_buffers_output_falls_back_to_single_commands(self):
         self.assertIn("doesn't respond to commands that are piped", self.migrate(env={"PIPE": "holds"}).stdout)
         self.assertMigrated()
         self.assertEqual(self.single_commands().count("unwrap"), 7)
 
-    def test_a_client_without_sessions_is_found_before_any_change(self):
+    def test_preflight_detects_a_client_without_piped_sessions(self):
         output = self.migrate("--preflight", status=1, env={"PIPE": "fails"}, wrapper="setsid -w").stdout
         self.assertIn("user0: cloudhsm-cli must prompt for the new password", output)
 
-    def test_a_client_that_reads_no_quotes_gets_no_quoted_password(self):
+    def test_password_with_spaces_bypasses_a_session_without_quoting(self):
         self.estate.make_users("user0", cluster=self.other)
         self.estate.ask("user", "change-password", "--username", "user0", "--role", "crypto-user", "--password",
                         "two words", "--cluster-id", SOURCE, as_user=login("admin"))
@@ -194,7 +194,7 @@ class SessionTest(Estate):
         self.assertIn("may contain part of a password", result.stdout)
         self.assertNotIn("w0rd", result.stdout + result.stderr)
 
-    def test_the_option_keeps_passwords_off_the_pipe(self):
+    def test_single_commands_option_starts_no_interactive_session(self):
         self.assertIn("on a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
         self.estate.make_users("user0", cluster=self.other)
         self.migrate("--single-commands")

@@ -48,7 +48,7 @@ class GuardTest(SmallEstate):
                          [])
         self.assertEqual(self.runbook_files(), self.planned_files)
 
-    def test_rehearsal_needs_localhsm_run_and_our_client(self):
+    def test_rehearsal_requires_localhsm_run_and_the_simulated_client(self):
         self.plan_to_other()
         self.assertStopped("Specify --rehearsal or --real", status=2)
         self.assertStopped("only one of", "--real", "--rehearsal", status=2)
@@ -58,7 +58,7 @@ class GuardTest(SmallEstate):
         self.assertStopped("not part of localhsm", "--rehearsal", LOCALHSM_RUN="1",
                            AWS_ENDPOINT_URL="http://127.0.0.1:1")
 
-    def test_real_refuses_the_simulation(self):
+    def test_real_run_rejects_the_simulator(self):
         self.plan_to_other()
         self.assertStopped("simulated client", "--real")
         self.disguise()
@@ -77,7 +77,7 @@ class GuardTest(SmallEstate):
         self.assertIn("connected to the localhsm simulator", self.start("--real").stderr)
         self.assertEqual(self.keys(self.other), {})
 
-    def test_real_run_on_disguised_programs(self):
+    def test_real_run_with_stubs_for_the_aws_programs(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.disguise(hsms=2)
         self.assertIn("with --subnet-ids", self.start("--real").stderr)
@@ -97,7 +97,7 @@ class GuardTest(SmallEstate):
         self.assertNotIn("--endpoint-url", self.estate.read("called").decode())
         self.assertTrue((self.book / "result-real.csv").exists())
 
-    def test_a_plan_is_only_data(self):
+    def test_shell_code_in_a_plan_is_rejected_and_not_executed(self):
         self.plan_to_other()
         plan = self.book / "plan.json"
         plan.write_text(plan.read_text().replace('"user0"', '"a[$(touch pwned)]"'))
@@ -112,7 +112,7 @@ class DryRunTest(SmallEstate):
                 self.keys(SOURCE), self.estate.ask("user", "list", "--cluster-id", self.other), self.estate.config(),
                 self.runbook_files())
 
-    def test_it_prints_commands_and_changes_nothing(self):
+    def test_dry_run_prints_commands_and_changes_nothing(self):
         for destination, commands in (
                 (["--destination-cluster-id", self.other], ["user create", "key unwrap rsa-aes", "--payload-approval"]),
                 (["--to", "cluster", "--mode", "NON_FIPS"],
@@ -129,7 +129,7 @@ class DryRunTest(SmallEstate):
 
 
 class DryRunWithQuorumTest(RunbookTest):
-    def test_it_counts_on_the_registrations_that_it_has_printed(self):
+    def test_dry_run_assumes_that_planned_signing_keys_are_registered(self):
         inventory = Inventory(random.Random(10), users=2)
         inventory.add("root", sharees=["user1"], quorum=2, trusted=True, wrap=True, modifiable=False)
         self.make_estate(inventory)

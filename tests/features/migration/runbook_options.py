@@ -33,7 +33,7 @@ def newest_backup(test):
 
 
 class NewClusterTest(SmallEstate):
-    def test_a_given_cluster_takes_over_from_a_killed_run(self):
+    def test_killed_run_resumes_with_a_specified_clone(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.assertIn("not a clone", self.migrate("--destination-cluster-id", self.far_cluster(), status=1).stderr)
         self.make_plan("--to", "cluster", *ONE_KEY)
@@ -49,7 +49,7 @@ class NewClusterTest(SmallEstate):
         return self.estate.lab_command("up", "--admin-password", lab.PASSWORD, "--region",
                                        "us-west-2").data["cluster-id"]
 
-    def test_a_given_backup_leaves_the_source_alone_and_late_keys_follow(self):
+    def test_specified_backup_adds_no_hsm_and_newer_keys_are_replicated(self):
         self.estate.shell(recipes.CERTIFICATES)
         self.estate.run("configure-cli", "remove-cluster", "--cluster-id", self.other, check=True)
         self.estate.ask("cluster", "mtls", "register-trust-anchor", "--path", "root.crt", as_user=login("admin"))
@@ -110,7 +110,7 @@ class NewClusterTest(SmallEstate):
             summary = self.migrate().stdout.partition("Migration complete.")[2]
             self.assertRegex(summary, r'deleted from the source after.*\n +user gone\n +key 0x\w+ "data" of user0\n\S')
 
-    def test_the_users_ca_is_checked_first_and_then_used(self):
+    def test_specified_ca_is_validated_and_signs_the_cluster_certificate(self):
         self.estate.shell("for name in ca other; do openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$name "
                           "-keyout $name.key -out $name.crt 2>&1; done")
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
@@ -126,7 +126,7 @@ class NewClusterTest(SmallEstate):
 
 
 class RecoveryTest(SmallEstate):
-    def test_a_failed_status_check_does_not_end_a_wait_and_the_summary_tells_what_aws_is_doing(self):
+    def test_wait_reports_pending_hsms_and_retries_failed_status_checks(self):
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
         self.estate.lab_command("set", "lag", "realistic")
         output = self.migrate(status=130, env={"HOOK_PATTERN": "create-hsm", "AFTER": 'kill "$RUNBOOK"'}).stdout
@@ -191,7 +191,7 @@ class RecoveryTest(SmallEstate):
 
 
 class CloneTest(RunbookTest):
-    def test_a_key_that_the_clone_refuses_is_wrapped(self):
+    def test_key_that_cannot_be_replicated_to_the_clone_is_wrapped(self):
         """An RSA key with derive=true can't be replicated to an hsm1.medium cluster."""
         inventory = Inventory(random.Random(6), users=1)
         inventory.add("old")
@@ -229,7 +229,7 @@ class KmsTest(SmallEstate):
         os.chmod(self.estate.write("shims/aws", FAILING_AWS), 0o700)
         return self.migrate(status=status, env={"FAIL_CALL": call, "FAIL_WITH": error, "FAIL_TIMES": str(times)})
 
-    def test_retries_end_and_no_key_is_made_twice(self):
+    def test_retries_are_limited_and_create_no_duplicate_key(self):
         self.make_plan("--to", "kms", *ONE_KEY)
         self.migrate_with_failures("get-parameters-for-import", "NotFoundException", 99, status=1)
         self.assertEqual((self.count_calls("get-parameters-for-import"), self.results()), (6, {"data": "failed"}))
@@ -240,14 +240,14 @@ class KmsTest(SmallEstate):
                          (4, 2))
         self.assertMigrated()
 
-    def test_a_throttled_create_key_is_repeated(self):
+    def test_create_key_is_retried_only_if_throttled(self):
         self.make_plan("--to", "kms", *ONE_KEY)
         self.migrate_with_failures("create-key", "KMSInternalException", 1, status=1)
         self.assertEqual(self.count_calls("create-key"), 1)
         self.migrate_with_failures("create-key", "ThrottlingException", 2)
         self.assertMigrated()
 
-    def test_a_key_with_another_spec_is_not_adopted(self):
+    def test_kms_key_with_a_different_key_spec_is_not_reused(self):
         for name in "sha256", "sha224":
             self.make_plan("--to", "kms", "--filter", "attr.label=mac", "--hmac-hash", name)
             result = self.migrate()

@@ -75,7 +75,7 @@ class OverridesTest(RunbookTest):
         self.assertIn("Only the reference and label were checked for 1 of the migrated keys", output.stdout)
         self.verify(output)
 
-    def test_without_a_password_it_is_complete_only_if_the_user_is_waived(self):
+    def test_missing_password_fails_the_run_unless_the_user_is_excluded(self):
         for options, status in ([], 1), (["--leave-user", "alice"], 0):
             with self.subTest(options=options):
                 self.make_source()
@@ -97,7 +97,7 @@ class OverridesTest(RunbookTest):
                 self.assertIn(counts, output.stdout)
                 self.assertIn(counts, self.verify(output)["summary"])
 
-    def test_new_keys_and_users(self):
+    def test_allow_new_keys_overrides_the_check_for_new_keys_and_users(self):
         self.make_source()
         self.plan_it()
         self.estate.ask(*NEW_KEY, "late", as_user=ALICE)
@@ -105,14 +105,14 @@ class OverridesTest(RunbookTest):
                         as_user=ADMIN)
         self.assertOverrides("--allow-new-keys", "keys that are not in the plan")
 
-    def test_a_warning_that_still_holds_at_the_end_is_a_failure(self):
+    def test_overridden_warning_that_persists_fails_the_run(self):
         self.make_source()
         self.estate.ask(*NEW_KEY, "other", as_user=ALICE)
         self.plan_it("--filter", "attr.label=data")
         self.estate.ask("key", "delete", "--filter", "attr.label=other", as_user=ALICE)
         self.assertOverrides("--allow-warnings", "keys don't match the plan", 1)
 
-    def test_other_routes_refuse_them(self):
+    def test_other_migration_methods_reject_in_place_overrides(self):
         self.make_source()
         self.plan_it("--unrelated")
         self.assertIn("only to an in-place migration", self.migrate("--allow-warnings", status=2).stderr)

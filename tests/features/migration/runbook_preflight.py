@@ -23,7 +23,7 @@ class DriftTest(SmallEstate):
     def assertUnchanged(self):
         self.assertEqual([text for text in CHANGES if self.count_calls(text)], [])
 
-    def test_all_findings_come_at_once_and_nothing_is_written(self):
+    def test_preflight_reports_all_findings_and_changes_nothing(self):
         self.plan_to_other("data")
         self.assertIn("found no problems", self.migrate("--preflight").stdout)
         self.on_source("user2", *NEW_KEY, "late\x1b[0m")
@@ -42,7 +42,7 @@ class DriftTest(SmallEstate):
         self.assertEqual(self.runbook_files(), self.planned_files)
         self.assertUnchanged()
 
-    def test_new_keys_stop_a_run_and_changed_keys_fail_alone(self):
+    def test_new_keys_stop_the_run_but_changed_keys_fail_individually(self):
         self.plan_to_other()
         self.on_source("user1", *NEW_KEY, "=late")
         self.assertIn("--allow-new-keys", self.migrate(status=1).stderr)
@@ -54,12 +54,12 @@ class DriftTest(SmallEstate):
         self.assertEqual(self.results(), {"data": "moved", "mac": "moved", "shared": "failed", "guarded": "moved",
                                           "'=late": "left"})
 
-    def test_a_new_key_shows_in_the_list_of_its_sharee(self):
+    def test_new_key_is_detected_in_the_key_list_of_a_shared_user(self):
         self.plan_to_other("data")
         self.on_source("user1", *NEW_KEY, "lent", "--share-crypto-users", "user0")
         self.assertIn('"lent"', self.migrate(status=1, credentials=f"crypto-user user0:{PASSWORD}\n").stderr)
 
-    def test_a_list_of_several_pages_shows_the_new_public_keys_of_other_users(self):
+    def test_paginated_key_list_shows_new_public_keys_of_other_users(self):
         pair = "key generate-asymmetric-pair ec --curve secp256r1 --private-label {0} --public-label {0}"
         for number in range(25):
             self.on_source("user2", *pair.format(f"pair{number}").split())
@@ -75,7 +75,7 @@ class DriftTest(SmallEstate):
                           for number in range(25)}, {2})
         self.assertRegex(output, r"(?m)^Progress: The migration of 54 keys is \d+% complete, with about \d+ \w+ rem")
 
-    def test_a_key_that_comes_during_the_run_is_not_left_in_silence(self):
+    def test_keys_created_or_deleted_during_the_run_are_reported(self):
         self.plan_to_other("data")
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
         delete = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key delete --filter "
@@ -94,12 +94,12 @@ class DriftTest(SmallEstate):
         self.assertIn("has changed on the destination (derive)", result.stderr)
         self.verify(result, status=1)
 
-    def test_a_new_key_that_the_backup_carries_is_no_fault(self):
+    def test_new_key_included_in_the_backup_is_not_an_error(self):
         self.make_plan("--to", "cluster", "--region", "eu-west-1")
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
         self.verify(self.migrate(env={"HOOK_PATTERN": "create-hsm", "BEFORE": make}))
 
-    def test_hsms_that_disagree_stop_it_and_no_password_is_blamed(self):
+    def test_inconsistent_user_stops_the_run_without_a_login_attempt(self):
         self.plan_to_other("data")
         self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "unreachable")
         self.assertIn("reach only 1 of the 2 HSMs", self.migrate(status=1).stderr)
@@ -111,7 +111,7 @@ class DriftTest(SmallEstate):
         self.assertEqual(self.count_calls("--username half"), 0)
         self.assertUnchanged()
 
-    def test_users_that_cannot_be_made_as_planned_fail_the_run(self):
+    def test_users_that_cannot_be_created_as_planned_fail_the_run(self):
         self.on_source("admin", "user", "create", "--username", "officer", "--role", "admin", "--password", PASSWORD)
         self.plan_to_other()
         self.on_other("admin", "user", "create", "--username", "user1", "--role", "admin", "--password", PASSWORD)
@@ -120,7 +120,7 @@ class DriftTest(SmallEstate):
         self.assertIn("user1: The destination has a user with the same name but a different role", errors)
         self.assertEqual(self.count_calls("user create --username officer"), 0)
 
-    def test_a_half_made_user_of_somebody_else_stops_it(self):
+    def test_existing_inconsistent_user_on_the_destination_stops_the_run(self):
         self.plan_to_other("data")
         hsm = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={self.other}", "--query",
                        "Clusters[0].Hsms[0].HsmId")
@@ -129,13 +129,13 @@ class DriftTest(SmallEstate):
         self.estate.lab_command("fault", "clear")
         self.assertRegex(self.migrate(status=1).stderr, "Stop: .* differ between the HSMs of the destination")
 
-    def test_another_cluster_with_the_same_id_is_refused(self):
+    def test_source_whose_mode_differs_from_the_plan_is_rejected(self):
         self.plan_to_other("data")
         self.plan["source"]["mode"] = "NON_FIPS"
         (self.book / "plan.json").write_text(json.dumps(self.plan))
         self.assertIn("expects the HSM type hsm2m.medium in NON_FIPS mode", self.migrate(status=1).stderr)
 
-    def test_quotas_and_rights_are_checked_before_the_first_hsm(self):
+    def test_quotas_and_permissions_are_checked_before_any_change(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.estate.lab_command("set", "quota-hsms", "--number", "4")
         self.estate.write("shims/aws", '#!/bin/sh\nPATH=${PATH#*:}\n'
@@ -149,7 +149,7 @@ class DriftTest(SmallEstate):
 
 
 class InPlaceTest(RunbookTest):
-    def test_everything_stops_it_and_a_resumed_run_proves_by_the_plan(self):
+    def test_unselected_keys_are_checked_and_a_resumed_run_uses_the_plan(self):
         inventory = Inventory(random.Random(7), users=2)
         inventory.add("data")
         inventory.add("other", "user1")
@@ -168,7 +168,7 @@ class InPlaceTest(RunbookTest):
         self.verify(self.migrate())
         self.assertEqual([row["proof"] for row in self.rows().values()], ["equal lists"])
 
-    def test_it_stops_a_migration_that_would_lose_a_user(self):
+    def test_preflight_stops_a_migration_that_would_lose_a_user(self):
         inventory = Inventory(random.Random(7), users=1)
         inventory.add("data")
         self.strict = "on"
@@ -183,7 +183,7 @@ class InPlaceTest(RunbookTest):
         self.assertNotIn("half", [user["username"] for user in self.estate.ask("user", "list")["users"]])
         self.assertIn("The migration lost the user half.", self.estate.lab_command("report", "--output", "text").stdout)
 
-    def test_it_tells_the_label_inconsistent_from_labels_that_differ(self):
+    def test_key_labeled_inconsistent_passes_but_differing_labels_fail(self):
         inventory = Inventory(random.Random(7), users=1)
         inventory.add("inconsistent")
         self.make_estate(inventory)
@@ -198,7 +198,7 @@ class InPlaceTest(RunbookTest):
         self.estate.lab_command("fault", "clear")
         self.assertIn("differ between the HSMs of the source", self.migrate("--preflight", status=1).stdout)
 
-    def test_it_finds_a_quorum_value_that_an_hsm_has_missed(self):
+    def test_quorum_value_that_differs_between_hsms_is_detected(self):
         inventory = Inventory(random.Random(7), users=1)
         inventory.users.append(lists.user("officer", "admin"))
         for user in inventory.users:
@@ -212,7 +212,7 @@ class InPlaceTest(RunbookTest):
         self.estate.lab_command("fault", "clear")
         self.assertRegex(self.migrate("--preflight", status=1).stdout, "HSMs of the source.*\n +the quorum values")
 
-    def test_it_finds_a_password_that_an_hsm_has_missed_or_says_that_it_cannot(self):
+    def test_password_mismatch_between_hsms_is_detected_or_noted_as_unchecked(self):
         inventory = Inventory(random.Random(7), users=2)
         inventory.add("data")
         self.make_estate(inventory)
@@ -230,7 +230,7 @@ class InPlaceTest(RunbookTest):
 
 
 class NewClusterTest(RunbookTest):
-    def test_it_is_as_planned_on_a_host_without_ids(self):
+    def test_new_cluster_matches_the_plan_if_the_client_has_no_cluster_id(self):
         inventory = Inventory(random.Random(8), 1, "hsm2m.medium")
         inventory.add("data")
         self.strict = "on"
@@ -263,7 +263,7 @@ class NewClusterTest(RunbookTest):
 
 
 class FileTest(SmallEstate):
-    def test_the_users_files_stay(self):
+    def test_existing_files_are_not_overwritten(self):
         self.plan_to_other("guarded")
         names = ["approval/user0.sig", "approval/token.json", "state/work/notes", "lists-rehearsal/source/gaps.json"]
         for name in names + ["result-rehearsal.csv"]:
@@ -275,7 +275,7 @@ class FileTest(SmallEstate):
         self.assertEqual({(self.book / name).read_text() for name in names}, {"mine\n"})
         self.assertFalse((self.book / "approval-2").exists())
 
-    def test_collect_reads_credentials_alike(self):
+    def test_collect_and_the_runbook_report_the_same_credentials_errors(self):
         self.plan_to_other("data")
         line = f"crypto-user user0:{PASSWORD}"
         for data in (f"\ufeff# who\r\n \t{line}\r\r\n".encode(), f"{line}\n".encode("utf-16"),

@@ -46,7 +46,7 @@ class PasswordTest(SmallEstate):
         self.migrate()
         self.assertMigrated()
 
-    def test_an_admin_with_another_password_and_none_at_all(self):
+    def test_destination_credentials_supply_a_different_admin_password(self):
         self.on_other("admin", "user", "change-password", "--username", "admin", "--role", "admin", "--password",
                       "0ther-pass")
         self.plan_to_other("data")
@@ -56,7 +56,7 @@ class PasswordTest(SmallEstate):
         self.migrate("--destination-credentials", "new", credentials=self.credentials.partition("\n")[2])
         self.assertEqual(self.results(), {"data": "moved"})
 
-    def test_each_admin_is_tried_on_both_sides_and_verify_learns_of_a_refusal(self):
+    def test_failed_admin_login_on_the_destination_fails_verification(self):
         for cluster, password in ((SOURCE, PASSWORD), (self.other, "0ther-pass")):
             self.estate.ask("user", "create", "--username", "officer", "--role", "admin", "--password", password,
                             "--cluster-id", cluster, as_user=login("admin"))
@@ -66,7 +66,7 @@ class PasswordTest(SmallEstate):
         self.assertIn("officer on the destination: The login failed", result.stdout)
         self.assertIn("user officer couldn't log in", str(self.verify(result, status=1)["findings"]))
 
-    def test_a_bad_line_stops_everything_and_is_not_quoted(self):
+    def test_malformed_credentials_line_stops_the_run_and_is_not_printed(self):
         self.plan_to_other()
         result = self.migrate(status=1, credentials=self.credentials + "user9 Zq7-\n")
         self.assertIn("line 5", result.stderr)
@@ -83,7 +83,7 @@ class PasswordTest(SmallEstate):
 
 
 class LabelTest(RunbookTest):
-    def test_labels_stay_text(self):
+    def test_special_characters_in_labels_are_escaped(self):
         inventory = Inventory(random.Random(3), users=1)
         for label in ODD_LABELS:
             inventory.add(label)
@@ -98,7 +98,7 @@ class LabelTest(RunbookTest):
 
 
 class ResumeTest(SmallEstate):
-    def test_the_users_lookalikes_are_left_alone(self):
+    def test_existing_keys_with_the_same_labels_are_not_modified(self):
         self.estate.make_users("user0", cluster=self.other)
         same = ["encrypt=true", "decrypt=true", "sign=false", "verify=false"]
         for label, kind, attributes in (("data", "aes", same),
@@ -114,7 +114,7 @@ class ResumeTest(SmallEstate):
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
-    def test_a_busy_cluster_and_lost_answers(self):
+    def test_run_recovers_from_lost_responses_and_throttling(self):
         self.plan_to_other("data")
         self.estate.lab_command("fault", "set", "--kind", "lost-answer", "--requests", "2")
         self.migrate(status=1)
@@ -123,7 +123,7 @@ class ResumeTest(SmallEstate):
         self.migrate()
         self.assertMigrated()
 
-    def test_a_changed_copy_is_neither_adopted_nor_doubled(self):
+    def test_changed_copy_is_neither_reused_nor_duplicated(self):
         self.plan_to_other("data")
         self.migrate()
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "sign", "--value",
@@ -142,7 +142,7 @@ class ResumeTest(SmallEstate):
         self.assertIn("has changed on the destination (sign)", result.stderr)
         self.assertEqual(self.results(), {"data": "failed", "mac": "moved", "shared": "moved", "guarded": "moved"})
 
-    def test_the_plan_knows_which_copy_the_runbook_reuses(self):
+    def test_plan_predicts_whether_the_runbook_reuses_a_copy(self):
         self.plan_to_other("data")
         self.migrate()
         self.plan_to_other("data")
@@ -153,7 +153,7 @@ class ResumeTest(SmallEstate):
         self.migrate()
         self.assertEqual(len(self.keys(self.other)), 2)
 
-    def test_a_secret_that_was_sealed_there_is_not_doubled(self):
+    def test_non_extractable_copy_of_a_generic_secret_is_not_duplicated(self):
         self.plan_to_other("mac")
         self.migrate()
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=mac", "--name", "extractable",
@@ -162,7 +162,7 @@ class ResumeTest(SmallEstate):
         self.assertIn("the destination's key is not extractable", self.migrate(status=1).stderr)
         self.assertEqual(len(self.keys(self.other)), 1)
 
-    def test_a_new_plan_does_not_hide_the_empty_kms_key_of_a_sealed_key(self):
+    def test_empty_kms_key_of_a_non_extractable_key_fails_a_new_plan(self):
         target = "--to", "kms", "--filter", "attr.label=data"
         self.make_plan(*target)
         self.migrate()
@@ -177,7 +177,7 @@ class ResumeTest(SmallEstate):
         self.aws("kms", "schedule-key-deletion", *where)
         self.verify(self.migrate())
 
-    def test_temporary_keys_of_another_plan_do_not_move(self):
+    def test_temporary_keys_of_another_plan_are_not_migrated(self):
         self.make_plan("--to", "kms", "--filter", "attr.label=mac")
         self.migrate(status=137, env={"KILL_PATTERN": "--name trusted", "KILL_AFTER": "1"})
         self.plan_to_other("localhsm-migrate-user0")
@@ -190,7 +190,7 @@ class ResumeTest(SmallEstate):
         self.migrate()
         self.assertEqual(len(self.keys(SOURCE)), len(self.before) - 1)
 
-    def test_progress_does_not_outlive_a_snapshot(self):
+    def test_keys_are_migrated_again_after_a_snapshot_is_loaded(self):
         self.plan_to_other("mac")
         self.estate.lab_command("snapshot", "save", "before")
         self.migrate()
@@ -211,7 +211,7 @@ class ResumeTest(SmallEstate):
 
 
 class LockingTest(RunbookTest):
-    def test_a_copy_that_would_be_wrong_once_it_is_locked_is_not_locked(self):
+    def test_copy_with_different_attributes_is_not_locked(self):
         """An untrusted wrapping key may lose 'decrypt' only while it is modifiable."""
         inventory = Inventory(random.Random(3), users=1)
         inventory.add("root", wrap=True, decrypt=True, destroyable=False, modifiable=False)
@@ -272,7 +272,7 @@ class KeyPairTest(RunbookTest):
 
 
 class ApprovalTest(SmallEstate):
-    def test_it_waits_for_approvers_and_keeps_other_runs_out(self):
+    def test_run_waits_for_approvals_and_blocks_concurrent_runs(self):
         self.plan_to_other("guarded")
         os.mkdir(self.estate.path("none"))
         self.edit_module("approvals", "TOKEN_LIFETIME = 600", "TOKEN_LIFETIME = 0")
@@ -313,7 +313,7 @@ class ApprovalTest(SmallEstate):
 
 
 class ProtectedTest(RunbookTest):
-    def test_second_factors_and_a_quorum_of_admins(self):
+    def test_migration_with_mfa_and_an_admin_quorum(self):
         inventory = Inventory(random.Random(4), 1, "hsm2m.medium")
         inventory.users.append({**lists.user("officer", "admin"), "quorum": inventory.users[1]["quorum"]})
         inventory.users[0].update(mfa=inventory.users[1]["quorum"], quorum=inventory.users[1]["quorum"])
@@ -341,7 +341,7 @@ class ProtectedTest(RunbookTest):
         self.assertEqual([key["attributes"]["check-value"] for key in self.keys(other).values()],
                          [key["attributes"]["check-value"] for key in self.before.values()])
 
-    def test_a_reverted_migration_in_place_fails(self):
+    def test_rolled_back_in_place_migration_fails(self):
         inventory = Inventory(random.Random(5), users=1)
         inventory.add("data")
         self.make_estate(inventory)

@@ -18,7 +18,7 @@ CHANGES = (" (create|delete|copy-|initialize|modify|import|unwrap|wrap |generate
            "|register)")
 
 
-class WalkTest(RunbookTest):
+class RandomMigrationTest(RunbookTest):
     def test_plan_and_outcome_agree(self):
         first = lab.SEED
         for seed in range(first, first + int(os.environ.get("LOCALHSM_TEST_ROUNDS", "1"))):

@@ -222,7 +222,7 @@ class VerifyTest(LabTest):
 
     # The following tests cover keys.
 
-    def test_a_good_run_is_complete(self):
+    def test_successful_migration_is_verified(self):
         for target in self.each(*CLUSTERS):
             is_uncompared = target.endswith("cluster") and not self.rows
             self.verify(int(is_uncompared))
@@ -242,7 +242,7 @@ class VerifyTest(LabTest):
                 self.destination.keys.remove(self.copy_of(label))
                 self.assertFails(label, "missing")
 
-    def test_each_changed_attribute_is_named(self):
+    def test_each_changed_attribute_is_reported(self):
         flags = [name for name, value in source_keys()[0]["attributes"].items() if isinstance(value, bool)]
         for name in sorted(set(flags) - {"token", "extractable", "wrap-with-trusted", "destroyable", "modifiable"}):
             self.migrate("new-clone")
@@ -253,7 +253,7 @@ class VerifyTest(LabTest):
                 self.copy_of("copy")["attributes"][name] = value
                 self.assertFails("copy", "differs", name)
 
-    def test_sharees_quorum_values_and_coverage_count(self):
+    def test_shared_users_quorum_values_and_coverage_are_compared(self):
         for members, names in (
                 ({"shared-users": []}, ["sharees", "registered-approvers"]),
                 ({"cluster-coverage": "inconsistent"}, ["coverage"]),
@@ -263,7 +263,7 @@ class VerifyTest(LabTest):
                 self.copy_of("shared")["key-info"].update(members)
                 self.assertFails("shared", "differs", *names)
 
-    def test_the_plan_counts_if_the_original_was_weakened_alike_or_is_gone(self):
+    def test_copy_must_match_the_plan_if_the_original_is_changed_or_deleted(self):
         self.migrate("cluster")
         for key in (self.copy_of("orders"), self.source.keys[0]):
             key["attributes"]["wrap-with-trusted"] = False
@@ -275,7 +275,7 @@ class VerifyTest(LabTest):
         self.verify(0)
         self.assertEqual(self.row("orders")["result"], "same")
 
-    def test_a_swapped_key_differs(self):
+    def test_key_with_different_key_material_fails(self):
         for label, name, value in (("same", "check-value", "0xabcdef"), ("signer", "ec-point", "0x04" + "11" * 64)):
             for target in self.each(*CLUSTERS):
                 self.copy_of(label)["attributes"][name] = value
@@ -283,13 +283,13 @@ class VerifyTest(LabTest):
                 self.copy_of(label)["key-reference"] = reference(700)
                 self.assertFails(label, "differs", *["key-reference"] * (not target.endswith("cluster")), name)
 
-    def test_the_proof_of_a_replaced_secret_is_not_taken_for_the_new_one(self):
+    def test_results_csv_does_not_verify_a_replaced_generic_secret(self):
         self.migrate("cluster")
         self.copy_of("mac")["key-reference"] = reference(700)
         self.assertFinding(1, "results", "doesn't match the key reference")
         self.assertEqual((self.row("mac")["result"], self.row("mac")["new-reference"]), ("unproved", reference(700)))
 
-    def test_a_secret_that_an_earlier_run_has_moved(self):
+    def test_generic_secret_from_an_earlier_run_requires_the_results_csv(self):
         for _ in self.each("cluster"):
             earlier = {"key-reference": self.copy_of("mac")["key-reference"], "label": "mac"}
             self.plan["destination"]["other-keys"].append({**earlier, "may-be-same-as": reference(OLD["mac"])})
@@ -297,12 +297,12 @@ class VerifyTest(LabTest):
             self.assertEqual((self.row("mac")["result"], self.row("mac")["end"]),
                              ("unproved", "met" if self.rows else "gap"))
 
-    def test_a_secret_stays_compared_if_the_run_failed_for_another_reason(self):
+    def test_generic_secret_stays_verified_if_the_run_failed_otherwise(self):
         self.migrate("cluster")
         self.rows = [[*row[:3], "failed", "witness"] for row in self.rows]
         self.verify(0)
 
-    def test_the_summary_counts_the_ends(self):
+    def test_summary_counts_keys_by_outcome(self):
         for _ in self.each("new-cluster"):
             self.verify(0 if self.rows else 1)
             by_run = 2 if self.rows else 0
@@ -335,17 +335,17 @@ class VerifyTest(LabTest):
         self.destination.keys.append(make_key(51, "orders"))
         self.verify(0)
 
-    def test_a_waiver_does_not_cover_another_key_with_that_reference(self):
+    def test_exclusion_does_not_cover_a_new_key_with_the_same_reference(self):
         self.migrate("new-cluster")
         self.source.keys[OLD["root"]] = make_key(OLD["root"], "new", check_value="0x123456")
         self.assertFinding(1, "new-keys", "1 key that the plan doesn't include")
 
-    def test_in_place_a_plan_that_saw_no_key_of_a_key_store_fails(self):
+    def test_in_place_plan_without_the_keys_of_kmsuser_fails(self):
         self.migrate("in-place")
         self.plan["users"].append({**self.plan["users"][1], "username": "kmsuser", "unlisted": True})
         self.assertFinding(1, "plan", "keys of user kmsuser")
 
-    def test_what_the_plan_has_not_settled_fails(self):
+    def test_undecided_keys_and_users_fail(self):
         for target in ("new-cluster", "kms"):
             self.migrate(target)
             self.plan["keys"][OLD["root"]]["route"] = "undecided"
@@ -363,7 +363,7 @@ class VerifyTest(LabTest):
         self.plan["users"][1]["unlisted"] = True
         self.assertFinding(1, "plan", "keys of user alice")
 
-    def test_the_users_waivers_count(self):
+    def test_excluded_keys_and_users_do_not_fail(self):
         self.migrate("waived")
         del self.destination.users[2]
         self.assertEqual([(row["label"], row["waiver"]) for row in self.verify(0)["left"]],
@@ -374,7 +374,7 @@ class VerifyTest(LabTest):
             {"cluster-id": SOURCE, "file": "keys.json", "keys-of": "bob", "reason": "no line"}]}
         self.verify(0)
 
-    def test_a_label_must_not_find_more_keys_than_on_the_source(self):
+    def test_label_must_not_match_more_keys_than_on_the_source(self):
         public = {"key_type": "ec", "curve": "secp256r1", "ec_point": "0x04" + "11" * 64, "class": "public-key"}
         for key, label in ((make_key(700, "orders"), "orders"), (secret(700, "orders"), "orders"),
                            (make_key(700, "orders", "bob", ["alice"]), "orders"), (make_key(700, "shared"), "shared"),
@@ -391,7 +391,7 @@ class VerifyTest(LabTest):
         self.destination.keys.append(make_key(700, "signer", "bob", **public))
         self.assertFails(reference(10), "differs", "keys-with-label")
 
-    def test_an_earlier_copy_of_a_key_that_cannot_move_must_not_differ(self):
+    def test_existing_copy_of_a_key_that_cannot_be_migrated_must_match(self):
         self.migrate("cluster")
         self.plan["keys"][OLD["root"]]["destination-reference"] = reference(700)
         self.destination.keys.append({**make_key(8, "root", extractable=False), "key-reference": reference(700)})
@@ -407,7 +407,7 @@ class VerifyTest(LabTest):
         self.copy_of("mac")["attributes"]["sign"] = True
         self.assertFails("mac", "differs", "sign")
 
-    def test_a_label_that_lists_cannot_show_is_named(self):
+    def test_label_with_a_unicode_replacement_character_is_reported(self):
         self.migrate("new-cluster")
         for place in (self.plan["keys"][0], self.source.keys[0]["attributes"], self.copy_of("orders")["attributes"]):
             place["label"] = "caf\ufffd"
@@ -419,13 +419,13 @@ class VerifyTest(LabTest):
         self.verify(0)
         self.assertEqual(self.row("orders")["result"], "same")
 
-    def test_in_place_all_keys_must_stay_whatever_the_filter(self):
+    def test_in_place_migration_requires_all_keys_despite_a_filter(self):
         self.migrate("filtered")
         self.verify(0)
         self.destination.keys.remove(self.copy_of("root"))
         self.assertFails("root", "missing")
 
-    def test_a_transport_key_fails_on_either_side(self):
+    def test_leftover_transport_key_fails_on_either_cluster(self):
         for target, side in (("cluster", "source"), ("cluster", "destination"), ("kms", "source")):
             self.migrate(target)
             getattr(self, side).keys.append(make_key(901, "localhsm-migrate-alice"))
@@ -436,7 +436,7 @@ class VerifyTest(LabTest):
             getattr(self, side).keys.append(transport_key())
             self.assertFinding(1, "transport-key", f"{reference(900)} of user alice still exists on the {side}")
 
-    def test_the_keys_of_kmsuser_are_unproved(self):
+    def test_keys_of_kmsuser_are_reported_as_unverified(self):
         for target in ("new-clone", "in-place", "new-cluster"):
             self.migrate(target)
             for side in filter(None, (self.source, None if target == "new-cluster" else self.destination)):
@@ -449,7 +449,7 @@ class VerifyTest(LabTest):
             self.assertEqual([(row["owner"], row["result"]) for row in self.data["keys"] if row["label"] == "of KMS"],
                              [("kmsuser", "unproved")])
 
-    def test_a_clone_and_the_cluster_in_place_must_have_the_keys_of_a_key_store(self):
+    def test_clone_and_in_place_migration_must_keep_key_store_keys(self):
         for target, status in (("new-clone", 1), ("in-place", 1), ("new-cluster", 0), ("kms", 0)):
             self.migrate(target)
             self.plan.update({"complete": False, "other-keys": [{"key-reference": reference(60), "label": "of KMS"}]})
@@ -470,7 +470,7 @@ class VerifyTest(LabTest):
 
     # The following tests cover users and cluster settings.
 
-    def test_users_count(self):
+    def test_missing_or_changed_users_fail(self):
         for members, outcome in (({"cluster-coverage": "inconsistent"}, "coverage"), ({"locked": "true"}, "locked"),
                                  ({"quorum": []}, "quorum")):
             self.migrate_without_key_quorum("new-clone")
@@ -481,7 +481,7 @@ class VerifyTest(LabTest):
         self.assertFails("admin", "missing")
         self.assertEqual(self.data["users"][-1]["result"], "extra")
 
-    def test_what_the_plan_lists_as_lost_is_reported_and_does_not_fail(self):
+    def test_settings_that_the_plan_expects_to_lose_do_not_fail(self):
         self.migrate_without_key_quorum("new-cluster")
         self.destination.users[2]["quorum"] = []
         self.assertFinding(0, "users", "1 user")
@@ -492,7 +492,7 @@ class VerifyTest(LabTest):
             self.assertFinding(status, "quorum", "--service user --value 2")
             self.assertFinding(status, "mtls", "enforces")
 
-    def test_a_second_plan_excuses_nothing_that_a_clone_has_lost(self):
+    def test_settings_lost_on_a_clone_still_fail_with_a_second_plan(self):
         def plan_again():
             self.migrate_without_key_quorum("new-clone")
             self.plan["destination"].update({"kind": "clone", "cluster-id": OTHER})
@@ -508,12 +508,12 @@ class VerifyTest(LabTest):
         self.assertFinding(1, "quorum", "--service user --value 2")
         self.assertFinding(1, "mtls", "enforces")
 
-    def test_a_destination_that_is_neither_an_id_nor_a_name_is_refused(self):
+    def test_unknown_destination_cluster_is_rejected(self):
         self.migrate("new-cluster")
         result = self.run_verify("--destination-cluster-id", "nope")
         self.assertIn("contain cluster nope. It contains only", result.answer["data"])
 
-    def test_the_plan_has_the_quorum_values_from_before(self):
+    def test_quorum_values_are_compared_with_those_in_the_plan(self):
         for target, sides, status in (("in-place", ["source"], 1), ("cluster", ["source"], 0),
                                       ("cluster", ["source", "destination"], 1)):
             self.migrate(target)
@@ -523,7 +523,7 @@ class VerifyTest(LabTest):
                 self.plan[side]["quorum-values"]["user"] += 1
             self.assertFinding(status, "quorum", "--service user --value 2")
 
-    def test_the_cluster_must_be_as_planned(self):
+    def test_destination_cluster_must_match_the_plan(self):
         for target, description, text in (
                 ("in-place", {"HsmType": "hsm1.medium"}, "HSM type"), ("new-cluster", {"Mode": "FIPS"}, "mode"),
                 ("in-place", {"State": "MODIFY_IN_PROGRESS"}, "not ACTIVE"),
@@ -532,7 +532,7 @@ class VerifyTest(LabTest):
             self.destination.description.update(description)
             self.assertFinding(1, "cluster", text)
 
-    def test_the_new_cluster_is_found(self):
+    def test_new_cluster_is_identified_by_option_tag_or_file(self):
         self.migrate("new-clone")
         third = "cluster-wxyzabcdefg"
         self.files = {f"lists/third/{name}": data for name, data in Side(third, []).lists().items()}
@@ -545,7 +545,7 @@ class VerifyTest(LabTest):
         self.files["destination-real.txt"] = third + "\n"
         self.assertEqual(self.verify(1)["destination"]["cluster-id"], third)
 
-    def test_users_are_compared_with_the_fresh_source(self):
+    def test_users_are_compared_with_the_current_source_inventory(self):
         self.migrate("new-clone")
         self.source.users[0]["mfa"] = REGISTERED
         self.assertFails("admin", "differs", "mfa")
@@ -643,7 +643,7 @@ class VerifyTest(LabTest):
             self.source.data, self.destination.data = anchors("a"), there
             self.assertFinding(status, "mtls", "mutual TLS")
 
-    def test_a_key_that_only_one_hsm_has_is_not_verified(self):
+    def test_key_stored_on_only_one_hsm_is_not_verified(self):
         self.migrate("new-clone")
         self.source.keys.append(make_key(50, "late"))
         self.destination.keys.append(make_key(50, "late"))
@@ -658,7 +658,7 @@ class VerifyTest(LabTest):
 
     # The following tests cover incomplete and outdated inventories.
 
-    def test_incomplete_lists_fail_and_call_no_key_missing(self):
+    def test_incomplete_inventory_fails_without_reporting_missing_keys(self):
         self.migrate("new-cluster")
         self.destination.keys.remove(self.copy_of("shared"))
         self.destination.data["keys"] = {"listed_by": ["alice"]}
@@ -672,7 +672,7 @@ class VerifyTest(LabTest):
         self.destination.data["hsm-info"] = {"hsms": [{"serial-number": "1", "model": ""}]}
         self.assertFinding(1, "lists", "only 1 of the cluster's 2 HSMs")
 
-    def test_an_admins_list_may_stand_in(self):
+    def test_complete_admin_key_list_makes_up_for_a_missing_user_key_list(self):
         self.migrate("new-clone")
         self.destination.users.append(lists.user("carol", "crypto-user"))
         self.destination.data["keys"] = {"listed_by": ["admin", "alice", "bob"], "admin_list_is_whole": True}
@@ -680,7 +680,7 @@ class VerifyTest(LabTest):
         self.destination.data["keys"]["admin_list_is_whole"] = False
         self.assertFinding(1, "lists", "user carol")
 
-    def test_what_the_reader_presumes_is_no_fact(self):
+    def test_data_missing_from_the_inventory_is_reported_as_unchecked(self):
         self.migrate("new-clone")
         del self.copy_of("orders")["attributes"]["wrap-with-trusted"]
         del self.copy_of("shared")["key-info"]["key-quorum-values"]
@@ -688,7 +688,7 @@ class VerifyTest(LabTest):
         self.destination.data["users"] = {"users": []}
         self.assertEqual({row["result"] for row in self.verify(1)["users"]}, {"unproved"})
 
-    def test_old_lists_and_those_of_other_clusters_fail(self):
+    def test_outdated_inventory_or_inventory_of_another_cluster_fails(self):
         self.migrate("new-clone")
         self.source.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
         self.assertFinding(1, "lists", "is outdated")
@@ -699,7 +699,7 @@ class VerifyTest(LabTest):
         self.destination.description["Certificates"] = lists.certificate("third")
         self.assertFinding(1, "lists", "doesn't match the certificate")
 
-    def test_lists_need_only_be_newer_than_those_of_the_plan(self):
+    def test_inventory_must_not_be_older_than_the_inventory_of_the_plan(self):
         self.migrate("in-place")
         self.plan["source"]["lists-date"] = "2020-01-02T00:00:00Z"
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-03T00:00:00Z"}}
@@ -711,21 +711,21 @@ class VerifyTest(LabTest):
         self.destination.files[f"{OTHER}/origin.json"] = {"collect-origin": {"Date": "2020-01-02T00:00:00Z"}}
         self.verify(0)
 
-    def test_the_plans_own_lists_of_the_source_are_not_fresh(self):
+    def test_source_inventory_reused_from_the_plan_fails(self):
         self.migrate("new-cluster")
         self.plan["source"]["lists-date"] = "2020-01-02T00:00:00Z"
         for side, date in (self.source, "2020-01-02T00:00:00Z"), (self.destination, "2020-01-03T00:00:00Z"):
             side.files[f"{side.cluster}/origin.json"] = {"collect-origin": {"Date": date}}
         self.assertFinding(1, "lists", "hasn't been updated")
 
-    def test_a_plan_whose_estate_has_a_clock_that_is_ahead(self):
+    def test_plan_dated_in_the_future_skips_the_inventory_date_check(self):
         self.migrate("in-place")
         self.plan["date"] = "2099-01-01T00:00:00Z"
         del self.plan["source"]["lists-date"]
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
         self.assertIn("no reliable creation date", " ".join(self.verify(0)["not-checked"]))
 
-    def test_old_lists_among_the_new_do_not_hide_a_deletion(self):
+    def test_old_inventory_files_do_not_hide_a_deleted_key(self):
         # Files are read in alphabetical order, so "old" comes after the current files and "backup" comes before them.
         for label, index, folder in (("orders", 0, "old"), ("signer", 10, "old"), ("orders", 0, "backup")):
             self.migrate("in-place")
@@ -735,7 +735,7 @@ class VerifyTest(LabTest):
             self.assertEqual(self.destination.keys.pop(index)["attributes"]["label"], label)
             self.assertFinding(1, "lists", "at different times")
 
-    def test_a_rehearsal_has_other_material_than_the_plan(self):
+    def test_key_material_may_differ_from_the_plan_in_a_rehearsal(self):
         self.migrate("new-cluster")
         self.source.description["Certificates"] = lists.certificate("twin")
         self.files = {"result-rehearsal.csv": self.table()}
@@ -746,7 +746,7 @@ class VerifyTest(LabTest):
         self.plan["source"]["twin"] = False
         self.assertFinding(1, "lists", "doesn't match the certificate")
 
-    def test_without_a_certificate_the_other_keys_show_that_the_lists_are_real(self):
+    def test_changed_key_material_fails_if_the_plan_has_no_certificate(self):
         self.migrate("in-place")
         del self.plan["source"]["certificate-sha256"]
         self.copy_of("orders")["attributes"]["check-value"] = "0xabcdef"
@@ -754,7 +754,7 @@ class VerifyTest(LabTest):
 
     # The following tests cover the plan file and the results CSV.
 
-    def test_a_plan_of_the_first_version(self):
+    def test_plan_from_the_first_version_is_accepted(self):
         for target, result in (("new-cluster", "same"), ("in-place", "unproved")):
             self.migrate(target)
             for place in (self.plan, self.plan["source"], *self.plan["keys"]):
@@ -766,14 +766,14 @@ class VerifyTest(LabTest):
             self.destination.keys.remove(self.copy_of("orders"))
             self.assertFails("orders", "missing")
 
-    def test_a_plan_of_the_first_version_only_counts_what_its_filter_leaves(self):
+    def test_plan_from_the_first_version_detects_new_keys_by_count(self):
         self.migrate("new-cluster")
         del self.plan["other-keys"], self.plan["keys"][OLD["root"]]
         self.verify(0)
         self.source.keys.append(make_key(51, "new"))
         self.assertFinding(1, "new-keys", "2 keys")
 
-    def test_a_damaged_plan_is_refused(self):
+    def test_damaged_plan_is_rejected(self):
         for name, value in (("key-reference", "5"), ("route", "fly"), ("sharees", [1]), ("attributes", {"sign": 1}),
                             ("key-reference", reference(1))):
             self.migrate("in-place")
@@ -782,7 +782,7 @@ class VerifyTest(LabTest):
             self.assertRefused(result)
             self.assertRegex(result.data, f'^book/plan.json(, line [0-9]+: .*"({name}|sign)"| lists key .* twice)')
 
-    def test_the_csv_is_only_a_claim(self):
+    def test_results_csv_accepts_dialects_and_does_not_override_key_pairing(self):
         self.migrate("cluster")
         for text in (self.table(quoting=csv.QUOTE_ALL, lineterminator="\n"), "\ufeff" + self.table(delimiter=";"),
                      self.table(delimiter="\t").encode("utf-16")):
@@ -834,7 +834,7 @@ class VerifyTest(LabTest):
         self.files = {"lists/kms-keys.json": {"kms-keys": {"region": "us-east-1", "keys": []}}}
         self.assertFinding(1, "lists", "--kms eu-west-1")
 
-    def test_an_earlier_kms_key_of_a_key_that_cannot_move_must_work_or_go(self):
+    def test_earlier_kms_key_must_be_enabled_or_pending_deletion(self):
         self.migrate("kms")
         self.plan["keys"][OLD["mac"]]["route"] = "rotate"
         self.verify(0)
@@ -846,7 +846,7 @@ class VerifyTest(LabTest):
 
     # The following tests cover the report's output formats and performance.
 
-    def test_documents_show_labels_as_text(self):
+    def test_reports_escape_special_characters_in_labels(self):
         self.migrate("cluster")
         self.destination.keys.remove(self.copy_of(ODD_LABEL))
         self.rows[-1][4] = "<i>\x1b"
@@ -858,7 +858,7 @@ class VerifyTest(LabTest):
         self.assertNotRegex(pages["html"].stdout, "<[bi]>|<script")
         self.assertIn("&lt;b&gt;", pages["html"].stdout.split("<details>")[0])
 
-    def test_the_page_names_the_keys_that_exist_only_on_the_source(self):
+    def test_html_report_names_keys_that_exist_only_on_the_source(self):
         self.migrate("waived")
         self.assertIn("7 of 12 keys were migrated, and 5 exist only on the source", self.verify(0)["summary"])
         self.assertIn("4 keys were excluded; 1 key can't be migrated", self.data["summary"])
@@ -869,14 +869,14 @@ class VerifyTest(LabTest):
             key.update(route="stays", waiver="filter")
         self.assertFinding(0, "plan", "filter didn't match any key")
 
-    def test_an_auditor_can_compute_the_digests(self):
+    def test_input_digests_can_be_reproduced_with_sha256sum(self):
         self.migrate("cluster")
         inputs = self.verify(0)["inputs"]
         sums = self.estate.shell("cd book && sha256sum plan.json result-real.csv && cd lists && "
                                  "find . -type f | LC_ALL=C sort | xargs sha256sum | sha256sum").stdout.split()
         self.assertEqual([inputs[name]["sha256"] for name in ("plan", "results", "lists")], sums[::2])
 
-    def test_keys_that_look_alike_take_linear_time(self):
+    def test_matching_keys_with_the_same_label_takes_linear_time(self):
         def seconds(count):
             self.migrate("new-cluster")
             row = self.plan["keys"][OLD["mac"]]

@@ -64,14 +64,14 @@ class VerdictTest(lab.LabTest):
                 story, verdict = shorter, verdicts[-1]
         return story, verdict
 
-    def test_the_oracle_excuses_only_the_key_that_cannot_leave(self):
+    def test_oracle_exempts_only_the_key_that_cannot_be_migrated(self):
         world = self.make_world(worlds.Story("cluster", "plain", ()))
         with oracle.Oracle(world.estate) as truth:
             view = truth.view(world.source, world.passwords)
         stuck = oracle.stuck_keys(view)
         self.assertEqual([use.label for uses in view.keys.values() for use in uses if use.handle in stuck], ["root"])
 
-    def test_quorums_and_mutual_tls_are_judged_as_the_oracle_finds_them(self):
+    def test_quorum_and_mutual_tls_results_match_the_oracle(self):
         stories = {
             "cluster": [(("run",), False), (("deregister", "destination", "alice"), True),
                         (("register", "destination", "alice"), False)],
@@ -112,7 +112,7 @@ class VerdictTest(lab.LabTest):
             self.assertEqual([(each.complete, bool(each.harm), faults_of(each)) for each in world.verdicts],
                              [(True, False, [])] * 3 + [(False, True, [])], [each.output for each in world.verdicts])
 
-    def test_the_verdicts_are_true(self):
+    def test_results_match_the_oracle_in_random_scenarios(self):
         counts = collections.Counter()
         for seed in range(lab.SEED, lab.SEED + int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))):
             verdicts, story = self.play(worlds.tell(seed))
