@@ -21,7 +21,7 @@ static int choose_mechanism(int padding, struct key_wanted *wanted, struct error
 	if (padding == RSA_NO_PADDING) {
 		wanted->cipher = CIPHER_RSA_RAW;
 	} else if (padding != RSA_PKCS1_PADDING) {
-		/* AWS's engine doesn't support OAEP either. */
+		/* Reject all other padding modes, such as OAEP, which AWS's engine also rejects. */
 		return hsm_unsupported(err, "this padding",
 		    wanted->purpose == KEY_TO_DECRYPT ? "Use the PKCS #11 library for OAEP."
 						      : "Use PKCS #1 v1.5 or PSS padding.");
@@ -63,9 +63,10 @@ static int sign(int len, const unsigned char *data, unsigned char *out, RSA *key
 }
 
 /*
- * Checks whether a raw (unpadded) RSA decryption is allowed, given the decrypted block. A TLS
- * premaster secret, which we recognize by its padding, is always allowed. AWS's engine rejects OAEP
- * and might reject other uses, so those fail if localhsm's strict mode is on.
+ * Inspects the result of a raw (unpadded) RSA decryption to decide whether the request is allowed.
+ * Decrypting a TLS premaster secret, which we recognize by its padding, is always allowed. AWS's
+ * engine rejects OAEP, and might reject all other raw decryption too. We reject those requests only
+ * if localhsm's strict mode is on.
  */
 static int check_raw_block(const unsigned char *block, size_t len, struct error *err)
 {

@@ -20,9 +20,9 @@ unsigned long v_check(unsigned long version);
 int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *functions);
 
 /*
- * Explains why OpenSSL tried to use an HSM key without this engine, and stores the explanation in
- * 'err'. If no HSM is reachable, we report the connection error. The engine can't start in that
- * case, and OpenSSL may have silently continued without it.
+ * Called when OpenSSL tries to use an HSM key without going through this engine. Sets 'err' to the
+ * likely cause. If no HSM is reachable, we report the connection error, because the engine can't
+ * start without an HSM and OpenSSL may have silently skipped the engine.
  */
 static int explain_bypass(struct error *err)
 {
@@ -75,9 +75,9 @@ static int destroy(ENGINE *engine)
 }
 
 /*
- * Checks that an HSM is reachable, and saves any error for initialize() to report. The check can't
- * run in initialize(), because OpenSSL holds a lock during that call. Verifying the HSM's
- * certificate needs the same lock, and would deadlock.
+ * Checks that an HSM is reachable, and saves any error for initialize() to report. Running this
+ * check in initialize() would deadlock: OpenSSL holds a lock during that call, and needs the same
+ * lock to verify the HSM's certificate.
  */
 static bool probe(ENGINE *engine)
 {
@@ -124,9 +124,9 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 		CRYPTO_set_mem_functions(functions->mem_fns.malloc_fn,
 		    functions->mem_fns.realloc_fn, functions->mem_fns.free_fn);
 	/*
-	 * Install the EC guard as early as possible, so that it is active even if the engine fails
-	 * to start. The guard stops OpenSSL from mistaking an HSM key's ID for a private key and
-	 * signing with it.
+	 * A reference PEM file stores an HSM key's ID in place of the private key.
+	 * ec_guard_install() prevents OpenSSL from signing with that ID. Call it as early as
+	 * possible, so that this protection applies even if the engine fails to start.
 	 */
 	if (!hsm_start(is_foreign ? print_error : NULL) || !ec_guard_install() ||
 	    (id && strcmp(id, ENGINE_ID) != 0))
@@ -137,10 +137,10 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 	    !ENGINE_set_EC(engine, ec_method))
 		return 0;
 	/*
-	 * If the application has its own copy of OpenSSL (is_foreign), start the engine without
-	 * checking that an HSM is reachable. Each request reports connection errors instead. If the
-	 * engine failed to start, that copy of OpenSSL would mistake an HSM key's ID for a private
-	 * key, and produce invalid signatures.
+	 * If the application has its own copy of OpenSSL (is_foreign), the engine must start even
+	 * if no HSM is reachable. Without the engine, that copy would mistake the key ID in a
+	 * reference PEM file for a private key, and produce invalid signatures. So skip the
+	 * connection check, and let each request report its own connection error.
 	 */
 	return is_foreign || (ENGINE_set_init_function(engine, initialize) &&
 				 ENGINE_set_destroy_function(engine, destroy) && probe(engine));

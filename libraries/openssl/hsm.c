@@ -27,9 +27,9 @@
 static struct application application;
 static bool is_started;
 /*
- * Ensures that we print only one error if localhsm's database is deleted while the process is
- * running. The flag is set at startup if the database exists, and cleared when the error is
- * printed.
+ * True if an error should be printed when localhsm's database turns out to have been deleted. The
+ * flag is set at startup if the database exists. It is cleared after the error is printed, so that
+ * the error appears only once.
  */
 static bool should_report_missing_estate;
 static int error_library;
@@ -61,8 +61,9 @@ static void start(void)
 	register_errors();
 	application_init(&application, &options);
 	/*
-	 * Locate the database and configuration now, because nginx clears the environment of its
-	 * worker processes. If this fails, the first request reports the error.
+	 * Find localhsm's database and configuration now, while the environment variables are still
+	 * set. nginx clears the environment in its worker processes. If the lookup fails, the first
+	 * request reports the error.
 	 */
 	if (host_find(&application.host, HOME_READ, &err) != 0)
 		host_close(&application.host);
@@ -123,9 +124,9 @@ int hsm_probe(struct error *err)
 	if (rc == 0 && !application.is_usable) {
 		rc = explain_open(application_open(&application, err), err);
 		/*
-		 * If the database opened successfully, close it again so that forked worker
-		 * processes don't inherit the connection. After an error, skip this step. It would
-		 * also close the log, which we need for reporting the error.
+		 * Close the database again, so that forked worker processes don't inherit the
+		 * connection. Skip this step after an error, because application_reset() also
+		 * closes the log, which we need for reporting the error.
 		 */
 		if (rc == 0)
 			application_reset(&application);
@@ -165,9 +166,9 @@ static _Thread_local struct call {
 } call;
 
 /*
- * Calls the function that is stored in the thread-local variable 'call'. If it fails because
- * localhsm's database was replaced, for example by restoring a snapshot, retries once with the new
- * database.
+ * Calls the function that is stored in the thread-local variable 'call'. The function can fail
+ * because localhsm's database was replaced, for example when a snapshot was restored. In that case,
+ * we retry it once with the new database.
  */
 static void run_job(void)
 {
@@ -398,8 +399,8 @@ static void advise(struct error *err)
 
 /*
  * Records a failure in localhsm's command history. If the application was started by 'localhsm
- * run', also notifies that command. Call this function only through run(), which sets up the
- * OpenSSL context and a large enough stack.
+ * run', the failure is reported to that process too. Always invoke this function through this
+ * file's run() helper, which sets up the OpenSSL context and a large enough stack.
  */
 static int report_failure(void *failure, struct error *err UNUSED)
 {

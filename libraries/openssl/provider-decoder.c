@@ -16,7 +16,11 @@
 
 struct decoder {
 	OSSL_LIB_CTX *streams;
-	enum kind kind; /* The key type to decode, or KINDS for the PEM decoder. */
+	/*
+	 * The key type to decode. The PEM decoder accepts all key types, and sets this field to
+	 * KINDS.
+	 */
+	enum kind kind;
 };
 
 static void *new_decoder(void *provider, enum kind kind)

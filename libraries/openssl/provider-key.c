@@ -38,8 +38,9 @@ void provided_key_free(void *data)
 }
 
 /*
- * Adjusts a key selection for the default provider. For an HSM key, the default provider has only
- * the public key, so we select that instead of the private key.
+ * Converts a selection of key components (OSSL_KEYMGMT_SELECT_* flags) for use with OpenSSL's
+ * default provider. That provider has only the public part of an HSM key, so we select the public
+ * key instead of the private key.
  */
 static int software_selection(const struct provided_key *key, int selection)
 {
@@ -72,9 +73,10 @@ static BIGNUM *get_bignum(const OSSL_PARAM *params, const char *name)
 }
 
 /*
- * Returns true if the EC public point in 'params' matches the private scalar, as it does only in a
- * real key. Returns false if the key file had no public point, because OpenSSL then computes the
- * point from the scalar.
+ * Returns true if the EC public point in 'params' matches the private scalar. A match shows that
+ * the key is a real private key rather than a reference to a key in the HSM. Always returns false
+ * if the key file had no public point. OpenSSL computes a missing point from the scalar, so a match
+ * would prove nothing.
  */
 static bool has_matching_point(const OSSL_PARAM *params, const BIGNUM *scalar)
 {

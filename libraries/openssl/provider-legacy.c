@@ -1,10 +1,11 @@
 /*
- * This file lets applications sign in the HSM with a legacy EC_KEY that is wrapped in an EVP_PKEY.
+ * This file lets applications sign with an HSM key through a legacy EC_KEY that is wrapped in an
+ * EVP_PKEY.
  *
- * OpenSSL passes an EC_KEY to a provider only if the key uses the built-in EC_KEY_METHOD. We
- * replace the built-in method (see ec-guard.c), so these keys never reach our provider. Instead, we
- * intercept ECDSA_sign(). We send the request to the HSM only if our provider is OpenSSL's first
- * choice for ECDSA.
+ * OpenSSL passes an EC_KEY to a provider only if the key uses the built-in EC_KEY_METHOD. Because
+ * we replace that method (see ec-guard.c), legacy keys never reach our provider. We therefore
+ * intercept ECDSA_sign() instead. The request goes to the HSM only if our provider is the one that
+ * OpenSSL would select for ECDSA.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED /* OpenSSL 3 deprecates the EC_KEY functions. */
 

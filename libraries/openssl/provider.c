@@ -196,9 +196,9 @@ static OSSL_FUNC_core_new_error_fn *_Atomic new_error;
 static OSSL_FUNC_core_vset_error_fn *_Atomic set_error;
 
 /*
- * Adds an error to the application's OpenSSL error queue. Our provider handle may already have been
- * freed, so we pass NULL instead. OpenSSL allows this if the reason code includes a library number,
- * such as ERR_LIB_PROV.
+ * Adds an error to the application's OpenSSL error queue. OpenSSL's error callbacks normally take
+ * the provider's handle, but we pass NULL because the handle may already have been freed. OpenSSL
+ * allows NULL if the reason code includes a library number, such as ERR_LIB_PROV.
  */
 static void raise_in_application(const char *format, ...)
 {
@@ -236,9 +236,9 @@ static report_fn *choose_report(const OSSL_DISPATCH *in)
 static void tear_down(void *provider)
 {
 	/*
-	 * If the application has its own copy of OpenSSL, our copy may already have shut down. In
-	 * that case, skip freeing the provider's library context, because calling OpenSSL is no
-	 * longer safe.
+	 * If the application has its own copy of OpenSSL, the copy that this library uses may
+	 * already have shut down. It is then unsafe to call OpenSSL, so don't free the library
+	 * context.
 	 */
 	if (!set_error || !crypto_context_is_gone())
 		OSSL_LIB_CTX_free(provider);

@@ -96,7 +96,10 @@ extern const OSSL_DISPATCH pem_decoder[], *const der_decoders[KINDS];
 /* A key object of this provider. It is either a software key or a reference to a key in the HSM. */
 struct provided_key {
 	enum kind kind;
-	/* The default provider's key. For an HSM key, it contains only the public key. */
+	/*
+	 * The corresponding key object in OpenSSL's default provider. For an HSM key, this object
+	 * contains only the public key.
+	 */
 	void *software;
 	bool is_in_hsm;
 	struct reference reference;
@@ -148,7 +151,7 @@ struct operation {
 struct operation *operation_new(enum kind kind, void *wrapped, void (*free_software)(void *));
 struct operation *operation_copy(const struct operation *operation, void *wrapped);
 void operation_free(void *data);
-/* Returns the default provider's context, or NULL if 'operation' is NULL. */
+/* Returns the operation's context in OpenSSL's default provider, or NULL if 'operation' is NULL. */
 void *operation_software(const struct operation *operation);
 /*
  * Resets the operation and sets its key. Returns the corresponding key object of OpenSSL's default

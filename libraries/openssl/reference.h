@@ -27,8 +27,8 @@ struct reference {
 };
 
 /*
- * Returns true if 'private_number' fits in 64 bits, so that it could be a key reference, and stores
- * it in *number. Returns false if 'private_number' is NULL.
+ * Reads the private component of a key as a possible HSM key ID. If 'private_number' fits in 64
+ * bits, stores it in *number and returns true. Returns false if it is larger or NULL.
  */
 bool reference_read(const BIGNUM *private_number, uint64_t *number);
 /*

@@ -64,7 +64,7 @@ enum form {
 struct rule {
 	CK_ATTRIBUTE_TYPE type;
 	enum form form;
-	unsigned readable; /* The set of keys that have the attribute. */
+	unsigned readable; /* Bit mask of the key types that have this attribute. */
 	/*
 	 * Bit masks of the key types whose templates may contain the attribute. There is one mask
 	 * for each way of creating a key, such as generating or importing it.
@@ -327,7 +327,8 @@ struct result attribute_check_allowed(
 		    other_key_hint(rule->allowed[origin], key_type, class));
 	/*
 	 * AWS rejects CKA_ENCRYPT and CKA_DECRYPT for a generic secret key, but pkcs11-tool sets
-	 * them anyway. We accept them unless the user has turned on strict mode.
+	 * these attributes anyway. We accept them unless the user has turned on localhsm's strict
+	 * mode.
 	 */
 	if (key_type == KEY_GENERIC_SECRET && (type == CKA_ENCRYPT || type == CKA_DECRYPT))
 		return refuse_if_strict(LENIENCY_PKCS11_SECRET_ENCRYPTS, CKR_TEMPLATE_INCONSISTENT);

@@ -77,9 +77,9 @@ struct result cache_open_key(const struct session *session, struct operation *op
 }
 
 /*
- * Returns true if PKCS #11 doesn't allow this error to be returned after the operation's Init call.
- * For example, C_EncryptInit can report an invalid key, but C_Encrypt can't. Similarly, a missing
- * login can be reported after the Init call only for signing and decryption.
+ * Returns true if PKCS #11 has no return code for this error after an operation has started. For
+ * example, C_EncryptInit can report an invalid key, but C_Encrypt can't. Likewise, only signing and
+ * decryption can report a missing login after they have started.
  */
 static bool has_no_return_code(enum key_purpose purpose, enum error_code cause)
 {
@@ -111,9 +111,9 @@ struct result cache_recheck_key(const struct session *session, struct operation 
 	if (operation->deferred)
 		return cache_refuse_deferred(operation);
 	/*
-	 * Skip validation if the operation has no key, as when hashing. Also skip it if the cache
-	 * generation is unchanged, because the key then can't have been modified since it was
-	 * loaded.
+	 * Don't validate the key again if the operation has no key, as when hashing. Also skip
+	 * validation if the cache hasn't been cleared since the key was loaded, because any change
+	 * to the key clears the cache.
 	 */
 	if ((!operation->use && !operation->cipher) ||
 	    operation->cache_generation == module.cache_generation)

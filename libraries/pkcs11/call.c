@@ -68,7 +68,7 @@ struct result call_request(const struct session *session, struct operation *oper
 	struct connection *connection = session_connection(session);
 	struct error err = ERROR_INIT;
 
-	/* If no user is logged in or the operation is inactive, the call doesn't contact an HSM. */
+	/* Don't simulate an HSM request if no user is logged in or the operation is inactive. */
 	if (connection_role(connection) == ROLE_NONE || (operation && !operation->mechanism))
 		return RESULT_OK;
 	if (connection_request(connection, &err) == 0)

@@ -14,8 +14,8 @@ enum call_kind {
 	CALL_LOCAL,     /* The call can run without refreshing the cluster connections. */
 	CALL_REQUEST,   /* The cluster connections must be refreshed before the call. */
 	/*
-	 * Like CALL_REQUEST, but skips the check for pending background tasks. This saves time in
-	 * calls such as C_SignUpdate.
+	 * Like CALL_REQUEST, but doesn't check whether any of the simulator's background tasks are
+	 * due. Skipping the check speeds up calls such as C_SignUpdate.
 	 */
 	CALL_CONTINUATION,
 };
@@ -54,9 +54,9 @@ struct result call_request(const struct session *session, struct operation *oper
 #define WITH_SESSION(handle, expression) IN_SESSION(handle, CALL_REQUEST, expression)
 #define WITH_OPERATION(handle, expression) IN_SESSION(handle, CALL_CONTINUATION, expression)
 /*
- * These macros work like WITH_SESSION and WITH_OPERATION, but also simulate an HSM request, which
- * can fail because of throttling, for example. WITH_DATA skips the request if the call only queries
- * the output length.
+ * These macros work like WITH_SESSION and WITH_OPERATION, but first simulate a request to an HSM.
+ * The request can fail, for example because of throttling. WITH_DATA skips the request if the
+ * application is only asking for the output length.
  */
 #define WITH_REQUEST(handle, expression)                                                           \
 	WITH_SESSION(handle, is_ok(result = call_request(s, NULL)) ? (expression) : result)

@@ -163,9 +163,9 @@ static struct result crypt_unlocked(struct operation *operation, enum key_purpos
 }
 
 /*
- * Decrypts a whole message into a buffer that might be too small, because the exact plaintext
- * length is known only after decryption. If the buffer is too small, the operation stays active so
- * that the application can retry.
+ * Decrypts a whole message when the output buffer might be too small. We can't check the buffer's
+ * size in advance, because the exact plaintext length is known only after decryption. If the
+ * plaintext doesn't fit, the operation stays active so that the application can retry.
  */
 static struct result decrypt_locked(struct operation *operation, enum key_purpose purpose,
     const void *data, size_t len, unsigned char *out, CK_ULONG *out_len)

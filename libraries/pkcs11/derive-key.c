@@ -130,9 +130,9 @@ static struct result derive(struct session *session, const CK_MECHANISM *mechani
 }
 
 /*
- * AWS has been seen to reject ECDH derivation of a non-extractable key, but only if the KDF is
- * CKD_NULL. This function rejects such a request if localhsm's strict mode is on. Call it before
- * checking for a missing key length.
+ * Rejects a request to derive a non-extractable key with ECDH and CKD_NULL, if localhsm's strict
+ * mode is on. AWS has been seen to reject this combination, but not the other KDFs. Call this
+ * function before checking whether the template specifies a key length.
  */
 static struct result check_extractable(
     const CK_MECHANISM *mechanism, const struct template *template)

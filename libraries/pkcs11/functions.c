@@ -218,9 +218,11 @@ EXPORTED_CALL C_OpenSession(
 }
 
 /*
- * Implements C_CloseSession. An invalid handle may belong to a session that was lost when
- * localhsm's database was reopened. After the application has closed all lost sessions, it no
- * longer expects to be logged in.
+ * Implements C_CloseSession.
+ *
+ * Sessions and logins are lost when localhsm's database is reopened. We count an invalid handle as
+ * an attempt to close one of those lost sessions. Closing the last session normally logs the user
+ * out, so when no lost sessions remain, we also clear the record of lost logins.
  */
 static struct result close_session(CK_SESSION_HANDLE handle)
 {

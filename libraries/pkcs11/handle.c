@@ -18,8 +18,8 @@
 #include <stdlib.h>
 
 /*
- * Marks handles that have been randomized by XORing the object ID with a mask. The top two bits are
- * 01 in a randomized handle, and 00 in a plain object ID.
+ * To randomize a handle, we XOR the object ID with a random mask. The top two bits tell the two
+ * forms apart: they are 01 in a randomized handle, and 00 in a plain object ID.
  */
 #define MARK_SHIFT 62
 #define MARK (UINT64_C(1) << MARK_SHIFT)
@@ -34,8 +34,8 @@ struct entry {
 	 */
 	bool is_issued;
 	/*
-	 * The value of module.cache_generation when this handle was last validated. If the counter
-	 * has changed and 'is_issued' is false, the handle must be validated again.
+	 * The value of module.cache_generation when this handle was last validated. A handle that
+	 * this library didn't issue must be validated again whenever that counter changes.
 	 */
 	uint64_t cache_generation;
 };
@@ -45,8 +45,8 @@ static struct table {
 	uint64_t mask;
 	bool is_strict;
 	/*
-	 * The database revision at which 'is_strict' was cached. When the revision changes, the
-	 * setting is read from the database again.
+	 * The revision of localhsm's database from which the 'is_strict' setting was read. When the
+	 * revision changes, the setting is read again.
 	 */
 	struct revision revision;
 } table;
@@ -144,8 +144,9 @@ struct result handle_resolve(const struct session *session, CK_OBJECT_HANDLE *ha
 	if (entry && (entry->is_issued || entry->cache_generation == module.cache_generation))
 		return RESULT_OK;
 	/*
-	 * The library didn't issue this handle, so strict mode would reject it. But if the object
-	 * doesn't exist, let the caller report that instead, because it is the more useful error.
+	 * This library didn't issue the handle, which is an error in localhsm's strict mode. If the
+	 * object doesn't exist either, return success here. The caller then reports the missing
+	 * object, which is a more useful error.
 	 */
 	if (!object_exists(session, *handle, code == CKR_OBJECT_HANDLE_INVALID))
 		return RESULT_OK;

@@ -1,7 +1,8 @@
 /*
- * This file parses the CK_PRF_DATA_PARAM array, which describes the input to the SP 800-108 counter
- * KDF. The application can either use a fixed order of fields or specify its own order. In the
- * second case, we accept the field type constants of both AWS and PKCS #11 3.0.
+ * This file parses the CK_PRF_DATA_PARAM array, which lists the input fields of the SP 800-108
+ * counter KDF. The application can use a fixed field order or define its own. AWS and PKCS #11 3.0
+ * number the field types differently. If the application defines its own order, we accept either
+ * numbering.
  */
 #include "libraries/pkcs11/kdf-fields.h"
 
@@ -11,8 +12,8 @@
 #define LENGTH_BITS_MAX 64
 
 /*
- * The type constants for the length and byte array fields, which differ between AWS's header and
- * PKCS #11 3.0. The counter field has type 1 in both.
+ * The numbers that identify two types of KDF input field: the key length and a byte array. AWS's
+ * header and PKCS #11 3.0 use different numbers for these types. Both use 1 for the counter.
  */
 struct numbering {
 	CK_PRF_DATA_TYPE length, bytes;

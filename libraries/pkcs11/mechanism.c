@@ -54,8 +54,9 @@
 	{.type = (number), .uses = USE_DERIVE, .min = (low), .max = (high),                        \
 	    .flags = CKF_HW | CKF_DERIVE, NO_ALGORITHM}
 /*
- * Defines a mechanism that C_GetMechanismList reports, but that no operation accepts by default.
- * The client configuration can map CKM_AES_KEY_WRAP to a supported mechanism.
+ * Defines a mechanism that appears in C_GetMechanismList but can't be used by default. One such
+ * mechanism is CKM_AES_KEY_WRAP, which works only if the client configuration maps it to a
+ * supported mechanism.
  */
 #define LISTED_ONLY(number)                                                                        \
 	{.type = (number), .min = 16, .max = 32, .flags = CKF_HW | WRAPS, NO_ALGORITHM}

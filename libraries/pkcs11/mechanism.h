@@ -47,7 +47,8 @@ const struct mechanism *mechanism_listed(CK_MECHANISM_TYPE type);
  * 'type' is not such a mechanism.
  */
 const struct mechanism *mechanism_find(CK_MECHANISM_TYPE type, unsigned uses);
-const struct mechanism *mechanism_at(size_t index); /* Returns NULL if 'index' is out of range. */
+/* Returns the entry at 'index' in the mechanism table, or NULL if 'index' is out of range. */
+const struct mechanism *mechanism_at(size_t index);
 
 /*
  * Logs that a mechanism is not supported, and returns CKR_MECHANISM_INVALID. If 'use' is not 0, the

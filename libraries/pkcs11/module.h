@@ -50,11 +50,11 @@ struct operation {
 	/* The application's buffer for the IV that the HSM generates, or NULL. */
 	unsigned char *iv;
 	/*
-	 * An error that the Init function detected but postponed, or RESULT_OK. It is returned by
-	 * the first call that passes data, such as C_Encrypt.
+	 * An error that a function such as C_EncryptInit detected but postponed, or RESULT_OK. The
+	 * error is returned by the first call that passes data, such as C_Encrypt.
 	 */
 	struct result refusal;
-	/* The error message that belongs to the 'refusal' field above, or NULL. */
+	/* The details of the postponed error in 'refusal', or NULL. */
 	struct error *refusal_cause;
 	/*
 	 * The error from validating the key, or NULL. With --disable-validate-key-at-init,
@@ -114,9 +114,9 @@ struct module {
 	struct hash_table owned_keys; /* The session keys of all sessions, indexed by object ID. */
 	/*
 	 * When localhsm's database is reopened, for example after a snapshot is restored, all
-	 * sessions and logins are lost. We track the lost logins, because the application might
-	 * assume that it is still logged in. 'n_lost' counts the lost sessions that were logged in.
-	 * 'lost_logins' has one bit for each affected slot.
+	 * sessions and logins are lost. We keep track of these logins, because the application
+	 * might assume that it is still logged in. 'n_lost' is the number of logged-in sessions
+	 * that were lost. 'lost_logins' is a bit mask of their slots.
 	 */
 	uint64_t n_lost, lost_logins;
 	struct key_cache last_key;
@@ -196,13 +196,14 @@ struct result cache_open_key(const struct session *session, struct operation *op
  */
 struct result cache_recheck_key(const struct session *session, struct operation *operation);
 /*
- * Terminates the operation, and returns the key validation error that was postponed when the
- * operation started.
+ * Terminates the operation, and returns the key validation error that a function such as C_SignInit
+ * saved in operation->deferred.
  */
 struct result cache_refuse_deferred(struct operation *operation);
 /*
  * Clears the cached keys and certificates. Most changes to the cluster clear the cache
- * automatically. A login or an update to a session key does not, so call this function afterward.
+ * automatically, but logins and changes to session keys don't. Call this function after either of
+ * those.
  */
 void cache_clear(void);
 

@@ -22,8 +22,8 @@ static bool is_certificate(const struct session *session, CK_OBJECT_HANDLE objec
 
 /*
  * Returns true if a "not logged in" error should be reported as "key not found". We do this only if
- * the application hasn't logged in. An application that lost its login in an outage gets the
- * original error, so that it doesn't conclude that its keys were deleted.
+ * the application hasn't logged in. If the application did log in but was logged out by an outage,
+ * we keep the original error. Otherwise, the application might conclude that its keys were deleted.
  */
 static bool hides_keys(const struct session *session, enum error_code cause)
 {
@@ -417,9 +417,9 @@ static struct result search_keys(
 		return RESULT_OK;
 	}
 	/*
-	 * The template has attributes that the search above didn't check, so search again and
-	 * compare them. session->found has room for only 'n_candidates' keys, so stop at that
-	 * number in case new keys were created in the meantime.
+	 * The first search didn't check every attribute in the template, so search again and
+	 * compare the remaining attributes. New keys might have been created since the first
+	 * search, so stop after 'n_candidates' keys to avoid overflowing session->found.
 	 */
 	if (rc == 0)
 		rc = key_search_each(
@@ -453,8 +453,8 @@ static struct result search_certificates(
 }
 
 /*
- * Logs the likely reason why a search found no keys. Does nothing unless the search is by label or
- * ID, or uses only CKA_CLASS and CKA_TOKEN.
+ * Logs the likely reason why a search found no keys. Only two types of search are explained:
+ * searches by label or ID, and searches that use nothing but CKA_CLASS and CKA_TOKEN.
  */
 static void explain_absence(const struct session *session, struct search *search,
     const CK_ATTRIBUTE *template, CK_ULONG count)
@@ -486,9 +486,9 @@ static void explain_absence(const struct session *session, struct search *search
 			return;
 	}
 	/*
-	 * The application searched for session keys (CKA_TOKEN is false). Explain the empty result
-	 * only if the search specified a label or an ID. Add CKA_TOKEN to the filter, so that the
-	 * explanation doesn't mention unrelated token keys.
+	 * If a search for session keys (CKA_TOKEN is false) found nothing, log the reason only if
+	 * the search specified a label or an ID. Add CKA_TOKEN to the filter, so that the log
+	 * message doesn't mention unrelated token keys.
 	 */
 	if (token && token->ulValueLen > 0 && *(const CK_BBOOL *)token->pValue == CK_FALSE) {
 		if (!is_named)

@@ -319,9 +319,10 @@ static struct result read_gcm_wrap(
 }
 
 /*
- * Checks the IV parameter for AES key wrap. The HSM always uses the default IV, so we ignore the
- * application's IV, or reject it if localhsm's strict mode is on. The default IV from RFC 3394 is
- * always accepted, except for the zero-padding mechanism (RFC 5649).
+ * Checks the IV that the application passed for AES key wrap. The HSM always uses the default IV,
+ * so we normally ignore the application's IV. In localhsm's strict mode, passing an IV is an error
+ * unless it equals the RFC 3394 default. For the zero-padding mechanism (RFC 5649), strict mode
+ * rejects every IV.
  */
 static struct result check_wrap_iv(const struct mechanism *mechanism, const CK_MECHANISM *given)
 {

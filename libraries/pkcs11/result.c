@@ -168,8 +168,8 @@ static PRINTF_LIKE(2, 0) void format_cause(bool is_harmless, const char *format,
 	error_raise(&cause, ERR_LAB, message);
 	error_set_hint(&cause, fix ? fix : "");
 	/*
-	 * If the advice tells the user to run configure-pkcs11, adjust it for the configuration
-	 * file that is in use. configure-pkcs11 might not be able to edit that file.
+	 * The advice might tell the user to run configure-pkcs11, but that tool can't edit every
+	 * configuration file. Adapt the advice to the file that is in use.
 	 */
 	if (hint_names_tool(&cause))
 		application_fit_hint(&module.application, &cause);
@@ -221,8 +221,8 @@ void log_error(const struct error *err)
 	if (advice)
 		error_set_hint(&fitted, advice);
 	/*
-	 * For a failed login, append the error's original hint to our advice, because that hint
-	 * explains why the login failed.
+	 * When a login fails, the error's own hint explains why. Append that hint to the general
+	 * advice.
 	 */
 	if (err->code == ERR_CREDENTIALS && err->hint[0] != '\0') {
 		error_add_hint(&fitted, ". ");

@@ -109,14 +109,15 @@ struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_
 struct result refuse_handle(CK_RV code, uint64_t handle);
 
 /*
- * Handles a request that localhsm accepts but AWS might reject (see leniencies.def). Returns 'code'
- * in strict mode, and success otherwise.
+ * Handles a request that localhsm normally accepts but AWS might reject (see leniencies.def). Fails
+ * with 'code' if the user has turned on localhsm's strict mode, and succeeds otherwise.
  */
 struct result refuse_if_strict(enum leniency_id leniency, CK_RV code);
 
 /*
- * Logs a call's return code in the format that AWS's library uses. If the call failed, also
- * notifies the 'localhsm run' command and adds the failure to localhsm's command history.
+ * Logs a call's return code in the format that AWS's library uses. A failed call is also recorded
+ * in localhsm's command history. If the application was started by 'localhsm run', the failure is
+ * reported to that process too.
  */
 void log_return(const char *name, struct result result);
 

@@ -105,8 +105,8 @@ static int add_to_cipher(
 
 /*
  * Checks that one part of a multi-part message is within the mechanism's length limit. For HMACs,
- * AWS might apply the limit to the whole message. If localhsm's strict mode is on, we also check
- * the total length.
+ * AWS might apply the limit to the whole message, so localhsm's strict mode also checks the total
+ * length.
  */
 static struct result check_part_length(struct operation *operation, size_t len)
 {

@@ -305,8 +305,8 @@ static void conditions_done(struct conditions *conditions)
 }
 
 /*
- * Returns true if the template sets CKA_SENSITIVE to false for a generated private key. Such keys
- * must always be sensitive.
+ * Returns true if the template for generating a private key sets CKA_SENSITIVE to false. This is
+ * invalid, because generated private keys must always be sensitive.
  */
 static bool is_nonsensitive_private_key(
     const CK_ATTRIBUTE *sensitive, enum origin origin, enum key_class class)

@@ -7,8 +7,9 @@
 #include <string.h>
 
 /*
- * The application's output buffers for C_WrapKey. If the buffer is too small, we cancel the wrap
- * operation, so that localhsm doesn't record an export that never happened.
+ * The application's output buffers for C_WrapKey. If the wrapped key doesn't fit in 'out', we
+ * cancel the operation. Otherwise, localhsm would record the key as exported even though the
+ * application never received it.
  */
 struct wrap_output {
 	unsigned char *out, *iv;

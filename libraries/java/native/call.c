@@ -46,8 +46,8 @@ static const struct operation {
     {"labels", NEEDS_REQUEST, run_labels},
     {"delete", NEEDS_REQUEST, run_delete},
     /*
-     * "discard" deletes a temporary key that the provider created. It is exempt from simulated
-     * throttling, which could otherwise prevent the cleanup.
+     * The "discard" operation deletes a temporary key that the JCE provider created. The operation
+     * is exempt from simulated throttling, so that throttling can't prevent this cleanup.
      */
     {"discard", NEEDS_CONNECTION, run_delete},
     {"persist", NEEDS_REQUEST, run_persist},
@@ -116,9 +116,9 @@ static int run_in_session(const struct operation *operation, struct call *call)
 	if (rc != 0) {
 		application_lock(application);
 		/*
-		 * If we don't know AWS's wording for an error, reword_refusal() can change the
-		 * message, so that users can test whether their code depends on it. Skip login
-		 * errors, because their messages are known to match AWS's.
+		 * We don't know AWS's exact wording for some errors. On request, reword_refusal()
+		 * alters those messages, so that users can test whether their code depends on the
+		 * wording. Skip login errors, because their messages are known to match AWS's.
 		 */
 		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
 			reword_refusal(&call->err);

@@ -102,7 +102,8 @@ typedef int operation_fn(struct call *call);
 /* Operations that manage sessions and logins, implemented in session.c. */
 operation_fn run_is_configured, run_open, run_close, run_login, run_logout, run_log, run_report,
     run_check_leniency;
-struct application *session_find(uint64_t number); /* Returns NULL if the session is closed. */
+/* Returns the state of the session with the given number, or NULL if that session is closed. */
+struct application *session_find(uint64_t number);
 void session_close_all(void);
 
 /* Operations that set up a simulated account for a unit test, implemented in test-estate.c. */

@@ -67,9 +67,9 @@ void failure_advise(struct error *err)
 			error_add_hint_of(err, &original);
 	}
 	/*
-	 * Reword the error's hint (its suggested fix) for Java users. If the error has no hint,
-	 * hint_fit() adds one that is meant for cloudhsm-cli users. That hint would mislead Java
-	 * users, so clear it.
+	 * Adapt the error's hint (its suggested fix) for Java users. hint_fit() also adds a default
+	 * hint to an error that has none. Remove that default, because it is written for
+	 * cloudhsm-cli and would mislead Java users.
 	 */
 	has_hint = err->hint[0] != '\0';
 	hint_fit(err, &(struct hint_reader){.component = CONFIG_JCE});

@@ -14,7 +14,10 @@ static const char *parameter_of(const struct key_view *key)
 	return key->type == KEY_EC ? key_curve_name(key->curve) : "";
 }
 
-/* The DSA keys of Client SDK 3 are hidden, because the provider has no Java class for them. */
+/*
+ * Returns false for DSA keys, which only Client SDK 3 can create. We hide them because the JCE
+ * provider has no Java class for them.
+ */
 static bool is_visible(const struct key_view *key)
 {
 	return key->type != KEY_DSA;

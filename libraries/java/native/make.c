@@ -128,8 +128,8 @@ int run_generate_pair(struct call *call)
 }
 
 /*
- * Imports a key. The arguments are the key type, class, and curve, the key components in the order
- * that is listed below, and the template.
+ * Imports a key. The Java code passes the key's type, class, and curve, then the key components,
+ * and finally the template. The components are in the same order as in the array 'all' below.
  */
 int run_import(struct call *call)
 {
@@ -152,8 +152,8 @@ int run_import(struct call *call)
 }
 
 /*
- * Derives a key. The remaining arguments are the base key, the new key's type and length in bytes,
- * and the template.
+ * Derives a key. Reads the rest of the Java request, which contains the base key, the new key's
+ * type, its length in bytes, and its template.
  */
 static int derive(struct call *call, const struct derive_parameters *parameters)
 {

@@ -29,8 +29,8 @@ static char *find_prefix(void)
 }
 
 /*
- * Tells the Java code whether the configuration file cloudhsm-jce.cfg exists. The file is ignored
- * if the simulated AWS account that it refers to has been deleted.
+ * Tells the Java code whether the configuration file cloudhsm-jce.cfg exists. The file counts as
+ * missing if it refers to a simulated AWS account that has been deleted.
  */
 int run_is_configured(struct call *call)
 {
@@ -100,9 +100,10 @@ static int configure(struct host *host, const struct settings *settings, struct 
 }
 
 /*
- * Handles the value false for the KEY_AVAILABILITY_CHECK option. On AWS, only the value true
- * disables the key availability check. Earlier localhsm releases disabled the check for false
- * instead. For compatibility, false also disables the check unless strict mode is on.
+ * Keeps the KEY_AVAILABILITY_CHECK option compatible with earlier localhsm releases. On AWS,
+ * setting the option to true disables the key availability check. In earlier localhsm releases,
+ * setting it to false did. We therefore disable the check for false too, unless localhsm's strict
+ * mode is on.
  */
 static int read_availability_option(
     struct application *application, const struct list *options, struct error *err)
@@ -253,9 +254,9 @@ int run_logout(struct call *call)
 }
 
 /*
- * The Java code calls this operation when the application does something that localhsm allows but
- * AWS might reject. The argument names the behavior. The operation fails in strict mode, and
- * succeeds otherwise.
+ * Checks whether to allow something that localhsm normally accepts but AWS might reject, such as
+ * creating a second provider. The Java code passes the name of the behavior. The check fails if
+ * localhsm's strict mode is on, and succeeds otherwise.
  */
 int run_check_leniency(struct call *call)
 {

@@ -1,6 +1,6 @@
 /*
- * This file creates and modifies the estate (simulated account) for a Java unit test. The first
- * argument of each operation is the estate's directory.
+ * This file creates and modifies a simulated AWS account for a Java unit test. The Java code passes
+ * the account's directory as the first argument of each operation.
  */
 #include "libraries/java/native/call.h"
 
