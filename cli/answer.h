@@ -84,8 +84,8 @@ void answer_done(struct reply *reply);
  */
 void answer_make_tree(struct reply *reply);
 /*
- * Returns the JSON tree of a finished reply. The caller must free it. If memory runs out, raises
- * ERR_MEMORY and returns NULL.
+ * Returns a command's finished output as a JSON tree, which the caller must free. If memory runs
+ * out, sets 'err' to ERR_MEMORY and returns NULL.
  */
 struct json *answer_take_tree(struct reply *reply, struct error *err);
 

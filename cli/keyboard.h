@@ -69,8 +69,8 @@ bool keyboard_has_input(int fd);
 /* If 'fd' is a terminal, reads and discards its input until the input stops arriving. */
 void keyboard_discard(int fd);
 /*
- * Prepares to read a new line, and returns true if input is already waiting. If the input starts
- * with a line break, skips it, because it is probably the second half of a pasted CR LF.
+ * Prepares to read a new line, and returns true if input is already waiting. A line break at the
+ * start of that input is skipped, because it is probably the LF of a pasted CR LF pair.
  */
 bool keyboard_resume(struct keyboard *keyboard);
 /* Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. */

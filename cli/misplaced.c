@@ -20,8 +20,9 @@
  */
 #define TYPO_LENGTH_MIN 4
 /*
- * Up to this many letters directly after the name of a secret option aren't treated as a secret.
- * For example, --pinned is just another option name, and not --pin with the value "ned".
+ * The maximum length of a suffix that is treated as part of an option's name, and not as an
+ * attached password. For example, --pinned is read as a different option, not as --pin with the
+ * value "ned".
  */
 #define SUFFIX_MAX 3
 /*
@@ -31,13 +32,14 @@
 #define HYPHENATED_SUFFIX_MAX 6
 
 /*
- * A possible option name, normalized to lowercase and with '-' in place of every dash and
- * underscore.
+ * A command-line argument, normalized for comparison with option names. Letters are converted to
+ * lowercase, and Unicode dashes and underscores are converted to '-'.
  */
 struct option_name {
 	char text[OPTION_NAME_MAX + 1];
 	/*
-	 * ends[i] points into the original argument, just past the first i characters of the name.
+	 * Maps positions in the normalized 'text' back to the original argument. ends[i] points
+	 * just past the input that produced the first i characters of 'text'.
 	 */
 	const char *ends[OPTION_NAME_MAX + 1];
 	size_t len, n_dashes;
@@ -88,9 +90,9 @@ static void read_name(const char *at, struct option_name *name)
 }
 
 /*
- * Searches a command-line argument ('name') for the name of a secret option ('secret'), such as
- * "password". A misspelling also matches if it is at the start of the argument. If the match ends
- * before offset '*len', sets '*len' to the end of the match.
+ * Searches the command-line argument 'name' for the option name 'secret', such as "password". A
+ * misspelled option name also matches, but only at the start of the argument. Sets '*len' to the
+ * end offset of the match, unless '*len' is already smaller.
  */
 static void match(const struct option_name *name, const char *secret, size_t *len)
 {
@@ -110,8 +112,8 @@ static void match(const struct option_name *name, const char *secret, size_t *le
 
 /*
  * Distinguishes a longer option name, such as --password-file, from an option with a password
- * attached, such as --passwordS3cret. Returns true for a longer name, which has only a short
- * lowercase suffix after the first 'len' characters.
+ * attached, such as --passwordS3cret. Returns true if the text after the first 'len' characters is
+ * a short lowercase suffix, which indicates a longer option name.
  */
 static bool is_longer_name(const struct option_name *name, size_t len)
 {
@@ -124,9 +126,11 @@ static bool is_longer_name(const struct option_name *name, size_t len)
 }
 
 /*
- * Searches an argument ('name') for each of the command's secret options, such as --password.
- * Lowers '*len' to the offset at which the earliest match ends. Returns true if the argument is
- * exactly the name of an option that isn't secret.
+ * Searches the command-line argument 'name' for each of the command's secret options, such as
+ * --password. Sets '*len' to the end offset of the earliest match, unless '*len' is already
+ * smaller.
+ *
+ * Returns true if the argument is exactly the name of a nonsecret option.
  */
 static bool match_options(
     const struct option_name *name, const struct command *command, size_t *len)
@@ -269,9 +273,10 @@ void misplaced_hide(const struct program *program, const struct words *words,
 		if (*secret != '\0') {
 			parsed->uses[i].kind = VALUE_UNKNOWN;
 			/*
-			 * Leading punctuation may be a separator, such as ':', or part of the
-			 * secret. To be safe, redact two variants. One omits the first punctuation
-			 * character, and the other omits all leading punctuation.
+			 * Punctuation at the start of the secret could be a separator, such as ':',
+			 * or could belong to the secret. To be safe, redact the secret in two
+			 * forms: without its first punctuation character, and without any leading
+			 * punctuation.
 			 */
 			redaction_withhold(
 			    &redaction, secret + (ispunct((unsigned char)*secret) != 0));

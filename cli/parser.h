@@ -74,8 +74,8 @@ MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
 MUST_CHECK int parser_refuse_option(struct parser *parser, size_t len, size_t at);
 
 /*
- * Records that the argument at index 'at' is an option's name, with no attached value. The argument
- * may then be logged, unless the option takes a secret.
+ * Records that the argument at index 'at' is only an option's name, such as "--label". This marks
+ * the argument as safe to log, unless the option takes a secret.
  */
 void parser_note_name(struct parser *parser, const struct option_spec *option, size_t at);
 

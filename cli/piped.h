@@ -20,17 +20,18 @@ struct piped {
 };
 
 /*
- * Call this when an interactive session starts. If the input is a pipe, this function turns on the
- * behaviors that the user has chosen to simulate: buffered output, extra log lines, or both.
- * Returns 0 or an errno value.
+ * Call this when an interactive session starts. Users can simulate two things that AWS's
+ * cloudhsm-cli might do when its input is a pipe: buffer its output, and print extra log lines. If
+ * the input is a pipe, this function turns on the simulation that the user selected. Returns 0 or
+ * an errno value.
  */
 MUST_CHECK int piped_begin(struct piped *piped, const struct shell *shell);
 /* Writes any buffered output, and restores standard output. Returns 0 or an errno value. */
 MUST_CHECK int piped_end(struct piped *piped);
 
 /*
- * Prints a log line and the prompt, if the input is a pipe and the user has chosen to simulate that
- * extra output. Call this before reading each command.
+ * AWS's cloudhsm-cli might print a log line and a prompt even when its input is a pipe. This
+ * function simulates that output if the user has asked for it. Call it before reading each command.
  */
 void piped_prompt(const struct piped *piped, const char *prompt);
 /*

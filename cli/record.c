@@ -36,7 +36,10 @@ void record_answer(struct shell *shell, const struct bytes *answer)
 		    answer->len < capacity ? answer->len : capacity);
 }
 
-/* Only the first paragraph is kept, because the rest of a usage error is generic help. */
+/*
+ * Saves only the first paragraph of a usage error for the command log, because the rest is generic
+ * help.
+ */
 void record_refusal(struct shell *shell, const char *message)
 {
 	const char *end = strstr(message, "\n\n");

@@ -24,9 +24,9 @@ void record_refusal(struct shell *shell, const char *message);
 void record_end(struct shell *shell, const struct words *words, const struct parsed *parsed,
     int status, const struct error *err);
 /*
- * Called for the "quit" or "exit" command that ends a session. This command normally isn't logged.
- * It is logged only if localhsm relied on an unconfirmed assumption about AWS while handling it, so
- * that the user can review the assumption.
+ * Call this for the "quit" or "exit" command that ends a session. That command is normally left out
+ * of the command history. The exception is when localhsm's handling of it relied on an unconfirmed
+ * assumption about AWS, because the user should be able to review the assumption.
  */
 void record_last_line(struct shell *shell, const char *line);
 

@@ -34,8 +34,8 @@ struct answer_format {
 	 */
 	bool takes_all_errors;
 	/*
-	 * True for tools such as key_mgmt_util, which accept a password without an option name. If
-	 * a command has a syntax error, any of its arguments could be a password.
+	 * True for tools such as key_mgmt_util, which accept a password as a positional argument.
+	 * After a syntax error in such a tool, any argument could be a password.
 	 */
 	bool has_free_syntax;
 	/*

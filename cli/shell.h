@@ -33,8 +33,8 @@ struct shell {
 	struct bytes answered, refused;
 	struct redaction redaction;
 	/*
-	 * True if the user answered the last question with anything but the first accepted response
-	 * (see reply_choose()). This usually means that the user canceled the command.
+	 * True if the user gave an answer other than "continue" at the last prompt, which usually
+	 * cancels the command. reply_choose() treats the first accepted response as "continue".
 	 */
 	bool is_declined;
 	/*

@@ -68,8 +68,9 @@ struct cli_style {
 	/* True if "quit" and "exit" are built in, so the program doesn't have to define them. */
 	bool has_builtin_quit;
 	bool prompts_in_pipes; /* True if a session prints its prompt even without a terminal. */
-	bool has_free_positionals; /* True if positional arguments may be optional or secret. */
-	bool has_command_pages;    /* True if each command has its own man page. */
+	/* True if a positional argument is allowed to be optional, or to be a password. */
+	bool has_free_positionals;
+	bool has_command_pages; /* True if each command has its own man page. */
 
 	/* Runs the program with its command-line arguments, and returns the exit status. */
 	int (*run)(struct shell *shell, struct words *words);
@@ -93,10 +94,10 @@ struct cli_style {
 	bool (*is_value)(
 	    const struct parser *parser, const struct option_spec *option, const char *word);
 	/*
-	 * An optional callback that prepares for tab completion. A command line may contain several
-	 * commands, so the callback trims 'program' and the preceding arguments ('before') to the
-	 * command that is being typed. Returns an extra keyword to offer as a completion, such as
-	 * "singlecmd", or NULL.
+	 * An optional callback that runs before tab completion. A command line may contain several
+	 * commands, but only the one that is being typed matters. The callback removes the other
+	 * commands' arguments from 'before', and adjusts 'program' to match. Returns an extra
+	 * keyword to offer as a completion, such as "singlecmd", or NULL.
 	 */
 	const char *(*narrow)(struct program *program, struct words *before, const char *typed);
 	/* Appends the help for a command or group, or for the whole program if 'path' is empty. */

@@ -53,7 +53,10 @@ enum error_cause {
 	 * key. Used with ERR_CONFIG_FILE.
 	 */
 	CAUSE_CA_FILE,
-	/* The process that holds the lock was stopped by a signal. Used with ERR_ESTATE_BUSY. */
+	/*
+	 * The process that holds the database lock is suspended, for example by Ctrl-Z. Used with
+	 * ERR_ESTATE_BUSY.
+	 */
 	CAUSE_HOLDER_STOPPED,
 	/*
 	 * The database schema is older than this version of localhsm. Used with
@@ -69,13 +72,17 @@ enum error_cause {
 	 */
 	CAUSE_NO_BACKUP,
 	/*
-	 * AWS sends this API exception without a message, so localhsm supplies one. With
-	 * ERR_API_ENDPOINT, this cause makes the HTTP server close the connection without
-	 * responding.
+	 * AWS sends this API exception without a message, so localhsm supplies one.
+	 *
+	 * This value is also used with ERR_API_ENDPOINT to simulate an unreachable endpoint. The
+	 * HTTP server then closes the connection without responding.
 	 */
 	CAUSE_NO_MESSAGE,
 	CAUSE_REGION_UNKNOWN, /* The requested AWS Region doesn't exist. Used with ERR_LAB. */
-	/* An HSM is missing a user who owns or shares the key. Used with ERR_LAB. */
+	/*
+	 * The key's owner, or a user with whom the key is shared, doesn't exist on one of the HSMs.
+	 * Used with ERR_LAB.
+	 */
 	CAUSE_USER_ABSENT,
 };
 
@@ -143,15 +150,15 @@ int error_vraisef(struct error *err, enum error_code code, const char *format, v
 /* Sets the 'cause' and 'number' fields of 'err' if 'rc' is nonzero. Returns 'rc'. */
 int error_classify(struct error *err, int rc, enum error_cause cause, int number);
 /*
- * Raises an API exception that AWS sends without a message. The arguments are the same as for
- * error_raisef(), and they supply localhsm's own explanation. In strict mode, the message is left
- * empty as on AWS, and the explanation becomes the error's hint.
+ * Like error_raisef(), but for an API exception that AWS sends without a message. localhsm normally
+ * sends the formatted text as the message. In strict mode, it sends an empty message as AWS does,
+ * and stores the text in the error's hint instead.
  */
 #define error_raise_advice(err, ...)                                                               \
 	error_classify((err), error_raisef((err), __VA_ARGS__), CAUSE_NO_MESSAGE, 0)
 /*
- * Like error_raisef(), for an API exception whose exact wording on AWS is known. Reports and
- * docs/fidelity.md treat the wording of all other API exceptions as unconfirmed.
+ * Like error_raisef(), but marks the message as AWS's exact wording for this API exception. Without
+ * this mark, localhsm's reports and docs/fidelity.md describe the wording as unconfirmed on AWS.
  */
 #define error_raise_known(err, ...)                                                                \
 	error_classify((err), error_raisef((err), __VA_ARGS__), CAUSE_KNOWN_MESSAGE, 0)
@@ -190,8 +197,8 @@ struct error_words error_advice(const struct error *err);
 /* Returns true if the message contains substituted arguments, which may come from user input. */
 bool error_has_values(const struct error *err);
 /*
- * Returns true if the byte at 'index' in the error message might be part of an inserted argument,
- * such as a file name, instead of the fixed text.
+ * Returns true if the byte at 'index' in the error message might belong to an inserted argument,
+ * such as a file name. Returns false if the byte is part of the message's fixed text.
  */
 bool error_may_quote(const struct error *err, size_t index);
 /* Returns true if err->text or err->hint contains the given placeholder. */
@@ -205,8 +212,8 @@ void error_fill(struct error *err, enum placeholder kind, const char *words);
  */
 bool error_subject(const struct error *err, struct bytes *subject);
 /*
- * Returns the reason from an error message of the form "subject: reason". If the message's subject
- * doesn't match the 'subject' argument, returns the whole message.
+ * If the error message has the form "subject: reason" and its subject equals 'subject', returns the
+ * reason. Otherwise, returns the whole message.
  */
 struct error_words error_reason(const struct error *err, const char *subject);
 /*

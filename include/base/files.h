@@ -140,9 +140,9 @@ void file_share(int fd, const char *path);
 MUST_CHECK int directory_make(const char *path, const struct file_owner *owner, struct error *err);
 
 /*
- * Raises and returns ERR_HOME_UNUSABLE (or ERR_MEMORY) for a directory that can't be used. 'number'
- * is the errno value. For EACCES, the message also names the inaccessible directory, its owner, and
- * the current user.
+ * Sets 'err' to ERR_HOME_UNUSABLE (or ERR_MEMORY) for a directory that can't be used, and returns
+ * the error code. 'number' is the errno value. For EACCES, the message also names the inaccessible
+ * directory, its owner, and the current user.
  */
 int directory_refuse(struct error *err, const char *path, int number);
 

@@ -28,18 +28,18 @@ enum guess_id {
 };
 
 /*
- * GUESS_BY_TEXTS expands to the macro name 'one' if it has one variable argument, and to 'two' if
- * it has two. Callers use it to handle the optional last column of guesses.def.
+ * Selects a macro by the number of variable arguments. Expands to 'one' for one argument, and to
+ * 'two' for two. This is needed because the last argument of each entry in guesses.def is optional.
  */
 #define GUESS_BY_TEXTS(one, two, ...) GUESS_THIRD(__VA_ARGS__, two, one, )
 #define GUESS_THIRD(first, second, third, ...) third
 
 const char *guess_name(enum guess_id id); /* Returns a name such as "DES3_IN_FIPS". */
-/* Returns a description of the assumption, such as "localhsm assumes that ...". */
+/* Returns the text of an unconfirmed assumption about AWS, such as "localhsm assumes that ...". */
 const char *guess_text(enum guess_id id);
 /*
- * Returns a sentence that describes what AWS might do if the assumption is wrong, or NULL if no
- * alternative behavior is defined.
+ * Returns a sentence that describes what AWS might do if localhsm's assumption 'id' is wrong.
+ * Returns NULL if no alternative behavior is defined.
  */
 const char *guess_alternative(enum guess_id id);
 /*
@@ -48,7 +48,10 @@ const char *guess_alternative(enum guess_id id);
  * assumptions are marked STANDING in guesses.def.
  */
 bool guess_is_standing(enum guess_id id);
-/* Returns the program whose man page lists this assumption about AWS, such as "cloudhsm-cli". */
+/*
+ * Returns the name of the program, such as "cloudhsm-cli", whose man page lists this assumption
+ * about AWS.
+ */
 const char *guess_page(enum guess_id id);
 
 /*
@@ -78,8 +81,9 @@ MUST_CHECK bool guess_is_other(enum guess_id id);
 MUST_CHECK bool guess_holds(enum guess_id id);
 /*
  * Like guess_holds(), but for assumptions about AWS's background tasks, such as scheduled backups.
- * guess_holds() ignores LOCALHSM_GUESS in localhsm's own commands, such as 'localhsm up'. This
- * function doesn't, because any command may run background tasks.
+ * Any command may run those tasks. Unlike guess_holds(), this function therefore honors the
+ * LOCALHSM_GUESS environment variable even in commands that have no AWS equivalent, such as
+ * 'localhsm up'.
  */
 MUST_CHECK bool guess_holds_for_service(enum guess_id id);
 
@@ -98,9 +102,9 @@ void guess_record(enum guess_id id);
 void guess_record_leniency(unsigned leniency);
 bool guess_any_recorded(void);
 /*
- * Adds to 'set' the unconfirmed assumptions about AWS that this thread has relied on. Also adds the
- * requests that the thread accepted but AWS might reject. Returns true if any of them wasn't
- * already in the set.
+ * Adds this thread's records to 'set'. The records list the unconfirmed assumptions about AWS that
+ * the thread relied on, and the requests that it accepted but AWS might reject. Returns true if the
+ * set gained a new element.
  */
 bool guess_add_recorded(struct guess_set *set);
 /*

@@ -46,8 +46,8 @@ struct redaction {
 	struct secret withheld;
 	size_t n_examined;
 	/*
-	 * True if some possible secrets didn't fit in the 'withheld' buffer. Those values can't be
-	 * redacted individually.
+	 * True if a possible secret couldn't be stored in 'withheld', the list of values to redact.
+	 * Searching a message for the listed values is then not enough to make it safe.
 	 */
 	bool is_incomplete;
 };
@@ -71,8 +71,8 @@ void redaction_append_refusal(const struct redaction *redaction, struct bytes *o
  */
 void redaction_apply(const struct redaction *redaction, struct error *err);
 /*
- * Returns true if 'text' might contain one of the failed command's redacted arguments. Use it for
- * output other than the error message.
+ * Returns true if 'text' might contain a possible secret from the failed command's arguments. Use
+ * this function to check output other than the command's error message.
  */
 bool redaction_affects(const struct redaction *redaction, const char *text);
 

@@ -9,17 +9,17 @@
 struct error;
 
 /*
- * Lets users test whether their scripts depend on the wording of an error message. If AWS's wording
- * of the error is unknown and the user has turned on this test, the message is replaced with a
- * generic one. The error's code and hint are kept.
+ * Lets users test whether their scripts depend on the wording of an error message. When this test
+ * is turned on, a message whose exact wording on AWS is unknown is replaced with a generic one. The
+ * error's code and hint are kept.
  *
- * Call one of the functions in this header before you print an error. They also record that the
- * command relied on unconfirmed wording.
+ * Call one of the functions in this header before you print an error. They also note in the command
+ * history that the message's wording is unconfirmed on AWS.
  */
 void reword_refusal(struct error *err);
 /*
- * Like reword_refusal(), but for cloudhsm-cli errors. It also handles the error that occurs when a
- * filter matches no key, because AWS's wording of that message is unknown.
+ * Like reword_refusal(), but for cloudhsm-cli errors. This function can also replace the message
+ * for a key filter that matches no key, because AWS's wording of that message is unknown.
  */
 void reword_answer(struct error *err);
 /*

@@ -26,11 +26,17 @@ struct bytes;
  * environment in which 'localhsm run' or 'localhsm drill' runs a command. Several directories can
  * have the same label.
  */
-/* The user's permanent simulated account, which a sandboxed command must not use. */
+/*
+ * Labels the directory of the user's permanent simulated AWS account, which a sandboxed command
+ * must not use.
+ */
 #define SANDBOX_ESTATE "estate"
 /* The user's permanent client configuration, which a sandboxed command must not use. */
 #define SANDBOX_CLIENT "client"
-/* A directory over which 'localhsm drill' has mounted a private copy for the command under test. */
+/*
+ * Labels a directory that 'localhsm drill' has hidden by mounting a private copy over it. The
+ * command under test sees only the copy.
+ */
 #define SANDBOX_MOUNTED "mounted"
 
 /*
@@ -66,9 +72,9 @@ MUST_CHECK bool sandbox_resolve(const char *path, char resolved[PATH_MAX]);
  */
 MUST_CHECK bool sandbox_describe(const char *directory, const struct bytes *places);
 /*
- * Makes this process the owner of the sandbox in 'directory'. The process gets a special name, so
- * that its descendants can identify it and locate the sandbox through it. It also adopts orphaned
- * descendants. The process must be single-threaded.
+ * Makes this process the owner of the sandbox (a command's temporary environment) in 'directory'.
+ * The process renames itself, so that its descendants can recognize it in /proc and find the
+ * sandbox. It also adopts orphaned descendants. The process must be single-threaded.
  */
 MUST_CHECK bool sandbox_become_keeper(const char *directory);
 

@@ -32,7 +32,7 @@ enum placeholder {
 #define SENTENCE_PLACES_MAX 14
 /*
  * The maximum number of inserted values, such as file names, whose positions are recorded for one
- * message. The limit leaves space in struct places for the positions of placeholders.
+ * message. The remaining slots in 'struct places' are reserved for the positions of placeholders.
  */
 #define SENTENCE_VALUES_MAX 7
 

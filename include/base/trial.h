@@ -54,11 +54,10 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  */
 #define TRIAL_COUNTER "counter"
 /*
- * Name of the file that logs each request of the command under test. Each line has these
- * tab-separated fields:
+ * Name of the file in which 'localhsm drill' logs each request of the command under test. Each line
+ * has these tab-separated fields:
  * - The request type
- * - Four flags: whether the request was an API call, was read-only, was applied, and had a failure
- *   injected
+ * - Four flags, for an API call, a read-only request, an applied change, and an injected failure
  * - The ID of the command history entry
  * - The program name
  * - The name of the affected resource
@@ -81,8 +80,9 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  */
 #define TRIAL_WRAPS "wraps"
 /*
- * A special request type in the request log of 'localhsm drill'. It means that the command under
- * test opened a simulated account other than the test's own.
+ * A special request type in the log of a fault-injection test ('localhsm drill'). It means that the
+ * command under test opened a simulated AWS account other than the temporary one that the test
+ * provided.
  */
 #define TRIAL_ELSEWHERE "elsewhere"
 
@@ -102,13 +102,14 @@ struct trial_change {
 enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };
 
 /*
- * A fingerprint of a password. It lets 'localhsm drill' search the command's files for the password
- * without storing the password itself.
+ * A fingerprint (hash) of a password. 'localhsm drill' uses it to search the files of the command
+ * under test for the password, without having to store the password itself.
  */
 struct trial_password {
 	/*
-	 * For a password, the first bytes of its salt, which identify the HSM user record that the
-	 * password belongs to. For a wrapped key, the key reference.
+	 * Identifies what was fingerprinted:
+	 * - For a password, the first bytes of its salt, which identify the HSM user's record.
+	 * - For a wrapped key, the key reference.
 	 */
 	uint64_t verifier;
 	uint64_t fingerprint; /* PASSWORD_FINGERPRINT() of the password's rolling hash */
@@ -125,8 +126,8 @@ struct trial_password {
 struct trial_port {
 	void (*begin)(struct trial_change *change);
 	/*
-	 * Records the result of a request. If the injected failure is TRIAL_KILLED, this callback
-	 * kills the process, so don't call it inside a database transaction.
+	 * Records the result of a request. Don't call this inside a database transaction, because
+	 * it kills the process if the injected failure is TRIAL_KILLED.
 	 */
 	void (*end)(const struct trial_change *change, bool is_made);
 	/*

@@ -50,8 +50,8 @@ enum option_flag {
 	OPTION_REQUIRED = 1U << 0,
 	OPTION_HIDDEN = 1U << 1, /* The option is accepted, but isn't listed in the help. */
 	/*
-	 * The option exists in the real tool, but isn't simulated. Using it raises
-	 * ERR_NOT_SIMULATED.
+	 * The option exists in the real tool, but localhsm doesn't simulate it. A command that uses
+	 * the option fails with ERR_NOT_SIMULATED.
 	 */
 	OPTION_LATER = 1U << 2,
 	OPTION_ANY_CASE = 1U << 3, /* The choices are matched case-insensitively. */
@@ -79,8 +79,8 @@ enum option_flag {
 	 */
 	OPTION_POSITIONAL = 1U << 10,
 	/*
-	 * If the user specifies this option, the command's required options may be omitted. For an
-	 * enum option, this applies only when its value is the first choice.
+	 * If the user specifies this option, the command's required options become optional. An
+	 * enum option has this effect only when it is set to the first value in its 'choices'.
 	 */
 	OPTION_SUFFICES = 1U << 11,
 	/* A positional list that receives all the remaining arguments. It may be empty. */
@@ -253,7 +253,8 @@ struct command {
 		void (*write)(struct bytes *text);
 	} section;
 	/*
-	 * Per-command data for hooks that several commands share. args_data() returns this pointer.
+	 * Command-specific data, which lets several commands share one hook function. The hook gets
+	 * this pointer from args_data().
 	 */
 	const void *data;
 	/*
@@ -297,9 +298,9 @@ struct command_heading {
 struct mistake {
 	const char *words;
 	/*
-	 * What to suggest instead of the mistake, such as "cluster hsm-info". It may be another
-	 * program's command. Separate alternatives with commas, and put any explanation after a
-	 * semicolon.
+	 * The correction to suggest for a mistaken command line, such as "cluster hsm-info". It may
+	 * name a command of another program. Separate alternative corrections with commas, and put
+	 * any explanation after a semicolon.
 	 */
 	const char *instead;
 };
@@ -387,9 +388,9 @@ struct program {
 	void (*advise)(
 	    const struct command_context *context, const struct args *args, struct error *err);
 	/*
-	 * An optional hook that describes the user's situation in 'reader', such as which program
-	 * and cluster they are using. These details are used to customize the hint for a failed
-	 * command (see base/hints.h).
+	 * An optional hook that stores the user's context in 'reader', such as the program and
+	 * cluster in use. When a command fails, this context is used to customize the suggested fix
+	 * (see base/hints.h).
 	 */
 	void (*describe_reader)(const struct command_context *context, const struct args *args,
 	    struct hint_reader *reader);

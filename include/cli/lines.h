@@ -90,8 +90,9 @@ struct question {
 	const char *text; /* The prompt, such as "Do you want to continue(y/n)?". */
 	/*
 	 * The accepted responses, separated by spaces, such as "y n". They are case-insensitive.
-	 * Put the response that means "continue" first. After any other response, the command's
-	 * arguments are redacted in the log as if the command had failed.
+	 * Put the response that means "continue" first, because any other response is treated as
+	 * canceling the command. A canceled command is logged like a failed one, with possible
+	 * secrets redacted from its arguments.
 	 */
 	const char *answers;
 	/* The message to print after an invalid response, including its final newline. */
@@ -119,8 +120,8 @@ struct lines_words {
 	bool is_single;
 	/*
 	 * True if the shell would expand variables in these arguments. The value of an argument
-	 * that contains a variable is then unknown, so it isn't validated, and args_text() returns
-	 * NULL for it.
+	 * such as $LABEL is unknown until the script runs, so the parser doesn't validate it, and
+	 * args_text() returns NULL for it.
 	 */
 	bool expands;
 };

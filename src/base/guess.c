@@ -38,9 +38,10 @@ static const struct {
 static_assert(RECORD_SIZE <= sizeof(struct guess_set), "a set has room for each");
 
 /*
- * The names of all assumptions about AWS, followed by the names of the request types that AWS might
- * reject. The command history stores these names. The strings are fixed-size arrays, because
- * pointers would need relocation at every program start.
+ * The names that are stored in the command history. The first names identify localhsm's unconfirmed
+ * assumptions about AWS. The rest identify types of request that localhsm accepts but AWS might
+ * reject. The strings are fixed-size arrays, because pointers would need relocation at every
+ * program start.
  */
 static const char names[RECORD_SIZE][48] = {
 #undef STANDING
@@ -114,9 +115,9 @@ bool guess_is_other(enum guess_id id)
 bool guess_holds(enum guess_id id)
 {
 	/*
-	 * Record that the caller relies on this assumption about AWS. Assumptions marked STANDING
-	 * are recorded only so that 'localhsm drill' can test them. Don't record them in commands
-	 * that have no AWS equivalent, such as 'localhsm up'.
+	 * Record that the caller relies on this assumption about AWS. An assumption that
+	 * guesses.def marks as STANDING is recorded only so that 'localhsm drill' can test it. Such
+	 * an assumption is skipped in commands that have no AWS equivalent, such as 'localhsm up'.
 	 */
 	if (!guesses[id].is_standing || leniency_has_judge())
 		guess_record(id);

@@ -42,8 +42,8 @@ bool leniency_allows(enum leniency_id id)
 	if (!current.allows)
 		return true;
 	/*
-	 * Uninstall the callback while it runs, to prevent infinite recursion. The callback reads
-	 * the configuration, and that code can call this function again.
+	 * The strict mode callback reads the configuration, and that code can call this function
+	 * again. To prevent infinite recursion, uninstall the callback while it runs.
 	 */
 	judge = leniency_set_judge(LENIENCY_NO_JUDGE);
 	is_allowed = judge.allows(judge.context, id);

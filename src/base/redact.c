@@ -48,17 +48,17 @@ static const char *const identifiers[] = {
 };
 
 /*
- * What an error reveals about the names on the command line, such as a username. A name that
- * doesn't exist is treated as a possible secret, because the user may have typed a password in its
- * place.
+ * Classifies an error by what it reveals about the command's arguments, such as whether a username
+ * exists. An unknown name is treated as a possible secret, because the user may have typed a
+ * password in its place.
  */
 enum evidence {
 	NO_EVIDENCE,
 	NAME_EXISTS,
 	NAME_UNKNOWN,
 	/*
-	 * The error message quotes the user's invalid input in a modified form, so the input can't
-	 * be redacted by searching the message for it.
+	 * The error message quotes a modified copy of the user's input. Searching for the original
+	 * input would miss that copy, and would leave it unredacted.
 	 */
 	QUOTES_INPUT,
 };
@@ -113,8 +113,8 @@ static bool is_short_word(const char *value)
 }
 
 /*
- * Returns the length of the first piece of 'value'. A piece ends at one of the SEPARATORS, or at a
- * character that would be escaped in an error message.
+ * Returns the length of 'value' up to its first separator (see SEPARATORS), or up to its first
+ * character that an error message would escape, whichever comes first.
  */
 static size_t part_length(const char *value)
 {

@@ -37,9 +37,10 @@ void reword_answer(struct error *err)
 
 /*
  * Replaces an API error message if the user is testing whether a script depends on AWS's wording.
- * Either GUESS_API_MESSAGE or GUESS_REFUSAL_TEXTS turns on that test. Only GUESS_API_MESSAGE is
- * recorded in the command history, because 'localhsm drill' would otherwise run the same test
- * twice.
+ * The user turns on this test by setting LOCALHSM_GUESS to API_MESSAGE or REFUSAL_TEXTS.
+ *
+ * Only API_MESSAGE is recorded in the command history. 'localhsm drill' runs a test for each
+ * recorded name, so recording both would run the same test twice.
  */
 void reword_exception(struct error *err)
 {

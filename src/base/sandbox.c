@@ -220,9 +220,9 @@ static bool read_description(const char *path, uid_t owner)
 }
 
 /*
- * Reads the sandbox's settings file, which is next to the directory 'estate' (the simulated AWS
- * account). Anyone can create files in /tmp, so the file is trusted only if it has the same owner
- * as both that directory and its parent.
+ * Reads the sandbox's settings file from the parent directory of 'estate', which is the directory
+ * of the simulated AWS account. Anyone can create files in /tmp, so the file is trusted only if it
+ * has the same owner as both directories.
  */
 static bool read_description_next_to(const char *estate)
 {
@@ -238,11 +238,12 @@ static bool read_description_next_to(const char *estate)
 }
 
 /*
- * Finds the sandbox that this process is running in, and caches the sandbox's settings file.
+ * Finds the sandbox (temporary test environment) that this process is running in, and caches the
+ * sandbox's settings file.
  *
- * The file must be trustworthy, because it names a process group that this process may kill. Under
- * sudo, the file belongs to another user. It is then trusted only if LOCALHSM_HOME points into the
- * sandbox.
+ * The file names a process group that this process may kill, so it is normally trusted only if the
+ * current user owns it. Under sudo, the file belongs to another user, and is trusted only if
+ * LOCALHSM_HOME points into the sandbox.
  */
 static void find_sandbox(void)
 {

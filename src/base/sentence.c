@@ -168,8 +168,9 @@ static size_t length_within(const struct sentence *sentence, size_t limit)
 }
 
 /*
- * Returns the length to which values must be shortened for the message to fit. A shortened message
- * leaves some space free, because it may later be embedded in another message.
+ * Returns the maximum length that each inserted value can have if the message is to fit in
+ * 'capacity' bytes. If values must be shortened, the limit leaves some room to spare, because the
+ * message may later be embedded in another message.
  */
 static size_t value_length_limit(const struct sentence *sentence, size_t capacity)
 {

@@ -12,9 +12,9 @@
 #define FAILED "at '%s' failed to satisfy constraint: Member must "
 #define COUNT_MAX 48 /* buffer size for the "N validation errors detected" prefix */
 /*
- * In the text of a violation, the invalid value is enclosed in NUL bytes, so that it can be found
- * and shortened later. Only this many violations are marked in that way, because more wouldn't fit
- * in the error message.
+ * The maximum number of constraint violations whose invalid values are marked. Each marked value is
+ * enclosed in NUL bytes, so that it can be found and shortened later. Further violations wouldn't
+ * fit in the error message anyway.
  */
 #define DELIMITED_MAX 20
 

@@ -40,9 +40,9 @@ int config_check_borrowed(const struct config *config, struct error *err)
 }
 
 /*
- * Returns true if the first cluster in the configuration has custom settings, not counting its ID
- * and servers. If 'gets_ca_file' is true, the caller is about to replace the CA file, so that
- * setting doesn't count either.
+ * Returns true if the first cluster in the configuration has any custom settings other than its ID
+ * and servers. Pass true for 'gets_ca_file' if the CA file is about to be replaced. A custom CA
+ * file is then ignored too.
  */
 static bool has_settings(const struct config *config, bool gets_ca_file)
 {

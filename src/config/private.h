@@ -64,8 +64,9 @@ MUST_CHECK int config_read_sdk3(
     const char *path, bool is_client, struct config *into, struct json **root, struct error *err);
 
 /*
- * Call this after loading the cloudhsm-cli configuration for another client program that has no
- * configuration file of its own. It records the information that config_check_borrowed() needs.
+ * A client program that has no configuration file can borrow the cloudhsm-cli configuration. Call
+ * this function after loading a borrowed configuration. It sets the 'is_borrowed' flag if strict
+ * mode should reject the borrowing (see config_check_borrowed()).
  */
 void config_note_borrowed(struct config *config);
 /*
@@ -80,9 +81,9 @@ MUST_CHECK int config_check_borrowed(const struct config *config, struct error *
  */
 MUST_CHECK int config_follow_move(struct config *config, struct error *err);
 /*
- * Helps to find a CA or log file after the client directory has moved. If 'path' has a default file
- * name but doesn't exist, returns the part below the client directory, such as
- * "etc/customerCA.crt". Otherwise returns NULL.
+ * Helps to find a CA certificate or log file after the client directory has moved. If 'path' is a
+ * default path that no longer exists, returns the part that is relative to the client directory,
+ * such as "etc/customerCA.crt". Otherwise, returns NULL.
  */
 const char *config_moved_name(const char *path);
 

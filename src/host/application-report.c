@@ -1,4 +1,7 @@
-/* Sends a library's errors and warnings to 'localhsm run' and to the command history. */
+/*
+ * Reports errors and warnings from the client libraries, such as PKCS #11. They are sent to
+ * 'localhsm run' and saved in the command history.
+ */
 #include "localhsm/application-report.h"
 
 #include "base/diagnostic.h"
@@ -65,8 +68,9 @@ static void add_to_journal(struct application *application, const char *call,
 {
 	char line[CALL_TEXT_SIZE], output[CALL_TEXT_SIZE + sizeof("\nFix: ") + sizeof(err->hint)];
 	/*
-	 * Use ERR_LAB, the code for localhsm's own errors. With the original code, 'localhsm
-	 * report' would mistake the message for one that imitates cloudhsm-cli.
+	 * Record the error as ERR_LAB, the code for errors that are specific to localhsm. If the
+	 * original error code were kept, 'localhsm report' would treat this library message as a
+	 * cloudhsm-cli message.
 	 */
 	const struct journal_entry entry = {.program = JOURNAL_LIBRARY,
 	    .line = line,
@@ -107,7 +111,10 @@ void application_report_error(
 	add_to_journal(application, call->name ? call->name : "request", &diagnostic, err);
 }
 
-/* Returns false if the message was seen before, or if the limit on warnings has been reached. */
+/*
+ * Returns true if this warning hasn't been seen before, and remembers it. Returns false for a
+ * repeated warning, or if the maximum number of warnings has been reached.
+ */
 static bool is_new_warning(struct application *application, const char *message)
 {
 	const uint32_t hash = names_hash(message, strlen(message));

@@ -42,7 +42,7 @@ static _Thread_local unsigned pending_delay_ms;
 
 #define CONFIG_VARIABLE "CLOUDHSM_CONFIG_FILENAME"
 
-/* The application whose mutex this thread holds, or NULL. */
+/* The application whose mutex is held by this thread, or NULL. */
 static _Thread_local struct application *locked_application;
 /* True if this thread is running exit handlers, and the library's destructor has already run. */
 static _Thread_local bool is_exiting;
@@ -109,9 +109,8 @@ void application_begin_exclusive(struct application *application)
 void application_leave(struct application *application)
 {
 	/*
-	 * The command history must list the unconfirmed assumptions about AWS that this thread
-	 * relied on. application_unlock() saves them, so lock and unlock the mutex once more if any
-	 * are still unsaved.
+	 * If this thread relied on any unconfirmed assumptions about AWS, they must be saved in the
+	 * command history. application_unlock() does that, so lock and unlock the mutex once more.
 	 */
 	if (guess_any_recorded() && application->is_usable && !locked_application) {
 		application_lock(application);
@@ -168,9 +167,9 @@ void application_lock(struct application *application)
 }
 
 /*
- * Saves in the command history the unconfirmed assumptions about AWS that this thread relied on.
- * These are normally saved with a command's entry. A library call isn't a command, so this function
- * adds an entry for them.
+ * Adds a command history entry that lists the unconfirmed assumptions about AWS that this thread
+ * relied on. A CLI command saves these assumptions in its own entry, but a library call doesn't
+ * have one.
  */
 static void journal_guesses(struct application *application)
 {
@@ -376,9 +375,9 @@ static int explain_chroot(const struct application *application, int rc, struct 
 int application_open(struct application *application, struct error *err)
 {
 	/*
-	 * Opening the connections may require a strict mode check. Install the callback for that
-	 * check here, because the caller may have skipped application_begin(), which normally
-	 * installs it.
+	 * Opening the connections may need the callback that checks whether strict mode is on.
+	 * application_begin() normally installs that callback, but the caller may not have called
+	 * it.
 	 */
 	const struct leniency_judge outer = install_judge(application);
 	const char *warning = NULL;
@@ -443,8 +442,8 @@ static int refresh(struct application *application, struct error *err)
 		return 0;
 	/*
 	 * No cluster could be reached. Mark the cached state as stale, so that the next request
-	 * tries to connect again. Otherwise, it would retry only after a database change, and
-	 * wouldn't notice a fix such as a restored CA file.
+	 * tries to connect again. Otherwise, the library would reconnect only after a database
+	 * change, and wouldn't notice that the user had restored a missing CA file, for example.
 	 */
 	application->revision.is_known = false;
 	*err = application->clusters[0].error;
@@ -491,7 +490,9 @@ int application_login(struct connection *connection, const char *pin, struct err
 	char *username = NULL;
 	int rc = user_pin_split(pin, &username, &password, err);
 
-	/* Reject an overlong username locally, so that the HSMs don't count a failed login. */
+	/*
+	 * If the username is too long, reject it here, so that the HSMs don't count a failed login.
+	 */
 	if (rc == 0 && strlen(username) > USERNAME_MAX + 1)
 		rc = error_raise(err, ERR_CREDENTIALS);
 	if (rc == 0)

@@ -182,8 +182,8 @@ static int change_client(struct change *change, const char *client, struct error
 
 /*
  * Applies the new group permissions to the simulated account's directory and the client directory.
- * A directory's own permissions are changed by passing "" as the file name to change_in(). The
- * resulting trailing slash makes this work even if the path is a symbolic link.
+ * To change a directory itself, this function passes an empty file name to change_in(). That
+ * produces a path with a trailing slash, which works even if the directory is a symbolic link.
  */
 static int change_home(
     struct change *change, const struct home *home, gid_t group, struct error *err)

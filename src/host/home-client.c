@@ -35,7 +35,10 @@ static bool may_write(const char *prefix)
 	return may;
 }
 
-/* Returns the client directory to use, which is either 'home->prefix' or 'home->own'. */
+/*
+ * Chooses between the system-wide client directory ('home->prefix') and the user's private one
+ * ('home->own').
+ */
 static const char *choose_client(const struct home *home, enum home_use use)
 {
 	enum config_state own, prefix;
@@ -51,9 +54,9 @@ static const char *choose_client(const struct home *home, enum home_use use)
 	if (prefix == CONFIG_CONFIGURED)
 		return use == HOME_ADD || use == HOME_MAKE ? home->own : home->prefix;
 	/*
-	 * If neither directory is configured, read the system-wide configuration file as it was
-	 * installed. The user then gets the same error as with a fresh installation of AWS's
-	 * client.
+	 * Neither the system-wide directory nor the user's private one is configured. When reading,
+	 * prefer the unmodified system-wide configuration file, so that the user gets the same
+	 * error as with a fresh installation of AWS's client.
 	 */
 	return use == HOME_READ && own == CONFIG_ABSENT && prefix == CONFIG_UNCONFIGURED
 		   ? home->prefix

@@ -15,8 +15,8 @@ MUST_CHECK int home_find(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err);
 void home_done(struct home *home);
 /*
- * If the error is ERR_ESTATE_MISSING and the process runs under sudo, adds a hint about preserving
- * LOCALHSM_HOME.
+ * If the simulated account wasn't found (ERR_ESTATE_MISSING) and the process runs under sudo, adds
+ * a hint that explains how to pass LOCALHSM_HOME through sudo.
  */
 void home_add_sudo_hint(const struct home *home, struct error *err);
 
@@ -67,15 +67,17 @@ MUST_CHECK int home_find_client(
  */
 MUST_CHECK int home_check_sandbox_access(struct error *err);
 /*
- * 'localhsm run' and 'localhsm drill' can give a command a temporary simulated account. This
- * function returns that account's directory if it should replace 'default_estate', the directory
- * that would otherwise be used. If not, it returns NULL. 'default_estate' may be NULL.
+ * Returns the directory of the temporary simulated account that 'localhsm run' or 'localhsm drill'
+ * created for this command. Returns NULL if the process should use its usual account directory,
+ * 'default_estate', instead. 'default_estate' may be NULL.
  */
 const char *home_sandbox_estate(const char *default_estate);
 /*
- * Checks that a sandboxed process may use the directories in 'home', and returns ERR_RUN if it may
- * not. If a path in 'home' is an alias for one of the sandbox's directories, such as a bind mount,
- * the path is replaced with the original.
+ * Returns ERR_RUN if this process runs in a sandbox and isn't allowed to use the directories in
+ * 'home'.
+ *
+ * A path in 'home' may be an alias, such as a bind mount, for one of the sandbox's own directories.
+ * This function replaces such an alias with the directory's original path.
  */
 MUST_CHECK int home_apply_sandbox(struct home *home, struct error *err);
 /*

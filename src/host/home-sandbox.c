@@ -27,7 +27,10 @@ static void add_place(struct bytes *places, const char *name, char *path)
 	free(path);
 }
 
-/* Adds a state directory and its client subdirectory to the list, and frees 'path'. */
+/*
+ * Adds the localhsm state directory 'path' and its "client" subdirectory to the list 'places'.
+ * Frees 'path'.
+ */
 static void add_estate(struct bytes *places, char *path)
 {
 	if (path)
@@ -119,8 +122,9 @@ const char *home_sandbox_estate(const char *default_estate)
 
 /*
  * Returns true if a command that runs under 'localhsm run' or 'localhsm drill' may use the
- * directory. The user's permanent localhsm directories are never allowed. 'localhsm drill' allows
- * only its own temporary directory and the private copies that it has mounted.
+ * directory. The user's permanent localhsm directories are never allowed. 'localhsm drill' is
+ * stricter. It allows only its own temporary directory, and directories that it has replaced with a
+ * private mount.
  */
 static bool is_allowed(const char *name, const char *path)
 {

@@ -80,9 +80,11 @@ static char *value_before_sudo(const char *name)
 }
 
 /*
- * Adds the environment variable 'name' to 'dropped' if sudo removed it and a different directory is
- * used as a result. 'found' is the directory that is now in use. The expected directory is the
- * variable's original value, followed by the subdirectory 'below' if 'below' isn't NULL.
+ * Checks whether localhsm uses a different directory because sudo removed the environment variable
+ * 'name'. If so, adds the variable to 'dropped'.
+ *
+ * 'found' is the directory that is in use. It is compared with the variable's original value. If
+ * 'below' isn't NULL, that subdirectory is appended to the value first.
  */
 static void check_variable(
     struct dropped *dropped, const char *name, const char *below, const char *found)
@@ -90,8 +92,8 @@ static void check_variable(
 	char *value = value_before_sudo(name), *dir = NULL, *place = NULL;
 
 	/*
-	 * Ignore the variable if it is empty. XDG_STATE_HOME, the only variable for which 'below'
-	 * is set, is also ignored if it is a relative path.
+	 * Ignore an empty value. If 'below' is set, the variable is XDG_STATE_HOME, so also ignore
+	 * a relative path, as the XDG specification requires.
 	 */
 	if (value && value[0] != '\0' && (!below || value[0] == '/'))
 		dir = home_resolve(value);

@@ -112,9 +112,9 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 void host_begin_entry(struct host *host)
 {
 	/*
-	 * The first command history entry of this process gets a random ID. Later entries increment
-	 * that ID, which is faster than generating a new one and no more likely to collide with
-	 * another process's IDs.
+	 * This process's first entry in the command history gets a random ID, and each later entry
+	 * gets the previous ID plus 1. Incrementing is faster than generating a random ID, and is
+	 * no more likely to collide with another process's IDs.
 	 */
 	host->entry = host->entry > 0 && host->entry < INT64_MAX ? host->entry + 1
 								 : journal_new_number(&host->ports);
@@ -314,9 +314,10 @@ static void explain_missing_config(const struct host *host, struct error *err)
 }
 
 /*
- * Raises the error for a configuration file that still contains the placeholder HSM address. For a
- * library's configuration file, the error suggests that library's tool, such as configure-pkcs11.
- * The default suggestions, configure-cli and 'localhsm up', wouldn't update that file.
+ * Sets 'err' for a configuration file that still contains the placeholder HSM address, and returns
+ * the error code. If the file belongs to a library, the hint suggests that library's configure
+ * tool, such as configure-pkcs11. The default hint suggests configure-cli and 'localhsm up', which
+ * wouldn't update a library's file.
  */
 static int refuse_template(const struct host *host, struct error *err)
 {
@@ -362,8 +363,8 @@ int host_open_sdk3(struct host *host, const char *file, struct error *err)
 {
 	const char *ignored = NULL;
 	/*
-	 * Pass HOME_EDIT to read the configuration from the directory in which Client SDK 3's
-	 * 'configure' tool would save it.
+	 * Read the configuration from the directory in which Client SDK 3's 'configure' tool saves
+	 * it. Passing HOME_EDIT selects that directory, although nothing is edited here.
 	 */
 	int rc = host_find(host, HOME_EDIT, err);
 

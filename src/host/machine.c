@@ -81,9 +81,10 @@ static uint64_t fnv1a(uint64_t hash, const void *data, size_t len)
 static uint64_t read_boot_number(void)
 {
 	/*
-	 * Earlier localhsm releases measured uptime with another method, which gives different
-	 * values in some containers. Include the method's name in the hash, so that uptimes from
-	 * different methods have different boot numbers and are never compared.
+	 * Earlier localhsm releases measured uptime in a different way, which gives different
+	 * values in some containers. Uptimes are compared only if their boot numbers match. Hashing
+	 * the method's name into the boot number therefore prevents comparisons between the two
+	 * methods.
 	 */
 	static const char uptime_method[] = "sysinfo";
 	uint64_t hash = UINT64_C(0xcbf29ce484222325);

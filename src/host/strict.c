@@ -13,8 +13,9 @@ static_assert(LENIENCY_COUNT <= sizeof(((struct host *)0)->logged_leniencies),
     "struct host has room for each");
 
 /*
- * Returns true if the strict mode setting in the database is on. If 'host' hasn't opened the
- * database yet, this function opens it in 'probe', so that 'host' isn't modified.
+ * Returns true if strict mode is on, according to the database. If 'host' hasn't opened the
+ * database yet, this function opens it through the temporary object 'probe', so that 'host' isn't
+ * modified.
  */
 static bool is_strict(const struct host *host, struct host *probe)
 {
@@ -30,9 +31,9 @@ static const struct ports *find_log(const struct host *host, struct host *probe)
 	if (host->log)
 		return &host->ports;
 	/*
-	 * Use the configuration file that CLOUDHSM_CONFIG_FILENAME names only if we are running as
-	 * a library. AWS's cloudhsm-cli might ignore that variable, so strict mode doesn't let our
-	 * cloudhsm-cli use it.
+	 * Honor CLOUDHSM_CONFIG_FILENAME only when running as a library. AWS's cloudhsm-cli might
+	 * ignore this environment variable, so localhsm's cloudhsm-cli must not rely on it in
+	 * strict mode.
 	 */
 	host_ensure_log(probe, host->program ? getenv("CLOUDHSM_CONFIG_FILENAME") : NULL);
 	return probe->log ? &probe->ports : NULL;
@@ -94,9 +95,10 @@ bool host_allows_leniency(struct host *host, unsigned id)
 }
 
 /*
- * Logs a warning that an HSM or backup was created from HSMs that are out of sync. Opening the log
- * can trigger a strict mode check, which would also write to the log. Those checks are therefore
- * suspended during this call.
+ * Logs a warning that an HSM or backup was created from HSMs that are out of sync.
+ *
+ * Strict mode checks are suspended during this call. Otherwise, opening the log could trigger a
+ * check, which would itself write to the log.
  */
 static void log_copy(void *context, enum copy_kind kind, const char *warning)
 {

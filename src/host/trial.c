@@ -70,9 +70,9 @@ static void begin_change(struct trial_change *change)
 }
 
 /*
- * Kills the command under test by killing its process group. If this process has left that group,
- * it survives, and sleeps until 'localhsm drill' kills it too. It doesn't exit right away, because
- * its parent would then continue to run the command.
+ * Simulates a crash of the command that 'localhsm drill' is testing, by killing the command's
+ * process group. If this process has left that group, it survives, and sleeps until 'localhsm
+ * drill' kills it too. Exiting right away would let its parent process continue with the command.
  */
 static void kill_trial(void)
 {
@@ -123,7 +123,10 @@ static void record_password(
 	record_fingerprint(TRIAL_PASSWORDS, record, password->data, password->len);
 }
 
-/* Records fingerprints of a wrapped key's first bytes in binary, base64, and hex. */
+/*
+ * Records three fingerprints of a wrapped key's first bytes, one for each encoding: binary, base64,
+ * and hex.
+ */
 static void record_wrapped_key(uint64_t reference, const unsigned char *data, size_t len)
 {
 	static void (*const forms[])(struct bytes *, const void *, size_t) = {

@@ -1,6 +1,6 @@
 /*
- * Looks up the faults that were injected into an HSM, and counts down those that last for a limited
- * number of requests.
+ * Looks up the simulated failures that were injected into an HSM. Some failures expire after a
+ * number of requests, so this file also counts those requests.
  */
 #include "localhsm/fault.h"
 

@@ -20,9 +20,10 @@ struct store;
 struct hsm_faults {
 	bool has[FAULT_KINDS];
 	/*
-	 * The parameter of each injected failure: either a delay in milliseconds, or the number of
-	 * requests that the failure will still affect. Zero means a one-second delay, or an
-	 * unlimited number of requests.
+	 * A parameter for each type of injected failure:
+	 * - For FAULT_SLOW, the delay in milliseconds. Zero means one second.
+	 * - For a failure that affects a number of requests, the number that remain. Zero means no
+	 *   limit.
 	 */
 	uint32_t amount[FAULT_KINDS];
 };
@@ -31,7 +32,7 @@ struct topology_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	char ip[16];
 	int64_t partition;
-	bool reachable; /* False if an injected fault prevents clients from connecting */
+	bool reachable; /* False if a simulated failure blocks connections */
 	bool loses_writes;
 	struct hsm_faults faults;
 };
@@ -47,7 +48,10 @@ struct topology_cluster {
 	char *certificate;
 	struct topology_hsm *hsms; /* HSMs in the ACTIVE state, in creation order */
 	size_t n_hsms;
-	/* HSMs that have received their users and keys, but are not serving requests yet. */
+	/*
+	 * New HSMs that have received the cluster's users and keys, but aren't serving requests
+	 * yet.
+	 */
 	struct topology_hsm *joining;
 	size_t n_joining;
 };
@@ -76,17 +80,18 @@ bool topology_is_address(const char *ip, bool is_dual_stack, const char *address
 MUST_CHECK int topology_hsm_at(
     struct store *store, const char *address, struct hsm_row *hsm, bool *found, struct error *err);
 
-/* Returns true if a client can reach an HSM that has these injected faults. */
+/* Returns true if clients can still reach an HSM despite its simulated failures. */
 bool faults_allow_requests(const struct hsm_faults *faults);
-/* Returns true if an HSM that has these injected faults is reachable and doesn't discard writes. */
+/* Returns true if an HSM is reachable and stores writes despite its simulated failures. */
 bool faults_allow_changes(const struct hsm_faults *faults);
-/* Gets the faults that were injected into an HSM. Call this inside a transaction. */
+/* Gets the simulated failures that are in effect on an HSM. Call this inside a transaction. */
 MUST_CHECK int topology_faults(
     struct store *store, const char *hsm_id, struct hsm_faults *faults, struct error *err);
 /*
- * Counts one request against the injected failure 'kind' on each of the cluster's HSMs. A failure
- * that lasts for a limited number of requests is removed when its count runs out. Sets
- * '*is_triggered' to true if any HSM had the failure. Requires a write transaction.
+ * An injected failure can be limited to a number of requests. This function decrements that number
+ * for the failure 'kind' on each of the cluster's HSMs, and removes the failure when the number
+ * reaches zero. Sets '*is_triggered' to true if any HSM had the failure. Requires a write
+ * transaction.
  */
 MUST_CHECK int topology_count_request(struct store *store, const char *cluster_id,
     enum fault_kind kind, bool *is_triggered, struct error *err);
@@ -99,7 +104,8 @@ MUST_CHECK int topology_count_request(struct store *store, const char *cluster_i
 
 /*
  * Call this when a new HSM becomes ACTIVE in a cluster that was already in use. If none of the
- * other HSMs is reachable, the cluster was down until now, and this function records that outage.
+ * other HSMs is reachable, the new HSM has ended a cluster outage, and this function records that
+ * outage.
  */
 MUST_CHECK int topology_record_arrival(
     struct store *store, const char *cluster_id, int64_t partition, struct error *err);
@@ -114,8 +120,9 @@ MUST_CHECK int topology_forget_outages(
     struct store *store, const char *cluster_id, struct error *err);
 
 /*
- * Selects whether to track the last connection by any client, or only by Client SDK 3. The control
- * plane checks these times before it changes a cluster's HSM type.
+ * Selects which last-connection time to read or update: the time for any client, or the time for
+ * Client SDK 3 clients only. The control plane checks these times before it changes a cluster's HSM
+ * type.
  */
 
 enum client_sdk { CLIENT_ANY_SDK, CLIENT_SDK3 };

@@ -100,7 +100,10 @@ size_t box_columns(const struct box *box)
 	return box->n_rows > 0 ? box->rows[0].count : 0;
 }
 
-/* Raises ERR_AWS_TABLE if a new row of 'count' cells differs in length from the existing rows. */
+/*
+ * Checks that a new row of 'count' cells has the same length as the existing rows. If not, sets
+ * 'table->err' to ERR_AWS_TABLE.
+ */
 static void check_count(struct boxes *table, const struct box *box, size_t count)
 {
 	char has[24], needs[24];

@@ -34,7 +34,7 @@ struct boxes {
 
 /*
  * Converts the JSON 'value' to table sections (boxes), and uses 'title' for the first section.
- * Raises an error in 'table->err' if a section has rows of different lengths. Sets 'table->failed'
+ * Stores an error in 'table->err' if a section has rows of different lengths. Sets 'table->failed'
  * if memory runs out.
  */
 void boxes_build(struct boxes *table, const char *title, const struct json *value);

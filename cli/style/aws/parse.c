@@ -240,8 +240,9 @@ static int take_word(struct parser *parser, char *word, size_t at)
 	if (token.kind == UNKNOWN && strcmp(word, "-h") == 0)
 		return parser_settle(parser, PARSE_HELP_SHORT);
 	/*
-	 * Save the first unexpected value for later, so that the error message lists it last. This
-	 * matches the AWS CLI, which sets that value aside to check whether it is the word "help".
+	 * The AWS CLI lists the first unexpected value last in its error message, because it sets
+	 * that value aside to check for the word "help". Save the value for later to get the same
+	 * order.
 	 */
 	if (token.kind == VALUE && !parser->stray) {
 		parser->stray = word;
@@ -264,8 +265,8 @@ static int end_words(struct parser *parser)
 		return 0;
 	rc = parser_refuse(parser, USAGE_UNKNOWN_OPTION, NULL, text, parser->unknown_at);
 	/*
-	 * The error message may list several unknown options. Limit the word length to the first
-	 * option, so that a spelling correction is suggested only for that option.
+	 * The error message may list several unknown options. Make 'word_len' cover only the first
+	 * one, so that a spelling correction is suggested only for that option.
 	 */
 	parser->parsed->usage.word_len = strcspn(text, "=,.");
 	return rc;

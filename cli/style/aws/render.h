@@ -52,7 +52,10 @@ MUST_CHECK int render_aws(const struct screen *screen, const struct args *args, 
  */
 bool render_aws_needs_tree(const struct args *args, const struct reply *reply);
 
-/* Raises and returns ERR_USAGE for a --query expression that can't be parsed or evaluated. */
+/*
+ * Sets 'err' to ERR_USAGE for a --query expression that can't be parsed or evaluated, and returns
+ * that code.
+ */
 int aws_reject_query(const char *query, const char *reason, struct error *err);
 
 /*

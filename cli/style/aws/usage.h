@@ -5,8 +5,8 @@
 #include "cli/usage.h"
 
 /*
- * Appends the usage line and help commands that the AWS CLI prints before a usage error. Appends
- * nothing for errors that the AWS CLI prints by themselves.
+ * Appends the usage line and the list of help commands that the AWS CLI prints before a usage
+ * error. The AWS CLI omits this text for some errors, and so does this function.
  */
 void aws_append_lead(const struct program *program, const struct parsed *parsed, struct bytes *out);
 /* Implements the 'usage' callback of struct cli_style. */

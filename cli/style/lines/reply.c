@@ -42,9 +42,9 @@ static char *without_layout(const char *format)
 }
 
 /*
- * Appends the formatted string 'text' to 'out', and escapes its control characters. Newlines and
- * tabs that came from the format string aren't escaped. To identify them, 'text' is compared with
- * 'flat', a copy that has spaces in their place.
+ * Appends 'text', the result of printf-style formatting, to 'out', and escapes its control
+ * characters. Newlines and tabs that came from the format string must not be escaped. They are
+ * found by comparing 'text' with 'flat', which is the same text with spaces in those positions.
  */
 static void append_escaped(const char *text, const char *flat, struct bytes *out)
 {
@@ -176,8 +176,9 @@ int reply_choose(
 		secret_done(&line);
 		if (is_over) {
 			/*
-			 * Any response other than the first might cancel the command, so redact
-			 * the command's arguments in the log as if the command had failed.
+			 * The first choice means "continue", and any other choice might cancel the
+			 * command. A canceled command is logged like a failed one, with possible
+			 * secrets redacted from its arguments.
 			 */
 			reply->shell->is_declined = rc == 0 && *choice > 0;
 			return rc;

@@ -9,8 +9,8 @@
 struct file_owner;
 
 /*
- * Raises and returns 'code', with a message that contains the path and strerror(number). ENOMEM is
- * raised as ERR_MEMORY instead.
+ * Sets 'err' to the error 'code', with a message that contains the path and strerror(number). If
+ * 'number' is ENOMEM, the error is ERR_MEMORY instead. Returns the error code.
  */
 int file_raise_errno(struct error *err, enum error_code code, const char *path, int number);
 

@@ -95,8 +95,9 @@ static int remove_tree(int parent, const char *name)
 }
 
 /*
- * Returns the name of the file that identifies the directory 'name' as one of localhsm's temporary
- * directories. Returns NULL if localhsm doesn't use such a directory name.
+ * Returns the name of the marker file that the directory 'name' must contain to count as one of
+ * localhsm's temporary directories. Returns NULL if 'name' doesn't match localhsm's naming
+ * patterns.
  */
 static const char *required_file_of(const struct scratch_kind *kind, const char *name)
 {
