@@ -10,8 +10,8 @@
 const char *compare_reason(const struct error *refusal)
 {
 	/*
-	 * The standard hints for these two errors advise deleting keys or users. That could destroy
-	 * the last copy of a key, so return a different message.
+	 * Don't show the standard hint for these two errors. It tells the user to delete keys or
+	 * users, which could destroy the last copy of a key.
 	 */
 	if (refusal->code == ERR_KEY_LIMIT)
 		return "The key can't be copied, because the cluster has reached its maximum "
@@ -23,8 +23,9 @@ const char *compare_reason(const struct error *refusal)
 }
 
 /*
- * Sets 'refusal' if the key's owner, or a user that the key is shared with, is missing from cluster
- * 'to'. A user doesn't count as missing if an earlier suggested command creates that user.
+ * Checks that the key's owner and shared users exist on the cluster that will receive the key
+ * ('to'). If one is missing, stores an error in 'refusal'. A user counts as existing if an earlier
+ * command in the comparison's output would create that user.
  */
 static void check_users_exist(const struct compare *compare, enum side to,
     const struct key_object *key, struct error *refusal)
@@ -50,9 +51,9 @@ static struct partition_outlook predict_key_counts(
 {
 	const struct compared_cluster *side = &compare->sides[to];
 	/*
-	 * If 'is_free' is true, an existing key will be deleted and then replicated again. Other
-	 * keys could be replicated between those two steps and fill the HSM, so count every key
-	 * that the cluster is missing.
+	 * 'is_free' means that an existing key is being replaced: it is deleted and then replicated
+	 * again. In between, the user might replicate other keys and fill the HSM. To be safe,
+	 * assume that all of the cluster's missing keys are added first.
 	 */
 	const struct key_counts *more = is_free ? &compare->missing_keys : &side->new_keys;
 	struct partition_outlook outlook = {

@@ -56,11 +56,11 @@ static void reject_deleting_copy(uint64_t reference, struct error *refusal)
 }
 
 /*
- * Sets 'refusal' if it is unsafe to delete a key from one of the destination cluster's HSMs.
- * 'source' is the key that would replace the deleted key, or NULL.
+ * Checks whether it is safe to delete a key from one HSM of the destination cluster. If not, stores
+ * the reason in 'refusal'. 'source' is the key that would replace the deleted key, or NULL.
  *
- * One unsafe case is a key whose material also exists on the source cluster under a different key
- * reference. Someone created that copy deliberately, so applications may depend on it.
+ * For example, deletion is unsafe if the source cluster has the same key material under a different
+ * key reference. Someone copied that key deliberately, so applications may depend on it.
  */
 static int check_hsm_deletion(struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal, struct error *err)
@@ -287,8 +287,9 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 }
 
 /*
- * Explains why a key can't be replaced when the clusters are not clones. Replication is impossible
- * between such clusters, so the key can only be modified.
+ * Stores the reason that the destination's key can't be replaced with the source's key. This
+ * function is for clusters that aren't clones. Keys can't be replicated between such clusters, so a
+ * difference can be fixed only by modifying the destination's key.
  */
 static void explain_no_replacement(const struct merged_pair *pair, struct key_exchange *exchange)
 {

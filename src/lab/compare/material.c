@@ -102,8 +102,9 @@ int compare_index_keys(struct compare *compare, enum side side, struct error *er
 	indexed->index.round.material = compare->by_lists ? POSSIBLE_MATERIAL : EQUAL_FINGERPRINT;
 	for (size_t i = 0; i < indexed->cluster.n_keys; i++) {
 		/*
-		 * Skip destination keys that were copied during a practice migration. The original
-		 * of each such key is known, so the key can't be a copy of any other source key.
+		 * The index is used to search for possible copies of a key. Omit the destination
+		 * keys that a practice migration copied, because their source keys are already
+		 * known.
 		 */
 		if (side == SIDE_SOURCE || keys[i].provenance != PROVENANCE_COPY)
 			key_index_add(&compare->pool, &indexed->index, &keys[i]);

@@ -52,7 +52,10 @@ static void compare_anchor(struct compare *compare, const struct inventory_ancho
 		compare_add(compare, &difference);
 }
 
-/* Compares each certificate once, under the source's reference if the source has it. */
+/*
+ * Compares the mutual TLS trust anchors of the two clusters, visiting each certificate once. If
+ * both clusters have a certificate, the source's certificate reference identifies it.
+ */
 static int compare_anchors(struct compare *compare, struct error *err)
 {
 	const struct inventory *source = &compare->sides[SIDE_SOURCE].cluster;

@@ -28,8 +28,9 @@ struct store;
 enum side { SIDE_SOURCE, SIDE_DESTINATION, SIDES };
 
 /*
- * Records whether a user will be able to own keys and receive shared keys on each cluster. The
- * prediction assumes that the suggested commands for fixing the users have run.
+ * Records whether a user will be able to own keys and receive shared keys on each of the two
+ * clusters. This assumes that the commands that 'localhsm compare' suggests have already fixed the
+ * users.
  */
 struct key_holder {
 	const char *name;
@@ -64,7 +65,10 @@ struct compare {
 	struct store *store; /* The database that contains the destination cluster. */
 	struct compared_cluster sides[SIDES];
 	bool clones;
-	/* True if the source is in another simulated account, which rules out replication. */
+	/*
+	 * True if the source and destination clusters are in different simulated accounts. Keys and
+	 * users can't be replicated between such clusters.
+	 */
 	bool is_apart;
 	/*
 	 * True if the destination cluster is a local replica of the source cluster. A replica has
@@ -88,7 +92,7 @@ struct compare {
 	 * fields predict the state of the users after those commands run. compare_users() sets
 	 * them.
 	 */
-	struct key_holder *holders; /* Sorted by name. */
+	struct key_holder *holders; /* The array is sorted by username. */
 	size_t n_holders;
 	/* Number of admins on the destination cluster who will be able to give quorum approvals. */
 	unsigned approvers;
@@ -96,9 +100,9 @@ struct compare {
 	bool has_more;
 
 	/*
-	 * Numbers of keys and users that must still be copied to the destination cluster. They are
-	 * used to check its capacity. The keys are counted only if a destination key might need to
-	 * be replaced.
+	 * The numbers of keys and users that must still be copied to the destination cluster, for
+	 * checking whether it has enough capacity. The keys are counted only if a key on the
+	 * destination might need to be replaced.
 	 */
 	struct key_counts missing_keys;
 	size_t missing_users;
@@ -119,9 +123,9 @@ struct compare {
 void compare_add(struct compare *compare, const struct difference *difference);
 
 /*
- * The following functions are in twins.c and twin-keys.c. They handle values that can't be compared
- * because they weren't collected from the real cluster. They report nothing unless 'by_lists' is
- * set.
+ * A local replica is built from data that was collected from a real cluster, and that data may be
+ * incomplete. The following functions, in twins.c and twin-keys.c, handle the missing values, which
+ * can't be compared. They report nothing unless 'by_lists' is true.
  */
 
 /*
@@ -134,7 +138,10 @@ MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
  * the real cluster.
  */
 void compare_tell_gaps(struct compare *compare);
-/* Returns true if the saved listing of the real cluster might be missing some users or keys. */
+/*
+ * Returns true if the cluster is a local replica that might be missing some of the real cluster's
+ * users or keys.
+ */
 bool compare_has_gaps(const struct compare *compare, enum side side);
 /*
  * Returns true if a setting can be compared between the two clusters. This normally requires both
@@ -167,16 +174,16 @@ struct key_doubt {
 	/* Explains why it is unsafe to modify the key. NULL if modifying the key is safe. */
 	const char *reason;
 	/*
-	 * For each key, a bit mask of the attributes whose real values are unknown and had to be
-	 * assumed.
+	 * For each of the two keys, a bit mask of the attributes that weren't collected from the
+	 * real cluster. localhsm assumes values for these attributes.
 	 */
 	uint64_t presumed[SIDES];
 	bool lacks_quorum_values[SIDES];
 	/* True if the real value of an attribute or quorum is unknown for either key. */
 	bool is_partial;
 	/*
-	 * The two keys as they exist on the real clusters, rather than the dummy keys that
-	 * represent them in the simulator.
+	 * The records of the two keys on the real AWS clusters. The simulator itself stores only
+	 * dummy keys in their place.
 	 */
 	const struct key_record *real[SIDES];
 };
@@ -191,7 +198,10 @@ bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute at
  */
 struct key_doubt compare_find_unknown_properties(
     const struct merged_pair *pair, const struct key_object *const keys[SIDES]);
-/* Adds DIFFERENCE_UNKNOWN entries for the key's unknown properties. */
+/*
+ * Reports the key's properties that can't be compared, because they weren't collected from the real
+ * cluster. They are added to the result as DIFFERENCE_UNKNOWN entries.
+ */
 void compare_report_unknown_key(
     const struct merged_pair *pair, const struct key_doubt *doubt, const char *label);
 /*
@@ -241,7 +251,9 @@ struct user_step {
 	enum user_role role;
 	/* A bit mask of the differences that the command fixes, indexed by enum difference_kind. */
 	unsigned fixes;
-	/* True if the user will still differ between the clusters after this command has run. */
+	/*
+	 * True if this command fixes only some of the user's differences between the two clusters.
+	 */
 	bool has_more;
 	/*
 	 * Explains why no command can be suggested to fix the user. If NULL, a default explanation
@@ -294,16 +306,15 @@ const struct key_record *compare_record_of(const struct merged_pair *pair, enum 
 /* Adds all differences between the two keys in a pair to the result. */
 MUST_CHECK int compare_merged_pair(const struct merged_pair *pair, struct error *err);
 /*
- * Increments 'missing_keys' if the key is missing from the destination cluster and could be
- * replicated there. For this count, full HSMs and missing users aren't treated as obstacles to
- * replication.
+ * Increments 'missing_keys' if the destination cluster is missing the key and the key could be
+ * replicated there. The check ignores whether the HSMs are full and whether the key's users exist.
  */
 MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct error *err);
 
 /*
- * Sets 'refusal' if 'key replicate' would fail to copy the key to cluster 'to'. If 'is_free' is
- * true, the check assumes that any existing key with the same reference was deleted. Returns an
- * error only if the check itself fails.
+ * Predicts whether 'key replicate' could copy the key to the cluster 'to'. If not, stores the
+ * reason in 'refusal'. Set 'is_free' to assume that any existing key with the same reference is
+ * deleted first. Returns an error code only if the prediction itself fails.
  */
 MUST_CHECK int compare_check_replication(struct compare *compare, enum side to,
     const struct key_object *key, bool is_free, struct error *refusal, struct error *err);

@@ -18,9 +18,9 @@ int compare_request_configure(struct estate *estate, struct compare_request *req
 	if (rc != 0)
 		return rc;
 	/*
-	 * If this host's client isn't configured for a cluster, the user must run the suggested
-	 * commands on another host. That host's settings are unknown, so assume that it allows keys
-	 * that exist on only one HSM.
+	 * If the CloudHSM client on this host isn't configured for a cluster, the user must use a
+	 * client on another host. That client's settings are unknown, so assume that it can use
+	 * keys that exist on only one HSM.
 	 */
 	request->source_takes_one_hsm = source.takes_one_hsm || !source.is_known;
 	request->destination_takes_one_hsm = destination.takes_one_hsm || !destination.is_known;

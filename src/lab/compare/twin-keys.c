@@ -37,9 +37,9 @@ static uint64_t assumed_attributes(const struct key_record *key)
 }
 
 /*
- * When a key is copied in the simulator, the copy inherits any attribute values that localhsm had
- * to assume for the original. Don't report those attributes as unknown if both keys still have the
- * same value.
+ * Clears the "unknown" flag of each attribute or quorum that has the same value on a key and its
+ * simulated copy. The value on the real cluster may be unknown, but it was copied with the key, so
+ * it can't be a difference.
  */
 static void ignore_inherited_assumptions(
     struct key_doubt *doubt, const struct key_object *const keys[SIDES])

@@ -1,6 +1,6 @@
 /*
- * Determines which users and settings can't be compared, because they weren't collected from the
- * real cluster.
+ * Supports comparisons that involve a local replica of a real cluster. Users and settings that
+ * weren't collected from the real cluster can't be compared, and this file identifies them.
  */
 #include "base/error.h"
 #include "lab/compare/private.h"
@@ -15,9 +15,9 @@ int compare_open_twins(struct compare *compare, struct error *err)
 	int rc;
 
 	/*
-	 * If both clusters have the same ID, a local replica is being compared with its own
-	 * snapshot or with the simulated cluster that it was built from. No real cluster is
-	 * involved, so compare the simulated contents directly.
+	 * A local replica normally represents a real cluster. The exception is when both clusters
+	 * have the same ID. The other cluster is then a snapshot of the replica, or the simulated
+	 * cluster that the replica was built from, so compare the simulated contents directly.
 	 */
 	compare->by_lists = (source->is_twin || destination->is_twin) &&
 			    strcmp(source->cluster_id, destination->cluster_id) != 0;

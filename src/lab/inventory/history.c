@@ -103,8 +103,8 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
  * Events that share a timestamp are treated as one change. The loop checks older changes too,
  * because an HSM can miss one change and still receive the next.
  *
- * An HSM that was created after a change has no log event for the change, but is assumed to have
- * it. HSMs that logged the change are preferred over such an HSM.
+ * An HSM that was created after a change is assumed to have the change, although its log doesn't
+ * show it. When there is a choice, the result prefers HSMs whose logs do show the change.
  */
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)

@@ -11,9 +11,11 @@
  * 3. inventory_use_facts()
  * 4. inventory_read_keys(), then optionally inventory_read_history()
  *
- * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved CLI output doesn't
- * identify individual HSMs in an inconsistency, so a real cluster's masks can only mean "none",
- * "some", or "all" (see LISTED_HSMS). Times are in microseconds since 1970.
+ * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved CLI output doesn't show
+ * which HSMs have a user or key. For a real cluster, a mask can therefore mean only "none", "some",
+ * or "all" (see LISTED_HSMS).
+ *
+ * Times are in microseconds since 1970.
  */
 #ifndef LOCALHSM_LAB_INVENTORY_INVENTORY_H
 #define LOCALHSM_LAB_INVENTORY_INVENTORY_H
@@ -79,11 +81,14 @@ struct spread {
 	 * the audit logs.
 	 */
 	bool is_deleted; /* True if the last logged event for the user or key was its deletion. */
-	/* True if every HSM has missed at least one change to the user or key. */
+	/*
+	 * True if no HSM is fully up to date, because each missed at least one change to the user
+	 * or key.
+	 */
 	bool has_diverged;
 	/*
-	 * The number of changes that reached the most up-to-date HSMs, but not all of the other
-	 * HSMs.
+	 * Number of changes to the user or key that the most up-to-date HSMs received, but that at
+	 * least one other HSM missed.
 	 */
 	unsigned n_missed;
 	/* Bit mask of the HSMs that have the latest version of the user or key, or 0 if unknown. */
@@ -119,7 +124,7 @@ struct inventory_user {
 	 */
 	bool mfa, quorum;
 	bool is_inconsistent; /* True if 'user list' would report the user as inconsistent. */
-	/* True if the password is the only thing about the user that differs between HSMs. */
+	/* True if the user's password differs between HSMs, but all other properties match. */
 	bool password_differs;
 	/* True if the real cluster's saved CLI output reports the user as inconsistent. */
 	bool is_disputed;
@@ -150,7 +155,8 @@ struct inventory_anchor {
 
 /* A KMS key in the cluster's custom key store. Keys that are pending deletion are excluded. */
 struct inventory_kms_key {
-	uint64_t handle; /* Must be the first field, for compare_references(). */
+	/* This field must be first, because compare_references() reads it to sort the keys. */
+	uint64_t handle;
 	const char *id;
 };
 
@@ -192,7 +198,7 @@ struct inventory_client_certificate {
 
 /* Describes how and when the CLI output of a real cluster was collected and saved. */
 struct inventory_lists {
-	int64_t saved_at; /* Collection time, or 0 if unknown. */
+	int64_t saved_at; /* When the output was collected, or 0 if unknown. */
 	/* Serial numbers of the HSMs that the client could connect to during collection. */
 	const char *const *serials;
 	size_t n_serials; /* Number of serial numbers, or 0 if they weren't saved. */
@@ -211,9 +217,9 @@ struct inventory_lists {
 	/* True if the 'user list' output is truncated or unexpectedly missing. */
 	bool lacks_users;
 	/*
-	 * Notes that were generated while parsing the saved CLI output, which may cover several
-	 * clusters. To avoid duplicates, general notes are reported only for the first cluster
-	 * ('is_first_cluster').
+	 * Problems that were found while parsing the saved CLI output, which may cover several
+	 * clusters. A problem that isn't specific to one cluster is reported only if
+	 * 'is_first_cluster' is true, so that it appears only once.
 	 */
 	const struct lists_note *notes;
 	size_t n_notes;
@@ -261,9 +267,9 @@ struct inventory {
 	/* Bit mask (enum shown_fact) of the cluster properties whose values are known. */
 	unsigned shown;
 
-	bool has_contents;            /* True if the cluster's users and keys are available. */
-	uint64_t serving;             /* The HSMs from which the users and keys were read. */
-	struct inventory_user *users; /* Sorted by name. */
+	bool has_contents; /* True if the cluster's users and keys are available. */
+	uint64_t serving;  /* Bit mask of the HSMs that the users and keys were read from. */
+	struct inventory_user *users; /* The cluster's users, sorted by name. */
 	size_t n_users;
 	/*
 	 * The cluster's keys. The first 'n_keys' entries are sorted by key reference. If the
@@ -309,9 +315,9 @@ struct inventory {
 	/* Certificates in PEM format, or NULL if unknown. */
 	const char *certificate, *ca_certificate;
 	/*
-	 * The SHA-256 digest of the cluster certificate, or an empty string if it is unknown. For a
-	 * local replica, inventory_use_facts() replaces it with the digest of the real cluster's
-	 * certificate.
+	 * The SHA-256 digest of the cluster certificate, or an empty string if unknown. If this
+	 * cluster is a local replica of a real cluster, inventory_use_facts() stores the real
+	 * certificate's digest here.
 	 */
 	char certificate_sha256[TWIN_SHA256_SIZE];
 	int64_t certificate_expires, ca_expires; /* Expiration times, or 0 if unknown. */
@@ -330,10 +336,11 @@ struct inventory {
 	uint64_t client_knows; /* The HSMs whose addresses are in the client configuration. */
 	/* The HSMs that would reject the client because of mutual TLS. */
 	uint64_t client_refused_on;
-	/* The HSMs that KMS can't log in to, because it has the wrong kmsuser password for them. */
+	/* Bit mask of the HSMs that would reject the kmsuser password that KMS has stored. */
 	uint64_t kms_refused_on;
 	struct inventory_client_certificate client_certificate;
-	struct inventory_kms_key *kms_keys; /* Sorted by key handle. */
+	/* The KMS keys in the cluster's custom key store, sorted by key handle. */
+	struct inventory_kms_key *kms_keys;
 	size_t n_kms_keys;
 
 	/*
@@ -349,8 +356,10 @@ struct inventory {
 	/* Key counts for each entry in 'partitions'. Set by inventory_open_active(). */
 	struct key_counts *key_counts;
 	size_t n_partitions;
-	struct merged_users merged_users; /* In the same order as 'users'. */
-	struct merged_keys merged_keys;   /* In the same order as 'keys'. */
+	/* The users of all HSMs combined, in the same order as the 'users' array. */
+	struct merged_users merged_users;
+	/* The keys of all HSMs combined, in the same order as the 'keys' array. */
+	struct merged_keys merged_keys;
 	/*
 	 * A clone of this cluster, whose key records can be reused for identical keys. Set by
 	 * inventory_share_keys().
@@ -422,17 +431,17 @@ MUST_CHECK int inventory_read_settings(struct inventory *inventory, struct estat
     const struct config *config, struct error *err);
 /*
  * If the cluster is a local replica of a real cluster, updates 'inventory' to describe the real
- * cluster instead. It adds any inconsistencies between the real HSMs, and marks assumed values as
- * unknown.
+ * cluster instead. The update adds any inconsistencies between the real HSMs, and marks the values
+ * that weren't collected as unknown.
  *
- * This call is useful for other clusters too, because it lets inventory_read_keys() recognize keys
- * that were copied from a replica.
+ * For any other cluster, this call lets inventory_read_keys() recognize keys that were copied from
+ * a replica.
  */
 void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts);
 /*
- * Speeds up reading two cloned clusters. A key that is identical in both is decrypted only once,
- * and no fingerprint is computed for it. Call this before reading the keys. Both inventories must
- * use the same database and memory pool.
+ * Links two clusters that are clones of each other, so that their keys can be read faster. A key
+ * that is identical in both is then decrypted only once, and isn't fingerprinted. Call this
+ * function before reading the keys. Both inventories must use the same database and memory pool.
  *
  * Does nothing if the simulated account contains a local replica of a real cluster. Replicas have
  * dummy keys, which can be identical even though the real keys differ.
@@ -470,9 +479,9 @@ MUST_CHECK int inventory_read_orphaned_stores(struct pool *pool, struct store *s
  */
 MUST_CHECK int inventory_read_history(struct inventory *inventory, struct error *err);
 /*
- * Reads all the data of a simulated cluster, by calling every step except inventory_use_facts().
- * Set 'is_only_cluster' if the account has no other cluster, so that commands that are suggested to
- * the user can omit --cluster-id.
+ * Reads all the data of a simulated cluster, by calling each of the reading functions above except
+ * inventory_use_facts(). Set 'is_only_cluster' if the account has no other cluster. Commands that
+ * localhsm suggests to the user can then omit --cluster-id.
  */
 MUST_CHECK int inventory_read(struct pool *pool, struct estate *estate,
     const struct cluster_row *row, bool is_only_cluster, const struct config *config,

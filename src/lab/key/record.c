@@ -183,8 +183,8 @@ void key_record_make(
 			key->texts[TEXT_INDEX(fact)] = text_of(pool, key, view, fact);
 	}
 	/*
-	 * If memory ran out, the attribute strings are only placeholders and can't be parsed as
-	 * hexadecimal. Mark every value as unknown, so that they are never used.
+	 * After an allocation failure, the attribute strings are placeholders rather than valid
+	 * hexadecimal. Mark every attribute as unknown, so that no code tries to parse them.
 	 */
 	if (pool->failed)
 		key->known = 0;
@@ -379,7 +379,10 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
 	return differing;
 }
 
-/* An entry in the index that key_link_pairs() sorts. */
+/*
+ * An RSA key and its modulus. key_link_pairs() sorts these entries to match public keys with
+ * private keys.
+ */
 struct rsa_entry {
 	const char *modulus;
 	struct key_record *key;
@@ -456,13 +459,15 @@ static uint64_t optional_usage(const struct key_record *copy)
 	uint64_t optional = is_for_data ? FACT(ATTR_WRAP) : 0;
 
 	/*
-	 * KMS relies on the attributes that it sets on its keys, so no attribute may be turned off.
+	 * A key that kmsuser owns must keep all of its usage attributes, because KMS depends on
+	 * them.
 	 */
 	if (strcmp(copy->owner, KMS_USER) == 0)
 		return 0;
 	/*
-	 * Allow 'decrypt' to be turned off only if the key is modifiable or trusted. On other keys
-	 * the change can't be undone, so existing ciphertexts could be lost forever.
+	 * A migrated wrapping key may have 'decrypt' set to false only if the key is modifiable or
+	 * trusted. Otherwise, the attribute can't be set to true again, so existing ciphertexts
+	 * could be lost forever.
 	 */
 	if (is_for_wrapping && (flags & (FACT(ATTR_MODIFIABLE) | FACT(ATTR_TRUSTED))))
 		optional |= FACT(ATTR_DECRYPT);

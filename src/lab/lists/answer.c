@@ -119,8 +119,9 @@ static void parse_key_list(struct lists_source *source, const struct json *data)
 	page->is_merged = has(data, "listed_by");
 	page->is_verified_by_admin = page->is_merged && lists_is_true(data, "admin_list_is_whole");
 	/*
-	 * Append each username even if an earlier file named the same user. Every file needs its
-	 * own run of names, so that it can be checked for missing keys.
+	 * Append each username to 'listed_by', even if an earlier file already added it. Each file
+	 * refers to its own contiguous range of that array, which is later used to check the file
+	 * for missing keys.
 	 */
 	page->first_lister = cluster->evidence->n_listed_by;
 	for (const struct json *at = lists_first_item(data, "listed_by"); at; at = json_next(at)) {
@@ -215,8 +216,8 @@ static bool parse_collect_file(struct lists_source *source, const struct json *o
 }
 
 /*
- * Handles the error, login, and logout responses of cloudhsm-cli. An error adds only a note,
- * because any data that is missing as a result is reported later.
+ * Parses the error, login, and logout responses of cloudhsm-cli. An error response is reported only
+ * as an informational note. If data is missing because of the error, a later check reports that.
  */
 static bool parse_status(struct lists_source *source, const struct json *response)
 {

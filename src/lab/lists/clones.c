@@ -78,10 +78,10 @@ static bool has_certificate_of(
 }
 
 /*
- * Treats two clusters as clones because they have a key with the same reference and key check
- * value. This is only an assumption, because a key that was imported into both clusters could get
- * the same reference by chance. Does nothing if both cluster certificates are known, because they
- * give a definite answer.
+ * Marks two clusters as clones after the caller finds a key with the same reference and key check
+ * value in both. This is only an assumption: a key that was imported into both clusters could get
+ * the same reference by chance. Does nothing if both cluster certificates are known, because
+ * comparing them is conclusive.
  */
 static void assume_clones(struct lists *lists, const struct item *one, const struct item *other)
 {

@@ -197,8 +197,8 @@ static void parse_certificate(
 }
 
 /*
- * Returns false if the cluster state means that the cluster hasn't been activated, is being
- * deleted, or has been deleted.
+ * Returns true if 'state' is the state of a cluster that has been activated, and is neither deleted
+ * nor being deleted.
  */
 static bool is_serving(const char *state)
 {

@@ -100,8 +100,8 @@ static void add_unmatched_store(
 	struct unmatched_key_store store = {.is_orphaned = false};
 
 	/*
-	 * A KMS key store is orphaned only if its cluster no longer exists. Skip the key store if
-	 * its cluster is merely out of service.
+	 * The goal is to find KMS key stores whose cluster no longer exists. Skip this key store if
+	 * its cluster is out of service but still exists.
 	 */
 	if (!lists_is_cluster_id(cluster_id, strlen(cluster_id)) ||
 	    text_is_among(cluster_id, lists->idle, lists->n_idle))
@@ -175,8 +175,8 @@ void lists_parse_key_stores(struct lists_source *source, const struct json *resp
 		    id[0] != '\0' ? lists_find_cluster(lists, id) : NULL;
 
 		/*
-		 * A cluster can back only one KMS key store. Finding one therefore completes the
-		 * cluster's data, even if the saved list of key stores is truncated.
+		 * A cluster can have only one KMS key store. Once it is found, the cluster's key
+		 * stores are fully known, even if the saved list of key stores is truncated.
 		 */
 		if (cluster) {
 			add_key_store(lists, cluster, at);

@@ -22,19 +22,19 @@ struct user_tally {
 	size_t visible; /* Number of non-public keys in the cluster that the user can see. */
 	size_t on_page; /* Number of non-public keys on the current page that the user can see. */
 	/*
-	 * Number of saved key lists that could be this user's, although nothing shows who ran 'key
-	 * list'. A list with several pages counts once.
+	 * Some saved 'key list' output doesn't show who ran the command. This is the number of such
+	 * key lists that could belong to this user. A list with several pages counts once.
 	 */
 	size_t candidate_pages;
 	/*
-	 * A saved key list from an unidentified user might belong to any of several users. This is
-	 * the highest number of possible users for any list that could be this user's.
+	 * Each key list in 'candidate_pages' has an unknown user, so it is matched against all
+	 * users. This is the largest number of users that any one of those lists could belong to.
 	 */
 	size_t candidate_users;
 	bool is_listed;
 	/*
-	 * The key count of the last list that was reported as incomplete. It is used to avoid
-	 * reporting the same list twice.
+	 * The total key count of the last key list that was reported as incomplete. This prevents
+	 * the same list from being reported twice.
 	 */
 	uint64_t reported;
 };
@@ -42,13 +42,14 @@ struct user_tally {
 struct census {
 	struct lists *lists;
 	const struct listed_cluster *cluster;
-	struct user_tally *users; /* Has the same order as cluster->users. */
-	struct user_tally all;    /* Counts the keys of all users together. */
+	/* The key counts for each user in cluster->users, in the same order. */
+	struct user_tally *users;
+	struct user_tally all; /* Counts the keys of all users together. */
 	size_t public_keys;
 	bool has_admin_list;
 	/*
-	 * For each key, true if it appears in an admin's key list. An admin's list is ignored if
-	 * its reported total differs from the number of known keys.
+	 * For each key, true if the key appears in an admin's 'key list' output. That output is
+	 * considered only if its total count equals the number of known keys.
 	 */
 	bool *admin_saw;
 	bool is_admin_list_complete;
@@ -95,7 +96,10 @@ static struct user_tally *find_tally(const struct census *census, const char *na
 	return user ? &census->users[user - census->cluster->users] : NULL;
 }
 
-/* Increments the count of every user who can see the key. Public keys are not counted. */
+/*
+ * Increments the 'on_page' counter of the key's owner and of each user that the key is shared with.
+ * Ignores public keys.
+ */
 static void count_key(struct census *census, const struct key_view *key)
 {
 	if (!key || key->class == KEY_CLASS_PUBLIC)
@@ -249,9 +253,9 @@ static void check_common_page(struct census *census, const struct lists_page *pa
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
 	/*
-	 * An unshared secret or private key is visible to no crypto user but its owner. If this
-	 * complete 'key list' output contains such a key, the output must include all of that
-	 * owner's keys.
+	 * Crypto users can't see each other's unshared secret or private keys. So if this complete
+	 * 'key list' output contains such a key, the output must include all keys of that key's
+	 * owner.
 	 */
 	for (size_t i = 0; i < page->count; i++) {
 		const struct key_view *key = find_key(census->cluster, page->references[i]);
@@ -269,8 +273,8 @@ static bool fits_page(const struct census *census, const struct lists_page *page
 }
 
 /*
- * Returns true if this page of 'key list' output could have come from an admin who sees only public
- * keys.
+ * Returns true if an admin might have produced this page of 'key list' output, assuming that admins
+ * see only public keys.
  */
 static bool fits_admin(const struct census *census, const struct lists_page *page)
 {
@@ -306,9 +310,9 @@ static void check_unnamed_page(struct census *census, const struct lists_page *p
 }
 
 /*
- * Reports a problem if a user's complete key list is missing a key that, according to another file,
- * the user can see. The two files must have been saved at different times, so merging them could
- * bring back deleted keys.
+ * Checks that a user's complete key list contains every key that other files show as visible to
+ * that user. If it doesn't, the files were saved at different times. This is reported as a problem,
+ * because merging the files could bring back deleted keys.
  */
 static void check_listers(const struct census *census, const struct lists_page *page)
 {

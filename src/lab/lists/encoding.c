@@ -63,8 +63,8 @@ static const struct encoding *detect_wide(const char *at, size_t len)
 }
 
 /*
- * Returns true if the next line, including its line break, contains a NUL byte. That indicates that
- * the line is still in UTF-16 or UTF-32.
+ * Returns true if the next line appears to be in UTF-16 or UTF-32, because the line or its line
+ * break contains a NUL byte.
  */
 static bool stays_wide(const char *at, size_t len)
 {

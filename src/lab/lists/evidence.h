@@ -64,8 +64,8 @@ struct lists_evidence {
 	struct sdk3_response *responses;
 	size_t n_responses;
 	/*
-	 * Client SDK 3 output doesn't say which key or user it describes. If that had to be
-	 * inferred from a number in a file name, this is the file's path. Otherwise NULL.
+	 * Path of a Client SDK 3 output file whose key handle or user ID was inferred from the file
+	 * name, or NULL if there is no such file. The output itself doesn't contain those IDs.
 	 */
 	const char *numbered_file;
 	uint64_t sdk3_users;   /* Number of users in the most recent listUsers output. */

@@ -81,8 +81,9 @@ void lists_report(struct lists_source *source, enum lists_finding finding, size_
 	if (finding == FINDING_NO_MEMORY)
 		source->lists->pool.failed = true;
 	/*
-	 * Record the line of the first problem of each type. Skip this for output that was embedded
-	 * in a JSON string, because its line numbers don't match the file's.
+	 * Record the line number of the first problem of each type. Skip problems in text that was
+	 * extracted from a JSON string ('layer' > 0), because its line numbers don't match the
+	 * file's.
 	 */
 	if (source->findings[finding].count++ == 0 && source->layer == 0)
 		source->findings[finding].line = line;
@@ -235,8 +236,8 @@ void lists_read_file(struct lists_reader *reader, struct lists_file *file)
 		lists_gap(source.lists, NULL, file->path,
 		    "the file contains an error message instead of the expected output");
 	/*
-	 * Don't warn about incomplete.txt, which scripts/collect writes. That file only lists keys
-	 * whose problems are already reported individually.
+	 * Warn about an unrecognized file, unless it is the incomplete.txt file that
+	 * scripts/collect writes. That file only lists keys whose problems are reported elsewhere.
 	 */
 	else if (fnmatch("*/incomplete.txt", file->path, 0) != 0)
 		lists_gap(source.lists, NULL, file->path,

@@ -54,9 +54,9 @@ void lists_record_folder(struct lists_source *source, const char *cluster_id)
 }
 
 /*
- * Returns true if another directory already has saved output for the cluster. A directory next to
- * 'path' doesn't count merely because it is named after the cluster ID. It may be left over from an
- * earlier run of scripts/collect.
+ * Returns true if the cluster's saved output is in a directory other than the one that contains
+ * 'path'. Ignores a sibling directory that only has the cluster ID in its name, because it may be
+ * left over from an earlier run of scripts/collect.
  */
 static bool has_files_elsewhere(
     const struct lists_reader *reader, const char *cluster_id, const char *path, size_t run_len)

@@ -98,9 +98,9 @@ static const char *skip_similar(const char *line, const char *prefix)
 }
 
 /*
- * Detects a log prefix in an unknown format. If a line ends with an opening brace, the text before
- * the brace may be a prefix. It is accepted if the next line has the same text, followed by a JSON
- * field name.
+ * Detects an unrecognized prefix that a logging system added to each line, and stores it in
+ * 'prefix'. Text is treated as a prefix if it precedes an opening brace on 'line', and also
+ * precedes a JSON field name on the next line.
  */
 static void detect_prefix(const char *line, const char *next, char prefix[PREFIX_MAX])
 {

@@ -127,8 +127,8 @@ static void assume_policies(struct lists *lists, const struct listed_cluster *cl
 }
 
 /*
- * Reports the real cluster's mutual TLS enforcement and KMS key stores. The local replica omits
- * both, so that it can be used without real client certificates or KMS.
+ * Adds notes for the user if the real cluster enforces mutual TLS or has a KMS key store. A local
+ * replica of the cluster does neither, so that it works without real client certificates or KMS.
  */
 static void note_mtls_and_key_stores(struct lists *lists, const struct listed_cluster *cluster)
 {
@@ -168,8 +168,9 @@ static void find_shown(struct listed_cluster *cluster)
 	const struct lists_evidence *evidence = cluster->evidence;
 	const bool is_hsm1 = evidence->has_type && cluster->type == HSM_TYPE_HSM1_MEDIUM;
 	/*
-	 * Enforcing mutual TLS without a trust anchor would lock out every client. A client did
-	 * collect this data, so a cluster with no trust anchors can't be enforcing mutual TLS.
+	 * A cluster that enforced mutual TLS without any trust anchors would reject every client.
+	 * This data was collected by a client, so if there are no trust anchors, mutual TLS isn't
+	 * enforced.
 	 */
 	const bool lacks_anchors = evidence->has_anchors && cluster->n_anchors == 0;
 	const struct {

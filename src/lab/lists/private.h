@@ -41,7 +41,11 @@ struct lists_page {
 
 /* Tracks the pagination of one AWS API operation's output. */
 struct lists_paging {
-	const char *continued; /* Path of a file that contains a NextToken, or NULL. */
+	/*
+	 * Path of a file whose response has a NextToken, meaning that more pages follow. NULL if
+	 * there is no such file.
+	 */
+	const char *continued;
 	bool has_last;
 };
 
@@ -86,8 +90,8 @@ struct lists_source {
 		size_t count, line;
 	} findings[FINDING_COUNT];
 	/*
-	 * The username, cluster ID, and key filter from the most recent commands that appear in the
-	 * file.
+	 * The following fields come from the most recent command lines in the file. They record the
+	 * logged-in user, the cluster ID, and whether the key list was filtered.
 	 */
 	char login[USERNAME_MAX + 1];
 	char cluster_id[RESOURCE_ID_MAX + 1], session_cluster_id[RESOURCE_ID_MAX + 1];
@@ -97,7 +101,7 @@ struct lists_source {
 	struct lists_page parts;
 };
 
-/* Adds a note that concerns only backups. */
+/* Records a problem in the input that affects only the data about the cluster's backups. */
 
 void lists_note_backups(
     struct lists *lists, const struct listed_cluster *cluster, const char *reason);
@@ -106,12 +110,14 @@ void lists_note_backups(
  * 'username' is empty.
  */
 void lists_mark_keys_of(struct lists *lists, const char *username);
-/* Sets the cause of the most recent note. The default cause is GAP_DAMAGED. */
+/* Sets the cause of the most recently reported input problem. The default is GAP_DAMAGED. */
 void lists_mark_cause(struct lists *lists, enum gap_cause cause);
 /* Reports that a value is missing from the input, and that a default was assumed instead. */
 #define lists_gap_presumed(lists, ...)                                                             \
 	(lists_gap(lists, __VA_ARGS__), lists_mark_cause(lists, GAP_PRESUMED))
-/* Buffer size for the functions below, which format a name such as "user alice" for a note. */
+/*
+ * Buffer size for the functions below, which format names such as "user alice" for use in messages.
+ */
 #define LISTS_NAME_SIZE 80
 const char *lists_key_name(uint64_t reference, char name[LISTS_NAME_SIZE]);
 const char *lists_user_name(const char *username, char name[LISTS_NAME_SIZE]);
@@ -121,7 +127,10 @@ const char *lists_user_name(const char *username, char name[LISTS_NAME_SIZE]);
  */
 bool lists_add_text(struct lists *lists, const char ***texts, size_t *count, const char *text);
 
-/* Parses one file. It is called once for each file in each of the two passes. */
+/*
+ * Parses one input file. The parser makes two passes over the files, so this function is called
+ * twice for each file.
+ */
 void lists_read_file(struct lists_reader *reader, struct lists_file *file);
 /* Records a problem in the current file. 'line' is 0 if the problem affects the whole file. */
 void lists_report(struct lists_source *source, enum lists_finding finding, size_t line);
@@ -245,8 +254,8 @@ void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
 struct listed_user *lists_find_user(const struct listed_cluster *cluster, const char *name);
 
 /*
- * Adds an empty page of 'key list' output to the cluster. The page gets the username and filter of
- * the most recent command in the file.
+ * Adds an empty record for one page of 'key list' output to the cluster. The record stores the
+ * logged-in user and whether a filter was used, according to the preceding commands in the file.
  */
 struct lists_page *lists_add_page(
     struct lists_source *source, struct listed_cluster *cluster, uint64_t total);

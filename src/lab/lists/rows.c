@@ -1,6 +1,7 @@
 /*
- * Converts the '--output text' form of describe-clusters and describe-backups to JSON. The columns
- * are unnamed and vary between AWS CLI versions, so each value is identified by a pattern.
+ * Parses the output of describe-clusters and describe-backups that was saved with '--output text',
+ * and converts it to JSON. The columns are unnamed and vary between AWS CLI versions, so each value
+ * is identified by matching it against a pattern.
  */
 #include "lab/lists/text.h"
 
@@ -13,8 +14,8 @@
 #define WORD_MAX 64
 
 /*
- * Maps value patterns to JSON field names. If several values in a row match, the first one is used,
- * unless 'last' is set.
+ * Assigns a JSON field name to each value in the AWS CLI's text output, based on a wildcard
+ * pattern. If several values in a row match a pattern, the first is used, unless 'last' is true.
  */
 static const struct text_column {
 	const char *row; /* The row type, or NULL to match any row. */
@@ -26,7 +27,7 @@ static const struct text_column {
     {NULL, "hsm[0-9]*.*", "HsmType"},
     {NULL, "*FIPS", "Mode"},
     {"BACKUPS", "backup-*", "BackupId"},
-    /* Use the last timestamp, because CopyTimestamp comes before CreateTimestamp. */
+    /* Use the row's last timestamp, because a CopyTimestamp column can precede CreateTimestamp. */
     {"BACKUPS", "[0-9][0-9][0-9][0-9]*", "CreateTimestamp", true},
     {"BACKUPS", "True", "NeverExpires"},
     {"BACKUPS", "[[:upper:]][[:upper:]]*", "BackupState"},
@@ -171,7 +172,10 @@ static void read_tag(const struct parser *parser, const char *at)
 	const char *value = lists_skip_blanks(start + len);
 	char *key = strndup(start, len);
 
-	/* Without a tab separator, it is ambiguous which space ends the tag key. */
+	/*
+	 * If tabs were converted to spaces and the row has extra spaces, there is no way to tell
+	 * where the tag key ends and its value begins.
+	 */
 	if (*at != '\t' && strchr(value, ' '))
 		report(parser, FINDING_DAMAGED);
 	set(parser, tag, "Key", key ? json_new_string(key) : NULL);

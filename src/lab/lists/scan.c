@@ -209,8 +209,9 @@ static void deliver_part(struct scanner *scanner)
 	if (text->failed)
 		report(scanner, FINDING_NO_MEMORY, 0);
 	/*
-	 * Replace the text of the parsed keys with the placeholder element 0. The buffer then
-	 * remains valid JSON when the next comma and key are appended.
+	 * Remove the parsed keys from the buffered JSON array, and leave a single 0 in their place.
+	 * Without that placeholder, the array would start with a comma when the next key is
+	 * appended.
 	 */
 	text->data[start] = '0';
 	state->complete_len = start + 1;
@@ -249,8 +250,9 @@ static void end_document(struct scanner *scanner)
 }
 
 /*
- * Tracks the longest line, and the shortest line that ends inside a JSON string. A terminal wraps
- * every line at the same width, so a difference suggests that the text was altered.
+ * Records the width of the longest line, and of the shortest line that was wrapped inside a JSON
+ * string. A terminal wraps all lines at the same width, so if the two widths differ, the text may
+ * have been altered.
  */
 
 static void measure(struct scanner *scanner, const char *line)

@@ -66,9 +66,9 @@ static void each_group(struct lists *lists, struct listed_cluster *cluster,
 }
 
 /*
- * Returns the key handle or user ID that an output file describes, or 0 if it is unknown. Uses the
- * argument of the command that wrote the file. If that command wasn't saved, uses the number in the
- * file name, provided that the name has exactly one.
+ * Returns the key handle or user ID that a Client SDK 3 output file describes, or 0 if unknown. The
+ * value comes from the command line that wrote the file. If the command line wasn't saved, the
+ * value comes from the file name, which must contain exactly one number.
  */
 static uint64_t subject_of_file(
     const struct sdk3_response *responses, size_t count, bool *is_by_name)
@@ -124,9 +124,9 @@ static void expand_list(
 	    list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
 
 	/*
-	 * Record that this user's key list is complete. If the list marks the user's own keys with
-	 * "(o)", make_key() does this instead. It identifies the user as the owner of those keys,
-	 * which is more reliable than using the file name.
+	 * Record that this user's key list is complete. The user's ID may have come from a file
+	 * name, which is unreliable. So if the list marks owned keys with "(o)", skip this step,
+	 * and let make_key() identify the user as the owner of those keys.
 	 */
 	if (is_complete && !strstr(at, "(o"))
 		mark_listed(lists, cluster, list.subject.number);

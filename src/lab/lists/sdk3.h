@@ -23,10 +23,10 @@ enum sdk3_kind {
 	SDK3_USERS,      /* Output of listUsers. */
 	SDK3_FOUND_KEYS, /* Output of findKey. */
 	SDK3_USER_KEYS,  /* Output of findAllKeys. */
-	SDK3_OUTPUT,     /* A command that wrote its response to a file. */
+	SDK3_OUTPUT,     /* A command line that names the file to which its output was written. */
 	/*
-	 * The remaining types describe a single key. They must stay last, because code compares
-	 * with SDK3_KEY_INFO.
+	 * The remaining response types each describe a single key. Keep them last, because the code
+	 * recognizes them by their position relative to SDK3_KEY_INFO.
 	 */
 	SDK3_KEY_INFO,
 	SDK3_ATTRIBUTES,
@@ -66,8 +66,8 @@ struct sdk3_parser {
 	const char *attribute; /* Name of the attribute whose value is being read, or NULL. */
 	size_t value_lines;
 	/*
-	 * True if the line that names the attribute has trailing spaces. The output is then assumed
-	 * to be padded, so trailing spaces are removed from the attribute's value.
+	 * True if the line with the attribute's name ends in spaces. This suggests that all lines
+	 * are padded, so trailing spaces are removed from the attribute's value.
 	 */
 	bool is_padded;
 	/* The current attribute value, or the first part of a wrapped listUsers row. */
@@ -80,7 +80,10 @@ struct sdk3_parser {
 
 /* Parses one line. Returns true if the line is part of a Client SDK 3 response. */
 bool sdk3_read_line(struct lists_source *source, const char *text, size_t line);
-/* Finishes the current response. The caller must also call it at the end of the input. */
+/*
+ * Finishes parsing the current Client SDK 3 response. Call this function at the end of the input,
+ * so that the last response isn't lost.
+ */
 void sdk3_end_response(struct lists_source *source);
 /*
  * Marks a user as inconsistent if listUsers shows the user on only some of the HSMs. Call this

@@ -39,8 +39,8 @@ enum lists_finding {
 };
 
 /*
- * The JSON scanner delivers a long "matched_keys" array in chunks, and adds the field
- * LISTS_PART_MEMBER to each chunk. The last keys are delivered with the rest of the response.
+ * The JSON scanner passes a long "matched_keys" array to its callback in chunks, and marks each
+ * chunk with a "more_keys_follow" field. The final keys are passed with the rest of the response.
  */
 #define LISTS_KEYS_MEMBER "matched_keys"
 #define LISTS_PART_MEMBER "more_keys_follow"
@@ -114,8 +114,8 @@ void lists_scan_json(const struct lists_lines *lines, const struct lists_sink *s
  */
 void lists_scan_yaml(const struct lists_lines *lines, const struct lists_sink *sink);
 /*
- * Finds the '--output text' form of describe-clusters and describe-backups, and converts it to
- * JSON.
+ * Finds describe-clusters and describe-backups output that was saved with '--output text', and
+ * converts it to JSON.
  */
 void lists_scan_rows(const struct lists_lines *lines, const struct lists_sink *sink);
 

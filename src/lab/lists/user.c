@@ -64,8 +64,8 @@ static bool merge_user(struct listed_user *known, const struct listed_user *user
 }
 
 /*
- * Handles conflicting descriptions of a user that came from different HSMs. The cluster is then
- * inconsistent, but the inventory files are not damaged.
+ * Marks a user as inconsistent, because two HSMs reported different data for the user. This
+ * indicates a problem in the cluster, not a damaged input file.
  */
 static void record_hsm_conflict(struct lists *lists, const struct listed_cluster *cluster,
     struct listed_user *known, const struct listed_user *user)

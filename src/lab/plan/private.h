@@ -18,7 +18,10 @@
 
 #define NAME_LIST_MAX 12
 
-/* Collects the first few names for a sentence, and counts the rest. */
+/*
+ * Builds a list such as "alice, bob, and 7 more". It stores the first few names, and only counts
+ * the rest.
+ */
 struct name_list {
 	char names[640]; /* The distinct names, each followed by a NUL. */
 	size_t len, stored;
@@ -41,8 +44,8 @@ struct plan_side {
 	struct inventory cluster;
 	struct check_report checks;
 	/*
-	 * The results of running 'localhsm check' on the data collected from the real cluster. That
-	 * data has more details than the cluster's local replica.
+	 * The results of 'localhsm check' for the data that was collected from the real cluster.
+	 * That data is more detailed than the local replica that was built from it.
 	 */
 	struct check_report listed_checks;
 	bool has_no_admin;
@@ -54,22 +57,22 @@ struct plan_side {
 struct plan_tally {
 	size_t needs_trust, trusted, templates, trusted_templates;
 	/*
-	 * Number of keys that are re-created by unwrapping or importing, and how many of them have
-	 * no label.
+	 * 'recreated' counts the keys that the migration re-creates by unwrapping or importing
+	 * them. 'unlabeled' counts those re-created keys that have no label.
 	 */
 	size_t recreated, unlabeled;
 	/* These counters apply only to keys that are migrated to KMS. */
 	size_t symmetric, decrypting, limited_usage, assumed_hash, assumed_usage;
 	/*
-	 * Number of keys that the user wants to migrate, but that even a clone of the source
-	 * cluster might not receive.
+	 * Number of keys that are selected for migration, but might not be migrated even if the
+	 * source cluster were cloned.
 	 */
 	size_t omitted_by_clone;
 	/* Number of keys that a clone of the source cluster would reject, such as 3DES keys. */
 	size_t rejected_by_clone;
 	/*
-	 * Number of keys that make it impossible to clone the source cluster. The clone would
-	 * reject these keys, and they can't be moved to another cluster beforehand.
+	 * Number of keys that prevent cloning the source cluster. A clone would reject these keys,
+	 * and they can't be migrated to a separate cluster first.
 	 */
 	size_t unremovable;
 	size_t dropped_tags, present;
@@ -136,7 +139,10 @@ void name_list_add(struct name_list *list, const char *name);
  * or contains special characters.
  */
 void name_list_add_label(struct name_list *list, const char *label, const char *fallback);
-/* Adds the key's label, or its reference if the label can't be used in a sentence. */
+/*
+ * Adds the key's label to the list. Adds the key reference instead if the label is missing, too
+ * long, or unsafe to print, or if it might be inaccurate.
+ */
 void name_list_add_key(struct name_list *list, const struct plan_key *key);
 void name_list_add_key_and_reference(struct name_list *list, const struct plan_key *key);
 /* Returns text such as "alice, bob, and 7 more". The plan owns the string. */
@@ -266,7 +272,10 @@ typedef int plan_step_fn(struct candidate *candidate, struct error *err);
 #define DECIDE(candidate, ...)                                                                     \
 	((candidate)->row->decision = plan_decide((candidate)->planner, __VA_ARGS__),              \
 	    (candidate)->is_decided = true, 0)
-/* Runs a NULL-terminated list of steps, and stops when a step makes a decision or fails. */
+/*
+ * Runs the steps that choose a key's migration method, until one of them chooses a method or fails.
+ * The 'steps' array ends with NULL.
+ */
 MUST_CHECK int plan_run_steps(
     struct candidate *candidate, plan_step_fn *const *steps, struct error *err);
 
@@ -275,9 +284,10 @@ MUST_CHECK int plan_check_excluded_users(const struct planner *planner, struct e
 /* Returns true if --leave-user names this user. */
 bool plan_user_is_excluded(const struct planner *planner, const char *name);
 /*
- * Sets one entry of 'is_selected' for each source user. The entry is false if there is a --filter
- * option, and the user has no access to any key that the migration might include. Call
- * plan_find_excluded_keys() first.
+ * Determines which of the source's users need to be migrated, and sets their entries in
+ * 'is_selected' to true. Without --filter, all users are selected. With --filter, a user is
+ * selected only if the user can access a key that might be migrated. Call plan_find_excluded_keys()
+ * first.
  */
 void plan_find_selected_users(const struct planner *planner, bool *is_selected);
 /* Finds the keys that --leave-key excludes. Returns ERR_PLAN if a specified key doesn't exist. */

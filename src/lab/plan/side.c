@@ -51,7 +51,10 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 	const struct client_entry *entry = &cluster->client;
 	char *obstacle = planner->obstacle;
 	const struct config *config = planner->request->config;
-	/* configure-cli can't change settings if the configuration contains several clusters. */
+	/*
+	 * The advice below depends on the number of clusters in the client configuration, because
+	 * configure-cli can't change settings if there are several.
+	 */
 	const bool has_several = config && config_cluster_count(config) > 1;
 	bool is_mutual;
 

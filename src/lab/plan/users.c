@@ -253,7 +253,10 @@ int plan_users(struct planner *planner, struct error *err)
 		row->is_locked = planner->source.cluster.users[i].is_locked;
 		row->is_unlisted = planner->source.cluster.users[i].is_unlisted;
 		row->is_excluded = plan_user_is_excluded(planner, row->name);
-		/* If both apply, report --leave-user instead of --filter as the reason. */
+		/*
+		 * If both --leave-user and --filter exclude the user, report --leave-user as the
+		 * reason.
+		 */
 		rc = decide(planner, user, is_selected[i] || row->is_excluded, &row->decision, err);
 		if (row->is_excluded)
 			apply_exclusion(planner, row);

@@ -14,8 +14,9 @@
 #include <string.h>
 
 /*
- * localhsm accepts some requests that AWS probably rejects. Where AWS's behavior is unconfirmed,
- * this table has a description for the report's list of assumptions. The other entries are NULL.
+ * localhsm accepts some requests that AWS rejects. If the rejection hasn't been confirmed on AWS,
+ * the report lists it as an assumption, using the text in this table. The entries for confirmed
+ * rejections are NULL.
  */
 static const char *const assumption_texts[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) NULL,
@@ -97,9 +98,9 @@ static const struct leniency *find_by_old_text(const char *sentence, size_t len)
 }
 
 /*
- * Looks up a warning by its ID. 'of_leniencies' selects the category: true for requests that
- * localhsm accepts but AWS may reject, and false for unconfirmed assumptions about AWS. If the
- * warning isn't in that category, the result's 'text' is NULL.
+ * Looks up a warning by its ID. If 'of_leniencies' is true, searches the warnings about requests
+ * that localhsm accepts but AWS may reject. Otherwise, searches the warnings about unconfirmed
+ * assumptions about AWS. If no warning is found, the result's 'text' field is NULL.
  */
 
 static struct journal_line warning_from_id(int id, bool of_leniencies)
@@ -120,8 +121,8 @@ static struct journal_line warning_from_id(int id, bool of_leniencies)
 }
 
 /*
- * Parses a stored warning that this version doesn't recognize by name. Either an older version
- * stored the warning's full text, or a newer version introduced the name.
+ * Parses a warning from the command history that isn't a known warning name. Older versions of
+ * localhsm stored the full text instead of a name, and newer versions may add names.
  */
 static struct journal_line warning_from_text(const char *text, size_t len, bool of_leniencies)
 {

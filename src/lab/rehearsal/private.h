@@ -56,9 +56,9 @@ enum recovery_method movement_recovery_method(const struct movement_site *site);
 size_t rehearsal_flow_rows(const struct movement *movement);
 
 /*
- * These functions write the sections of the report. Sections on the first page have a limited
- * length. If 'in_details' is true, a function writes the full version of its section, but only if
- * that version didn't fit on the first page.
+ * These functions write the sections of the report. The first page has only a short version of each
+ * section. If 'in_details' is true, a function writes the full version for the later pages, unless
+ * the first page already showed everything.
  */
 void rehearsal_put_verdict(struct page *page, const struct rehearsal *rehearsal);
 void rehearsal_put_flow(struct page *page, const struct movement *movement, bool in_details);
@@ -84,16 +84,19 @@ struct journal_line {
 	const char *text;
 	size_t len;
 	/*
-	 * If the warning is about a request that AWS may reject, points to the warning's
-	 * definition. NULL for any other or unrecognized warning.
+	 * If the warning is about a request that localhsm accepts but AWS may reject, this field
+	 * describes that difference from AWS. It is NULL for other warnings, including unrecognized
+	 * ones.
 	 */
 	const struct leniency *leniency;
 	bool is_guessed_message; /* True if AWS may word the command's error message differently. */
 };
 /*
- * Reads the next warning that was stored with a command, and advances *at. Returns false if none
- * remain. 'of_leniencies' selects the category: true for requests that localhsm accepted but AWS
- * may reject, and false for unconfirmed assumptions about AWS.
+ * Reads the next warning that the command history stores for a command, and advances *at. Returns
+ * false if no warnings remain.
+ *
+ * If 'of_leniencies' is true, reads only the warnings about requests that localhsm accepted but AWS
+ * may reject. Otherwise, reads only those about unconfirmed assumptions about AWS.
  */
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line);
 

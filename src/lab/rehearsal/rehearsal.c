@@ -13,8 +13,8 @@
 #include <string.h>
 
 /*
- * Returns true if 'usage' and 'line' describe the same warning. Compares the text only as a
- * fallback, because older versions of localhsm may have worded the warning differently.
+ * Returns true if 'usage' and 'line' describe the same warning. Older versions of localhsm may have
+ * worded a warning differently, so the text is compared only if 'line->leniency' is NULL.
  */
 static bool is_same_entry(const struct guess_usage *usage, const struct journal_line *line)
 {
@@ -44,9 +44,9 @@ static void add_leniencies(struct pool *pool, struct guess_usages *list, const c
 }
 
 /*
- * Adds the warnings about requests that background tasks and client libraries made, and that AWS
- * may reject. No command caused these warnings, so their command counts are set to 0. 'list' must
- * be empty on entry.
+ * Adds warnings about requests that localhsm accepted but AWS may reject. These requests came from
+ * background tasks and client libraries rather than from commands, so each warning's command count
+ * is set to 0. 'list' must be empty when this function is called.
  */
 static void add_others(struct pool *pool, struct guess_usages *list, const char *at)
 {
@@ -56,8 +56,8 @@ static void add_others(struct pool *pool, struct guess_usages *list, const char 
 }
 
 /*
- * Adds to 'list' each unconfirmed assumption about AWS that a command relied on. The wording of the
- * command's error message counts as an assumption if it hasn't been confirmed on AWS.
+ * Adds to 'list' the unconfirmed assumptions about AWS that affected a command. If AWS might word
+ * the command's error message differently, that message is added too.
  */
 static void add_guesses(
     struct pool *pool, struct guess_usages *list, const struct journal_command *command)

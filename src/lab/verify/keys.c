@@ -31,8 +31,8 @@ struct tally {
 };
 
 /*
- * Decides whether the destination must have the key, and sets 'is_required' and 'waiver'
- * accordingly.
+ * Decides whether the key must exist on the migration's destination, and sets key->is_required.
+ * Also sets key->waiver, which is the reason that a key may be absent.
  */
 static void decide_if_required(const struct migration_plan *plan, struct planned_key *key)
 {
@@ -176,9 +176,9 @@ static void compare_source(
 }
 
 /*
- * Returns true if the key lists that were saved from the cluster would include any key of 'owner'.
- * An admin's key list is sufficient if 'owner' is NULL (unknown) or kmsuser, which owns the keys of
- * a KMS custom key store.
+ * Returns true if the cluster's saved key lists cover all keys of 'owner'. An admin's key list is
+ * sufficient in two cases: if 'owner' is NULL (unknown), or if it is kmsuser, the user of a KMS
+ * custom key store.
  */
 static bool covers_keys_of(const struct verify_side *side, const char *owner)
 {
@@ -262,9 +262,9 @@ static void judge_copy(struct verification *verification, const struct planned_k
 }
 
 /*
- * Returns true if migrate.sh compared the key material of a key and its copy. This can be true even
- * for a key that the script marked as failed, for example because its quorum approvers had no
- * signing keys.
+ * Returns true if migrate.sh compared the key material of a key and its copy. The script may have
+ * done so even if it then marked the key as failed, for example because the key's quorum approvers
+ * had no signing keys.
  */
 static bool has_compared(const struct runbook_result *runbook_result)
 {
@@ -301,10 +301,10 @@ static enum final_state judge_exact_copy(
 		return STATE_UNVERIFIABLE;
 	}
 	/*
-	 * In a practice migration, the clusters have dummy keys, which never match the real keys in
-	 * the plan. For an in-place migration, accept the before-and-after comparison that
-	 * migrate.sh performed instead. A nonempty 'detail' means that the script was resumed and
-	 * couldn't compare the keys.
+	 * A practice migration uses dummy keys, so they can't be compared with the real keys in the
+	 * plan. If it was an in-place migration, rely on migrate.sh instead, which compared the
+	 * keys before and after. If 'detail' isn't empty, the script was resumed and couldn't
+	 * compare them.
 	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
 		       key_evidence(key->copy).digits &&
@@ -356,8 +356,8 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 
 /*
  * Checks whether the destination has a copy of a key that the plan doesn't migrate. Such a copy may
- * come from a backup or an earlier migration. Unconfirmed copies are ignored, unless they have the
- * original's key reference.
+ * come from a backup or an earlier migration. If the plan couldn't confirm that a key is a copy,
+ * that key counts only if it has the same key reference as the original.
  */
 static void find_other_copy(
     const struct verification *verification, const struct planned_key *key, struct row *row)
@@ -416,8 +416,8 @@ void verify_waive_key(struct verification *verification, struct row *row, enum w
 		return;
 	row->result = RESULT_UNPROVED;
 	/*
-	 * The key was already added to the report's list of unmigrated keys. Clear this flag so
-	 * that it isn't listed there a second time.
+	 * The key is already in the report's list of unmigrated keys. Clear 'is_only_on_source' so
+	 * that it isn't listed twice.
 	 */
 	row->is_only_on_source = false;
 	row->detail = "The plan doesn't migrate this key.";

@@ -80,9 +80,9 @@ static void add_key(
 }
 
 /*
- * Builds the expected results of searching by label, from the keys on the source cluster. Includes
- * keys that were deleted after the migration plan was created. For an unlabeled key, uses the label
- * that the migration assigns.
+ * Records which keys each user would find by searching the source cluster by label. Keys that were
+ * deleted after the migration plan was created are included. An unlabeled key is recorded under the
+ * label that the migration gives it.
  */
 static void add_source(
     const struct verification *verification, struct pool *pool, struct search_hits *search_hits)
@@ -124,9 +124,9 @@ static void check_key(
 			     actual = count_found(after, &search, &first);
 
 		/*
-		 * Report a duplicate label if the search finds more keys on the destination than on
-		 * the source. If it finds none on the source, the key was relabeled, which is
-		 * reported separately.
+		 * Report a duplicate label if searching for the label finds more keys on the
+		 * destination cluster than on the source. If the source has no match, the key was
+		 * relabeled, and another check reports that.
 		 */
 		if (expected > 0 && actual > expected)
 			key->clash =

@@ -181,9 +181,9 @@ static bool is_about_ownerless_keys(const struct lists_note *note, const struct 
 }
 
 /*
- * Returns true if verification can pass although some keys have unknown owners. This requires that
- * some users' key lists are missing, and that verification doesn't need any of those lists. The
- * keys are then assumed to belong to those users.
+ * Returns true if keys with unknown owners can be tolerated. This is the case if at least one
+ * user's key list is missing, and none of the missing lists is required for verification. The keys
+ * are then assumed to belong to those users.
  */
 static bool are_owners_excused(const struct migration_plan *plan, const struct verify_side *side)
 {
@@ -245,12 +245,12 @@ static void report_gaps(struct verification *verification)
 }
 
 /*
- * Returns the time when the plan's cluster data was collected. Falls back to the plan's creation
- * date, and then to 0.
+ * Returns the time when the cluster data in the migration plan was collected. If that is unknown,
+ * returns the plan's creation date, or 0 if that date is unreliable.
  *
- * The creation date comes from the simulator's clock, which the user can advance. It is therefore
- * ignored if it is later than the plan file's modification time. That time isn't a usable fallback
- * itself, because copying the file changes it.
+ * The creation date comes from the simulator's clock, which the user can advance. It is considered
+ * unreliable if it is later than the plan file's modification time. The modification time itself is
+ * never returned, because copying the file changes it.
  */
 static int64_t time_of_plan(const struct verification *verification, const struct verify_side *side)
 {
@@ -262,8 +262,8 @@ static int64_t time_of_plan(const struct verification *verification, const struc
 }
 
 /*
- * Returns true if the source cluster's data is outdated: only the destination's data was collected
- * again after the plan was created.
+ * Returns true if the source cluster's data is outdated. This is the case if the destination's data
+ * was collected again after the migration plan was created, but the source's data wasn't.
  */
 static bool is_source_stale(const struct verification *verification, const struct verify_side *side)
 {
@@ -279,9 +279,9 @@ static void check_age(struct verification *verification, const struct verify_sid
 	const int64_t planned = time_of_plan(verification, side),
 		      dated = side->cluster->lists.saved_at;
 	/*
-	 * If the collection date wasn't recorded, use the modification time of the oldest file.
-	 * Copying a file updates that time, so it can prove only that the data is outdated, not
-	 * that it is recent.
+	 * If the collection date wasn't recorded, use the modification time of the oldest input
+	 * file. An old modification time proves that the data is outdated. A recent one proves
+	 * nothing, because copying a file updates it.
 	 */
 	const int64_t listed = dated > 0 ? dated : verification->oldest_file;
 	char then[TIME_TEXT_SIZE];

@@ -199,8 +199,8 @@ static void put_more(struct page *page, size_t count, size_t shown)
 }
 
 /*
- * Lists the keys that remain only on the source cluster, except those that make verification fail.
- * Returns the running total, which is 'count' plus the number of such keys in 'rows'.
+ * Lists the keys that remain only on the source cluster, except those that cause verification to
+ * fail. 'count' is the number of such keys that earlier calls found. Returns the updated count.
  */
 static size_t put_unmigrated_rows(struct page *page, const struct rows *rows, size_t count)
 {
@@ -348,9 +348,11 @@ static enum result section_of(const struct row *row)
 }
 
 /*
- * Returns true if the row belongs in this section. Plain text has no collapsible sections, so it
- * shows a verified key only if the key has a note. A key that migrate.sh verified always has a note
- * about the comparison, so such a key is shown only if its copy is more restricted.
+ * Returns true if a key's result belongs in this section of the report.
+ *
+ * Plain text has no collapsible sections, so it omits verified keys that have no notes. Every key
+ * that migrate.sh verified has a routine note, so those keys are shown only if the copy has
+ * stricter attributes than the original.
  */
 static bool is_shown(const struct page *page, const struct row *row, enum result section)
 {

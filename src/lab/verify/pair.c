@@ -8,7 +8,7 @@ enum purpose {
 	ANY_KEY,
 	/* Match a key only with the copy that migrate.sh recorded in its results file. */
 	KEY_IN_RESULTS,
-	/* Match only keys for which nothing but the label and key reference is known. */
+	/* Match only keys whose label and key reference are their only known attributes. */
 	LABEL_ONLY_KEY,
 };
 
@@ -29,8 +29,8 @@ static const struct key_round rounds[] = {
     {NAME_AND_TYPE_FACTS | SETTING_FACTS, POSSIBLE_MATERIAL},
     {NAME_AND_TYPE_FACTS, POSSIBLE_MATERIAL},
     /*
-     * The last passes ignore the key material. If a migrated key was replaced with a different key,
-     * they match the replacement, so that the mismatch can be reported.
+     * The last rounds ignore the key material. If someone replaced a migrated key with a different
+     * key, these rounds find the replacement, so that it can be reported as a mismatch.
      */
     {ALL_FACTS & ~ORIGIN_FACTS & ~MATERIAL_FACTS, ANY_MATERIAL},
     {NAME_FACTS | FACT(ATTR_CLASS), ANY_MATERIAL},
@@ -56,9 +56,9 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 	    !verify_is_preexisting(verification, key))
 		return true;
 	/*
-	 * The destination had this key before the migration, so it may be unrelated. Match it only
-	 * if the plan lists it as a possible copy and migrate.sh left no results file. That file
-	 * would be more reliable, because the script compares the keys.
+	 * The destination already had this key before the migration, so it might not be a copy.
+	 * Accept it only if the plan lists it as a possible copy. If migrate.sh wrote a results
+	 * file, rely on that file instead, because the script compares the keys.
 	 */
 	return find_preexisting(verification, key)->may_be_copy &&
 	       verification->n_runbook_results == 0;
@@ -116,9 +116,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 }
 
 /*
- * Removes temporary wrapping keys from the destination keys that are available for matching. Also
- * removes existing copies of keys that the plan doesn't migrate. Such a copy is matched directly
- * with its original, unless the user excluded the original from the migration.
+ * Prevents two types of destination keys from being matched with migrated keys: temporary wrapping
+ * keys, and existing copies of keys that the plan doesn't migrate. An existing copy is paired
+ * directly with its original, unless the user excluded the original from the migration.
  */
 static void exclude_from_matching(
     const struct verification *verification, struct key_pairing *pairing)

@@ -230,9 +230,8 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 	key->route = entry.route;
 	key->waiver = entry.waiver;
 	/*
-	 * Plans from older versions don't record why a key has no migration method. If such a plan
-	 * was created from incomplete data and omits the key's attributes, assume that the missing
-	 * attributes are the reason.
+	 * Older plan files don't record why a key has no migration method. Assume that the key's
+	 * attributes were missing if the plan omits them and was created from incomplete data.
 	 */
 	key->lacks_attributes =
 	    !has_route &&

@@ -45,7 +45,7 @@ struct runbook_result {
  * the destination cluster than on the source.
  */
 struct label_clash {
-	/* The user whose search is ambiguous, or NULL if there is no such user. */
+	/* The user who finds too many keys with this label, or NULL if there is no such user. */
 	const char *user;
 	size_t expected, actual;
 	uint64_t other; /* The reference of another key that has the same label. */
@@ -136,7 +136,10 @@ struct preexisting_key {
 struct migration_plan {
 	enum destination_kind kind;
 	bool is_complete;
-	/* False for the oldest plans, which record only each key's label, type, and owner. */
+	/*
+	 * False for the oldest version of the plan format, which records only each key's label,
+	 * type, and owner.
+	 */
 	bool has_attributes;
 	int64_t saved_at; /* Modification time of the plan file, or 0 if unknown. */
 	/*
@@ -173,8 +176,8 @@ struct kms_key {
 enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RESULT_SAME, RESULTS };
 
 /*
- * The verification result for one key or user of the source cluster. In the JSON output, this field
- * is named "end".
+ * The verification result for one key or user of the source cluster. The JSON output reports it in
+ * the "end" field.
  */
 enum final_state {
 	STATE_MISSING_DATA, /* The input files are missing required data. */
@@ -191,7 +194,7 @@ enum final_state {
 	FINAL_STATES
 };
 
-/* The categories in which the summary counts the source's keys. */
+/* Categories for counting the source cluster's keys in the verification summary. */
 enum key_category {
 	COUNTED_AS_VERIFIED,
 	COUNTED_AS_NOT_VERIFIED, /* The key was migrated, but its key material wasn't compared. */
@@ -217,9 +220,9 @@ struct row {
 	bool is_planned;
 	bool is_deleted; /* True if the key was deleted from the source. */
 	/*
-	 * 'has_other_copy' is true if the destination has a copy of a key that the plan doesn't
-	 * migrate. 'is_other_copy_verified' is true if that copy's key material matches the
-	 * original.
+	 * These fields apply to a key that the plan doesn't migrate. 'has_other_copy' is true if
+	 * the destination has a copy of the key anyway. 'is_other_copy_verified' is true if that
+	 * copy's key material matches the original.
 	 */
 	bool has_other_copy, is_other_copy_verified;
 	/* True if the key exists only on the source cluster. Set by verify_count_key(). */
@@ -266,7 +269,7 @@ struct verify_finding {
 
 struct input_file {
 	const char *path, *sha256; /* 'path' is NULL if the file wasn't found. */
-	int64_t date;              /* The date that the file's contents specify, or 0 if unknown. */
+	int64_t date;              /* The date recorded inside the file, or 0 if unknown. */
 };
 
 struct verification {
@@ -427,8 +430,8 @@ void verify_check_approvers(
 struct planned_user *verify_find_user(const struct migration_plan *plan, const char *name);
 
 /*
- * Sets 'clash' for each key whose label is ambiguous on the destination. Call this after
- * verify_pair_keys().
+ * Finds the migrated keys whose labels are ambiguous on the destination, and sets their 'clash'
+ * field. Call this function after verify_pair_keys().
  */
 void verify_find_label_clashes(struct verification *verification);
 
@@ -464,7 +467,7 @@ bool verify_is_preexisting(const struct verification *verification, const struct
 /* Reads the keys from a kms-keys.json file. Ignores a file that describes another Region. */
 void verify_read_kms_keys(struct verification *verification, const struct json *list);
 void verify_pair_kms_keys(struct verification *verification);
-/* Compares a planned key with its KMS key, and stores the result in the row. */
+/* Compares a key in the migration plan with its copy in KMS, and stores the result in 'row'. */
 void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row);
 /* Adds a result row for each KMS key that matches no key in the migration plan. */
@@ -473,8 +476,8 @@ void verify_add_extra_kms_keys(struct verification *verification);
 /* Records a key that was excluded or can't be migrated. */
 void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver);
 /*
- * If an unverified key belongs to a KMS custom key store (user kmsuser), adds a note to its row
- * that explains why the key can't be verified.
+ * Adds an explanation to 'row' if the key can't be verified and belongs to kmsuser, the user of a
+ * KMS custom key store.
  */
 void verify_explain_owner(struct verification *verification, struct row *row);
 /* Compares the attributes in the mask 'which', and adds each difference to the row. */

@@ -122,9 +122,8 @@ void verify_compare_material(struct verification *verification, struct row *row,
 	    key_differences(original, copy, MATERIAL_FACTS) == 0)
 		row->proof = evidence.is_public ? "public key" : "check value";
 	/*
-	 * The keys can be known to differ even though no compared attribute does. That happens if
-	 * the destination's key was generated there instead of being copied, so report its 'local'
-	 * attribute as the difference.
+	 * If the destination cluster generated its key, the key can't be a copy, even if all
+	 * compared attributes match. In that case, report the 'local' attribute as the difference.
 	 */
 	if (match == MATCH_DIFFERENT && row->n_differences == 0)
 		verify_add_difference(verification, row,

@@ -12,9 +12,9 @@ static struct row begin_extra_row(const struct key_record *key)
 }
 
 /*
- * Returns true if a key has a label that is reserved for temporary wrapping keys, and was created
- * after the migration plan. The oldest plan format doesn't show which keys already existed, so for
- * such plans the result is always false.
+ * Returns true if a key might be a temporary wrapping key: it has a reserved label, and didn't
+ * exist when the migration plan was created. Always returns false for the oldest plan format, which
+ * doesn't record the keys that already existed.
  */
 static bool may_be_transport_key(
     const struct verification *verification, const struct key_record *key)
@@ -57,8 +57,8 @@ static void add_transport_keys(struct verification *verification, const struct v
 }
 
 /*
- * Returns the cloned cluster's copy of a key that isn't in the migration plan, or NULL. Such a copy
- * exists if the key was created after the plan but before the backup.
+ * Returns the cloned cluster's copy of a source key that isn't in the migration plan, or NULL. The
+ * clone has such a copy if the key was created after planning, but before the source was backed up.
  */
 static const struct key_record *claim_copy_on_clone(
     const struct verification *verification, const struct key_record *key)
@@ -94,9 +94,9 @@ static bool may_predate_plan(const struct migration_plan *plan, const struct key
 }
 
 /*
- * Returns true if --filter explains why some source keys aren't in the migration plan. The oldest
- * plan format records only how many keys the filter excluded, so this function compares that number
- * with the number of unlisted keys.
+ * Returns true if the --filter option accounts for all source keys that are missing from the
+ * migration plan. The oldest plan format records only the number of keys that the filter excluded,
+ * so this function compares the counts.
  */
 static bool are_all_filtered(const struct verification *verification)
 {

@@ -6,9 +6,9 @@
 #include <string.h>
 
 /*
- * Special usernames for the index of which users can see each key. Every key is indexed under
- * ANYBODY, which means "at least one user". A key that every user can see, such as a public key, is
- * also indexed under ALL.
+ * Wildcard usernames for the index below, which records the keys that each user can see. ANYBODY
+ * matches every key that at least one user can see. ALL matches the keys that all users can see,
+ * such as public keys.
  */
 #define ANYBODY ""
 #define ALL "*"

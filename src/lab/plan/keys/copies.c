@@ -7,8 +7,9 @@
 #define SAME_IDENTITY (BY_NAME | KIND_FACTS | FACT(FACT_OWNER))
 
 /*
- * Each row is one pass that matches source keys with their existing copies on the destination
- * cluster. The last column is how closely a copy must match, so the best matches are found first.
+ * Source keys are matched with their existing copies on the destination cluster in several passes,
+ * one for each row of this table. The last column specifies how similar a copy must be. The
+ * strictest pass comes first.
  */
 static const struct key_round confirmed_rounds[] = {
     {SAME_IDENTITY, SAME_MATERIAL, COPY_EQUAL},

@@ -33,8 +33,8 @@ static int step_excluded(struct candidate *candidate, struct error *err UNUSED)
 }
 
 /*
- * Updates the migration plan for a key that can't be migrated now, but that the destination cluster
- * already has a copy of. The user must keep that copy, because it can't be re-created.
+ * Handles a key that can't be migrated, but that already has a copy on the destination cluster. The
+ * plan tells the user to keep that copy, because it can't be re-created.
  */
 static void check_earlier_copy(struct candidate *candidate)
 {
@@ -135,8 +135,8 @@ static uint64_t decisive_attributes(const struct candidate *candidate)
 	if (route == ROUTE_KMS)
 		return wrapping_attributes | (class == KEY_CLASS_PRIVATE ? usage_attributes : 0);
 	/*
-	 * If the cloned cluster already has this key, every attribute matters, because 'key
-	 * replicate' compares them all.
+	 * If the destination is a clone that already has this key, any attribute can affect the
+	 * migration method, because 'key replicate' compares all attributes.
 	 */
 	if (plan->kind == DESTINATION_CLONE &&
 	    candidate->row->copy == candidate->row->record->reference)
@@ -253,8 +253,8 @@ int plan_keys(struct planner *planner, struct error *err)
 	assert(planner->is_needed && planner->is_key_excluded);
 	plan_pair_keys(planner);
 	/*
-	 * Size both arrays for the worst case. Pages that are never written don't use physical
-	 * memory.
+	 * Allocate both arrays at their maximum size. This is cheap, because unused memory pages
+	 * consume no physical memory.
 	 */
 	plan->keys = pool_array(&plan->pool, source->n_keys, sizeof(*plan->keys));
 	plan->other_keys.rows = pool_array(&plan->pool, known, sizeof(*plan->keys));

@@ -277,8 +277,8 @@ static int step_replica(struct candidate *candidate, struct error *err)
 
 	/*
 	 * If the destination cluster has no key with this reference, check that it would accept the
-	 * key. If it already has one, compare the two keys. That comparison is slow, so skip it if
-	 * the version numbers match.
+	 * key. Otherwise, compare the existing key with the source key. That comparison is slow, so
+	 * skip it if both keys have the same version number in the database.
 	 */
 	if (!there)
 		rc = check_replica(

@@ -48,8 +48,8 @@ static int step_public(struct candidate *candidate, struct error *err)
 	if (key->view.class != KEY_CLASS_PUBLIC)
 		return 0;
 	/*
-	 * If keys of this type can't be wrapped, the private key can't be exported, so the user
-	 * needs a new key pair.
+	 * If this public key's type doesn't support wrapping, its private key can't be exported to
+	 * KMS. The user then needs a new key pair.
 	 */
 	if (plan_check_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
 		return plan_step_wrappable(candidate, err);

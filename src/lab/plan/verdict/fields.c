@@ -193,14 +193,15 @@ static const struct field {
     {"VpcId", lost_vpc, SHOWN_SUBNETS, "the VPC"}, {"CreateTimestamp", lost_history},
     {"SourceBackupId", lost_history}, {"HsmTypeRollbackExpiration", lost_history},
     {"StateMessage", lost_history}, {"PreCoPassword", lost_history},
-    {"BackupPolicy", no_loss}, /* Never changes, because AWS supports only one backup policy. */
-    {"State", no_loss},        /* Never changes, because both clusters are ACTIVE. */
+    /* AWS supports only one backup policy, so a migration never changes it. */
+    {"BackupPolicy", no_loss},
+    {"State", no_loss}, /* Both clusters are ACTIVE, so a migration never changes the state. */
 };
 
 /*
  * Returns true if there is too little data to tell whether the migration preserves a cluster
- * setting. Some results are known without any data. For example, migrate.sh copies the source's
- * network settings to a new cluster, and a cluster in another Region always has other subnets.
+ * setting. In some cases, no data is needed. For example, migrate.sh copies the source's network
+ * settings to a new cluster, and moving to another Region always changes the subnets.
  */
 static bool is_unknown(const struct planner *planner, const struct field *field)
 {

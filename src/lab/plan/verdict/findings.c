@@ -15,29 +15,34 @@
  * inherits the finding.
  */
 enum finding_scope {
-	SCOPE_HSMS, /* Findings about the health of the cluster's HSMs, and about its backups. */
-	SCOPE_INCONSISTENCY, /* Findings about data that differs between the cluster's HSMs. */
-	/* Findings about the Availability Zones, the number of HSMs, and the backup settings. */
+	SCOPE_HSMS, /* Problems with the health of the cluster's HSMs or with its backups. */
+	SCOPE_INCONSISTENCY, /* Inconsistencies between the cluster's HSMs. */
+	/* Problems with the Availability Zones, the number of HSMs, or the backup settings. */
 	SCOPE_SETTINGS,
 	SCOPE_HSM_TYPE,
-	/* Findings about the cluster certificate, which all clones of a cluster share. */
+	/* Problems with the cluster certificate, which all clones of a cluster share. */
 	SCOPE_CERTIFICATE,
 	/*
-	 * Findings about policies, lockouts, and other state that is copied only by restoring a
-	 * backup.
+	 * Problems with policies, lockouts, and similar state. A new cluster inherits these
+	 * problems only if it is restored from a backup.
 	 */
 	SCOPE_CONTENTS,
 	SCOPE_KEY_COUNT,
-	/* Findings about users. Re-creating the users on another cluster doesn't resolve them. */
+	/* Problems with users. They persist even if the users are re-created on another cluster. */
 	SCOPE_USERS,
-	SCOPE_KEY, /* Findings about one key, which still apply if the key is copied by wrapping. */
 	/*
-	 * Findings about a KMS key store. The key store keeps using the source cluster.
+	 * Problems with an individual key. They persist even if the key is wrapped and copied to
+	 * another cluster.
+	 */
+	SCOPE_KEY,
+	/*
+	 * Problems with a KMS custom key store, which keeps using the source cluster after the
+	 * migration.
 	 */
 	SCOPE_KEY_STORE,
-	/* Findings that the destination cluster already has before the migration. */
+	/* Problems that the destination cluster already has before the migration. */
 	SCOPE_DESTINATION,
-	/* Findings about incomplete input data, which the plan reports separately. */
+	/* Problems with incomplete input data. The migration plan reports these separately. */
 	SCOPE_INVENTORY,
 	SCOPES
 };

@@ -10,7 +10,10 @@
 
 /* The result of comparing the trust anchors of the source and the destination. */
 struct anchor_difference {
-	/* False if the inventory has too little data to tell which anchors must be registered. */
+	/*
+	 * False if too little data was collected to tell which trust anchors the destination is
+	 * missing.
+	 */
 	bool is_known;
 	size_t missing; /* Number of anchors that only the source has, or 0 if unknown. */
 	size_t extra;   /* Number of anchors that only the destination has, or 0 if unknown. */
@@ -68,8 +71,9 @@ void plan_note_mtls_changes(struct planner *planner)
 }
 
 /*
- * Returns the advice to deregister trust anchors from the destination, or an empty string if the
- * destination has enough capacity for the source's anchors.
+ * Returns a message that tells the user to deregister trust anchors from the destination cluster,
+ * to make room for the source's trust anchors. Returns an empty string if there is enough room, or
+ * if no anchor can be removed.
  */
 static const char *advise_on_limit(struct planner *planner, const struct anchor_difference *anchors)
 {
@@ -78,7 +82,10 @@ static const char *advise_on_limit(struct planner *planner, const struct anchor_
 
 	if (total <= MTLS_ANCHORS_MAX || anchors->extra == 0)
 		return "";
-	/* If the source's HSMs are inconsistent, the source alone can exceed the limit. */
+	/*
+	 * Ask the user to remove at most the anchors that only the destination has. That may not be
+	 * enough, because a source cluster with inconsistent HSMs can exceed the limit by itself.
+	 */
 	excess =
 	    total - MTLS_ANCHORS_MAX < anchors->extra ? total - MTLS_ANCHORS_MAX : anchors->extra;
 	return pool_format(&planner->plan->pool,
@@ -93,7 +100,10 @@ static const char *advise_on_limit(struct planner *planner, const struct anchor_
 
 static void note_missing_anchors(struct planner *planner, const struct anchor_difference *anchors)
 {
-	/* On an unrelated cluster that has no trust anchors, verification only warns. */
+	/*
+	 * A missing trust anchor normally makes 'localhsm verify' fail. It causes only a warning if
+	 * the destination isn't a clone and has no trust anchors at all.
+	 */
 	const bool fails_verification =
 	    planner->plan->kind == DESTINATION_CLONE || planner->destination.cluster.n_anchors > 0;
 

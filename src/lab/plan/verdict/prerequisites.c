@@ -84,8 +84,8 @@ static void add_subjects(
 		const struct check_finding *found = &side->checks.findings[i];
 
 		/*
-		 * Skip a password finding if the user is also reported as inconsistent, to avoid
-		 * listing the user twice.
+		 * Skip an inconsistent password if another finding already reports that user as
+		 * inconsistent. Otherwise, the user would be listed twice.
 		 */
 		if (found->rule != rule || found->severity < least ||
 		    (rule == RULE_INCONSISTENT_PASSWORD &&
@@ -318,9 +318,9 @@ static void note_quotas(struct planner *planner)
 	note_quota(
 	    planner, &planner->quotas, plan->destination.region, 1, plan->destination.n_hsms);
 	/*
-	 * To trigger a backup, migrate.sh adds an HSM to the source cluster, and deletes it before
-	 * creating the new cluster's HSMs. Within one Region, the quota for the new HSMs also
-	 * covers that temporary HSM. Otherwise, check the source Region's quota too.
+	 * To trigger a backup, migrate.sh temporarily adds an HSM to the source cluster. It deletes
+	 * that HSM before it creates the new cluster's HSMs, so the quota check above is sufficient
+	 * within one Region. If the source is in another Region, check that Region's quota too.
 	 */
 	if (has_extra_hsm && plan_changes_region(plan))
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);

@@ -181,7 +181,10 @@ static void note_existing_destination(struct planner *planner)
 		    "deliberately deleted from the source after the backup was created.");
 }
 
-/* Suggests how to change the command-line options so that the destination becomes a clone. */
+/*
+ * Tells the user which 'localhsm plan' options to change in order to migrate to a clone of the
+ * source cluster. 'gained' is the number of additional keys that this would migrate.
+ */
 static void advise_clone(struct planner *planner, size_t gained)
 {
 	const struct plan *plan = planner->plan;

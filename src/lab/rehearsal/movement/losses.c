@@ -12,8 +12,9 @@
 #include <string.h>
 
 /*
- * A backup or new HSM is copied from one existing HSM, so anything that this HSM is missing is
- * lost. Records each such user, key, or setting. Takes ownership of the names in 'origin'.
+ * Records the users, keys, and settings that were lost when a backup or a new HSM was created. Each
+ * is copied from a single HSM, so it omits anything that is missing from that HSM. Takes ownership
+ * of the names in 'origin'.
  */
 static void add_losses(
     struct movement *movement, const struct note_row *note, struct backup_origin *origin)
@@ -102,8 +103,9 @@ int survey_find_losses(
 		if (notes[i].kind != NOTE_LACKS || notes[i].count >= COPY_KINDS)
 			continue;
 		/*
-		 * If an in-place migration was rolled back, ignore the data that it lost. Any data
-		 * that is still missing after the rollback has a separate record.
+		 * Ignore data that was lost in an in-place migration if that migration was rolled
+		 * back. If the data is still missing after the rollback, a separate record reports
+		 * it.
 		 */
 		if (notes[i].count == COPY_MIGRATION &&
 		    is_in_place(movement, notes[i].cluster_id, IN_PLACE_ROLLED_BACK))

@@ -13,8 +13,8 @@ static int compare_material(const struct key_trace *a, const struct key_trace *b
 }
 
 /*
- * Returns a number that sorts a key's events chronologically. The entry for a key's current state
- * must sort last, although it is loaded before the key's history.
+ * Returns a sort key that orders a key's events chronologically. The key's current state is loaded
+ * before its past events, so an offset is added to make it sort last.
  */
 static size_t order_of(const struct occurrence *occurrence)
 {
@@ -183,7 +183,7 @@ static void link_clones(struct survey *survey)
 
 /* Summarizes all keys that have the same key material. */
 struct traits {
-	const struct key_copy *home; /* The oldest of the keys. */
+	const struct key_copy *home; /* The oldest key that has this key material. */
 	size_t n_public, n_private, n_present;
 	bool is_preexisting, was_wrapping_key, can_wrap, is_on_several_sites, is_in_kms;
 };
@@ -256,8 +256,8 @@ static void mark_transport(const struct survey *survey, const struct material *m
 }
 
 /*
- * Records the source and destination of copied keys. This function is called twice: for ordinary
- * keys, and with 'possible_transport' set for keys that might be temporary wrapping keys.
+ * Records which clusters keys were copied from and to. If 'possible_transport' is true, processes
+ * only the keys that might be temporary wrapping keys. Otherwise, processes all other keys.
  */
 static void link_materials(struct survey *survey, bool possible_transport)
 {

@@ -160,9 +160,8 @@ static bool exists_anywhere(
 }
 
 /*
- * Returns true if the key list that was saved from another real cluster contains a possible copy of
- * 'key'. Searches all other clusters if 'anywhere' is true, and only the migration's destinations
- * otherwise.
+ * Returns true if another real cluster might have a copy of 'key', according to that cluster's
+ * saved key list. If 'anywhere' is false, checks only the migration's destination clusters.
  */
 static bool may_have_copy(const struct survey *survey, const struct key_copy *key, bool anywhere)
 {
@@ -206,8 +205,8 @@ static const char *explain(
 	if (key->was_exported)
 		return "The key was exported, but it doesn't exist on any destination.";
 	/*
-	 * The remaining notes describe restrictions on wrapping. They would be misleading for a
-	 * public key or a migration to a clone, because neither requires wrapping.
+	 * The messages below explain why a key might not have been wrapped. Skip them for a public
+	 * key or a migration to a clone, because neither requires wrapping.
 	 */
 	if (!key->is_present || key->last->class == KEY_CLASS_PUBLIC ||
 	    has_clone_destination(survey, key))
@@ -322,7 +321,8 @@ int survey_find_outcomes(struct survey *survey, struct error *err)
 			find_outcome(survey, material, &material->copies[j]);
 	}
 	/*
-	 * Set the pointers only now, because the 'moved' array may be reallocated while it grows.
+	 * Point each key at its copies. This can't be done earlier, because the 'moved' array may
+	 * be reallocated while it grows.
 	 */
 	for (size_t i = 0, at = 0; i < movement->n_keys; i++) {
 		if (movement->keys[i].n_copies > 0)

@@ -43,15 +43,21 @@ struct site_facts {
 	/* NULL unless the cluster is a local replica of a real cluster. */
 	const struct twin_record *twin;
 	/*
-	 * True if this cluster would enforce mutual TLS on AWS. A local replica inherits this flag
-	 * from the real cluster, and passes it on to its clones.
+	 * True if this cluster would enforce mutual TLS on AWS. The value comes from the real
+	 * cluster, and applies both to its local replica and to clones of that replica.
 	 */
 	bool inherits_mtls;
-	/* An index of the simulated keys that represent real keys. Deleted keys are omitted. */
+	/*
+	 * An index of the dummy keys that represent the real cluster's keys. Deleted keys are
+	 * omitted.
+	 */
 	struct key_index listed;
 	size_t parent;   /* Index of the cluster that this cluster was cloned from, or NO_SITE. */
 	int64_t created; /* Creation time, on the store_monotonic_now() clock. */
-	/* Start time of the in-place migration on the store_monotonic_now() clock, or 0. */
+	/*
+	 * When the in-place migration started, according to store_monotonic_now(). 0 if there was
+	 * no such migration.
+	 */
 	int64_t migrated_at;
 };
 
@@ -65,13 +71,13 @@ struct occurrence {
 /* The history of one key in one cluster or KMS Region, combined from all of the key's events. */
 struct key_copy {
 	/*
-	 * For a dummy key or a copy of one, the data that was collected about the real key. NULL
-	 * for any other key.
+	 * A local replica of a real cluster contains dummy keys. If this key is a dummy key or a
+	 * copy of one, this field describes the real key. Otherwise, it is NULL.
 	 */
 	const struct key_record *listed;
 	/*
-	 * Set only for a dummy key that directly represents a key on a real cluster. Otherwise
-	 * NULL.
+	 * The real key's record, if this key is the dummy key that replaces it in a local replica
+	 * of the real cluster. NULL for all other keys, including copies of the dummy key.
 	 */
 	const struct key_record *record;
 	const struct key_trace *first, *last;
@@ -94,7 +100,7 @@ struct material {
 	size_t count;
 };
 
-/* The working state of the analysis. */
+/* The working state for analyzing where a practice migration copied each key. */
 struct survey {
 	struct estate *estate;
 	struct movement *movement;
@@ -128,7 +134,7 @@ struct survey {
 	size_t n_gone;
 };
 
-/* Returns the value that a key's Boolean attribute had when the trace was recorded. */
+/* Returns the value of a Boolean attribute in a recorded snapshot of a key. */
 static inline bool trace_flag(const struct key_trace *trace, enum key_attribute attribute)
 {
 	return (trace->flags >> attribute) & 1U;
@@ -156,8 +162,9 @@ MUST_CHECK int survey_add(
     struct survey *survey, struct key_trace *trace, int64_t at, struct error *err);
 
 /*
- * Reads the recorded initial state and key events. Sets 'has_initial_state' only if that recording
- * started at time 'began'.
+ * Reads the stored key history, which consists of an initial state and later key events. 'began' is
+ * the time when command recording started. Sets 'has_initial_state' only if the stored history has
+ * the same start time.
  */
 MUST_CHECK int survey_read_records(struct survey *survey, int64_t began, struct error *err);
 
@@ -179,14 +186,14 @@ bool survey_is_copy(
  */
 MUST_CHECK int survey_describe_twin(struct survey *survey, struct error *err);
 /*
- * Links each simulated key to the data that was collected about the real key. Call this function
- * after survey_find_origins().
+ * Links each dummy key in a local replica to the data that was collected about the real key that it
+ * represents. Call this function after survey_find_origins().
  */
 MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
 /*
- * Given two simulated keys with the same key material, returns true if one is known to be a copy of
- * the other. Dummy keys need this check, because they can be identical even if the real keys that
- * they represent might differ.
+ * Returns true if one of two keys with the same key material is known to be a copy of the other.
+ * Equal material doesn't always prove this. Local replicas of real clusters contain dummy keys,
+ * which can be identical even if the real keys differ.
  */
 bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy *copy);
 /*
@@ -197,8 +204,8 @@ bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy 
 const struct key_copy *survey_find_listed(
     const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match);
 /*
- * Checks whether the real attributes and wrap templates of a migrated key are known. If not,
- * records that the report relies on assumed values.
+ * Checks whether a migrated key's attributes and wrap templates were collected from the real
+ * cluster. If not, records that the migration report relies on assumed values.
  */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route);
@@ -215,11 +222,17 @@ void survey_compare_key(
 void survey_compare_clusters(struct survey *survey);
 
 struct note_row;
-/* Fills in movement->losses. The 'in_place' field of each site must already be set. */
+/*
+ * Finds the users, keys, and settings that were lost when an out-of-sync HSM was copied, and stores
+ * them in movement->losses. Set the 'in_place' field of each cluster first.
+ */
 MUST_CHECK int survey_find_losses(
     struct survey *survey, const struct note_row *notes, size_t count, struct error *err);
 
-/* Determines how each cluster can be rolled back, and which backups contain its deleted keys. */
+/*
+ * Determines how each cluster's migration can be rolled back, and which backups contain the
+ * cluster's deleted keys.
+ */
 MUST_CHECK int survey_find_rollbacks(struct survey *survey, struct error *err);
 
 /* Initializes an empty analysis. The caller must call movement_done(), even after a failure. */

@@ -90,7 +90,7 @@ static void describe_quorum(
  */
 struct versions {
 	const struct key_trace *first, *last, *now;
-	/* The data collected from the real cluster about the original key, or NULL. */
+	/* The original key's attributes as collected from the real cluster, or NULL. */
 	const struct key_record *listed;
 };
 
@@ -149,14 +149,14 @@ void survey_compare_key(
     struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
 {
 	/*
-	 * If the key wasn't copied, compare its current attributes with those after its last
-	 * recorded change. The attributes differ if the cluster's data was later copied from an HSM
-	 * that had missed the change.
+	 * For a key that wasn't copied, compare its current attributes with the attributes after
+	 * its last recorded change. They can differ if the cluster was later restored or copied
+	 * from an HSM that missed that change.
 	 */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
 	/*
-	 * If the key was created during the practice migration, ignore its initial attributes,
-	 * because it may have been set up in several steps.
+	 * If the key was created during the practice migration, ignore its initial attributes. A
+	 * script may create a key first and set its final attributes afterward.
 	 */
 	const struct versions versions = {
 	    key->is_preexisting ? key->first : last, last, copy->last, key->listed};
@@ -199,8 +199,9 @@ static void compare_users(
 }
 
 /*
- * The security settings that a cluster is compared against after a practice migration. Each is the
- * strictest value that the cluster, or any source of its keys, had before or after the migration.
+ * The security settings that a cluster is expected to have after a practice migration. Each field
+ * is the strictest value that was seen before or after the migration, either on this cluster or on
+ * a cluster that its keys came from.
  */
 struct baseline {
 	unsigned quorum[QUORUM_VALUES];

@@ -110,9 +110,9 @@ static int read_record(void *context, int64_t at, const struct bytes *blob, stru
 	if (reading->is_first) {
 		reading->is_first = false;
 		/*
-		 * Older versions of localhsm keep the stored key history when the user restarts
-		 * command recording. Detect such outdated history by comparing its start time with
-		 * that of the current recording.
+		 * The stored key history may be outdated, because older versions of localhsm didn't
+		 * delete it when the user restarted command recording. Use it only if its start
+		 * time matches that of the current recording.
 		 */
 		survey->has_initial_state = (int64_t)bytes_read_u64(&reader) == reading->began;
 		survey->began = at;

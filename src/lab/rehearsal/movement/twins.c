@@ -119,9 +119,9 @@ const struct key_copy *survey_find_listed(
 }
 
 /*
- * If localhsm had to assume some of a migrated key's attributes, flags that for the report. Only
- * wrapped and imported keys are flagged, because backups and replication preserve every attribute
- * regardless of its value.
+ * Records that the migration report relies on assumed values if some of a key's attributes weren't
+ * collected from the real cluster. This applies only to wrapped and imported keys. Backups and
+ * replication preserve all attributes, so their values don't matter.
  */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route)

@@ -12,8 +12,8 @@
 #include <string.h>
 
 /*
- * These sizes, in characters, keep the report's summary on one page. Key labels get the space that
- * remains after the diagram and the list of weakened security settings.
+ * Character limits that keep the report's summary on one page. Space is first reserved for the
+ * diagram and the list of weakened security settings, and the rest is used for key labels.
  */
 #define PAGE_ROOM 1800
 #define FLOW_ROOM 180
@@ -22,8 +22,8 @@
 #define LABELS_ROOM_MIN 200
 #define SHARE_KEYS_MAX 20
 /*
- * If more than this many types of security setting were weakened, the first page lists them without
- * counts.
+ * The report's first page lists the types of security settings that a migration weakened. If there
+ * are more than this many types, it omits the count for each type.
  */
 #define COUNTED_KINDS_MAX 8
 #define LABEL_WIDTH_MAX 36
@@ -161,8 +161,8 @@ static void put_key_fact(struct page *page, const struct movement *movement,
 		return;
 	}
 	/*
-	 * Sort a copy of the array by label. The original is grouped by cluster, but the summary
-	 * doesn't show clusters.
+	 * Copy the keys and sort them by label. The original array is sorted by cluster, which
+	 * isn't useful here, because the report's summary doesn't show clusters.
 	 */
 	memcpy(keys, keys_with(movement, outcome), count * sizeof(*keys));
 	array_sort(keys, count, sizeof(*keys), by_label);

@@ -25,8 +25,9 @@ static void put_leniencies(struct page *page, const struct guess_usages *lenienc
 
 		page_say(page, "%s", usage->text);
 		/*
-		 * After the warning, explain how AWS would handle the request. Warnings that older
-		 * versions stored have no final period, so add one if needed.
+		 * After the warning, explain how AWS would handle the request. Add a period first
+		 * if an older version of localhsm stored the warning, because that text has no
+		 * final period.
 		 */
 		if (usage->leniency)
 			page_say(page, "%s %s",

@@ -164,8 +164,8 @@ static void say_caveats(struct page *page, const struct movement *movement)
 }
 
 /*
- * Returns true if the recorded commands didn't migrate, lose, or weaken any keys. This is typical
- * if they come from an application's test suite.
+ * Returns true if the recorded commands didn't migrate any keys, lose any data, or weaken any
+ * security settings. This is typical of commands from an application's test suite.
  */
 static bool is_without_migration(const struct movement *movement)
 {

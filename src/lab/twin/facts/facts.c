@@ -1,10 +1,10 @@
 /*
- * Stores and loads the real values that a replica cluster was built from. They are kept in the
- * database setting "twin-facts:<cluster ID>", as a Base64-encoded binary record.
+ * Stores and loads the data that was collected from a real cluster to build its local replica. The
+ * data is a Base64-encoded binary record in the database setting "twin-facts:<cluster ID>".
  *
  * twin_write() saves the record when it creates the replica, and the record never changes
- * afterward. Tools read it with twin_facts_read() to distinguish real values from defaults. gaps.c
- * separately records the data that wasn't collected.
+ * afterward. Other commands call twin_facts_read() to distinguish collected values from assumed
+ * defaults. gaps.c separately records which data wasn't collected.
  */
 #include "lab/twin.h"
 
@@ -60,8 +60,7 @@ int twin_certificate_sha256(const char *pem, char sha256[TWIN_SHA256_SIZE], stru
 }
 
 /*
- * Appends a key's EC point. Restores the DER header if the real cluster reported the point with
- * one.
+ * Appends a key's EC point. Includes a DER header only if the real cluster's output included one.
  */
 
 static void put_point(struct bytes *out, const struct listed_key *key)

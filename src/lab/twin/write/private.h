@@ -34,7 +34,10 @@ void twin_materials_done(struct twin_materials *materials);
 MUST_CHECK int twin_make_materials(
     struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err);
 
-/* A callback that receives each item that the simulated HSMs reject, along with the reason. */
+/*
+ * A callback that reports anything that the simulated HSMs reject while a cluster's local replica
+ * is created, such as an unsupported key.
+ */
 struct twin_rejections {
 	void (*report_rejection)(void *context, const struct listed_cluster *cluster,
 	    const char *what, const char *reason);

@@ -58,8 +58,8 @@ static int keep_file(struct twin_builder *builder, char *path, struct error *err
 }
 
 /*
- * Raises the simulated account's quotas to fit the cluster, because the real account evidently
- * allows a cluster of this size.
+ * Raises the simulated account's quotas if the replica of a real cluster wouldn't fit. The real
+ * cluster exists, so the real account's quotas must be high enough.
  */
 static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 {
@@ -208,8 +208,9 @@ static int make_in_transaction(struct twin_builder *builder, struct error *err)
 	} else if (rc != 0) {
 		file_draft_drop(config);
 		/*
-		 * If the outcome of the commit is unknown, keep the files. The clusters may exist,
-		 * and these files are the only copies of the users' signing keys.
+		 * Delete the generated files, unless it is unknown whether the transaction was
+		 * committed. In that case, the clusters may exist, and the files are the only
+		 * copies of the users' signing keys.
 		 */
 		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < builder->n_files; i++)
 			(void)unlink(builder->files[i]);
