@@ -30,9 +30,9 @@ struct hint_reader;
 #define APP_PROMPT "aws-cloudhsm > "
 
 /*
- * A flag for command.needs that marks commands that only connect, log in, or log out. localhsm can
- * inject a failure after a given number of HSM requests, and these commands don't count toward that
- * number.
+ * This flag in command.needs marks a command that only connects, logs in, or logs out. Such a
+ * command isn't counted as an HSM request when the user asks localhsm to inject a failure after a
+ * given number of requests.
  */
 #define IS_NO_REQUEST (1U << 8)
 

@@ -20,7 +20,10 @@ static void complete_resource(enum estate_resource resource, estate_id_fn *add, 
 	host_close(&host);
 }
 
-/* These callbacks ignore 'word', because the caller filters the candidates by that prefix. */
+/*
+ * These tab completion callbacks ignore the partially typed 'word', because the caller discards
+ * candidates that don't start with it.
+ */
 void complete_clusters(void *app UNUSED, const char *word UNUSED,
     void (*add)(void *to, const char *candidate), void *to)
 {

@@ -37,13 +37,13 @@ void app_record(struct command_context *context, const struct command_result *re
 /* Writes the edited configuration to its file. */
 MUST_CHECK int app_save(struct app *app, struct error *err);
 /*
- * Sets the CA certificate path in the configuration to the certificate that localhsm created for
- * 'cluster_id'. Does nothing if the user has chosen a different path. Call this before replacing
- * the cluster in the configuration.
+ * Sets the configured CA certificate path to the certificate that localhsm created for
+ * 'cluster_id'. Does nothing if the user has configured a custom path. Call this function before
+ * replacing the cluster in the configuration.
  *
- * configure-cli keeps the old path if the previously configured cluster still exists. cloudhsm-cli
- * then fails to connect to the new cluster, as it would on AWS, and prints a hint that names the
- * correct file.
+ * As an exception, configure-cli leaves the path unchanged if the previously configured cluster
+ * still exists. This reproduces what happens on AWS: cloudhsm-cli can't connect to the new cluster
+ * with the old certificate. localhsm then prints a hint that names the correct file.
  */
 MUST_CHECK int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err);
 

@@ -117,8 +117,8 @@ void jce_info_collect(const struct home *home, struct bytes *out)
 	config = add_config(out, home->client);
 	add_logs(out, config ? config_log_path(config) : path_join(home->client, DEFAULT_LOG));
 	/*
-	 * In a system-wide installation, also include the user's private log. It is used when the
-	 * user can't write to the shared log.
+	 * In a system-wide installation, also include the user's private log file. The JCE provider
+	 * writes to that file when the shared log file isn't writable.
 	 */
 	if (home_is_shared(home))
 		add_logs(out, path_join(home->own, DEFAULT_LOG));

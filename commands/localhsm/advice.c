@@ -79,9 +79,9 @@ const char *advice_next_zone(const struct cluster_view *cluster)
 }
 
 /*
- * Tells the user how to use keys in a cluster that has only one HSM. 'is_only' is true if no other
- * cluster is configured. The hint suggests a configure-cli command only in that case, because the
- * command fails if several clusters are configured.
+ * Prints a hint that explains how to use keys in a cluster that has only one HSM. 'is_only' is true
+ * if no other cluster is configured. With several clusters, 'configure-cli
+ * --disable-key-availability-check' would fail, so the hint doesn't suggest it.
  */
 static void advise_single_hsm(
     struct command_context *context, const struct cluster_view *cluster, bool is_only)

@@ -5,9 +5,12 @@
  * framework validates the options, and then calls app_prepare(), the command's 'run' hook,
  * app_finish(), and app_record(), in that order.
  *
- * app_prepare() opens the simulated account if the command sets NEEDS_ESTATE. The exceptions are
- * run, drill, parity, doctor, verify, and check, which open what they need themselves. A command
- * only handles options and output. The rules belong in src, where other front ends can use them.
+ * app_prepare() opens the simulated AWS account if the command sets the NEEDS_ESTATE flag. Some
+ * commands, such as 'localhsm run' and 'localhsm doctor', omit that flag and open what they need
+ * themselves.
+ *
+ * A command should only handle options and output. The simulator's logic belongs in the src
+ * directory, where other front ends can use it.
  */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_APP_H
 #define LOCALHSM_COMMANDS_LOCALHSM_APP_H
@@ -66,8 +69,8 @@ MUST_CHECK int app_export_password(const struct app *app, struct error *err);
 MUST_CHECK int app_edit_config(struct app *app, struct error *err);
 
 /*
- * Returns the context that the lab_*() functions require. Open the simulated account and the client
- * configuration first.
+ * Returns a struct lab, which bundles the simulated AWS account and the client configuration for
+ * the lab_*() functions. The account and the configuration must already be open.
  */
 struct lab app_lab(const struct app *app);
 

@@ -20,7 +20,10 @@
 /* The state of an iteration over the clusters that a client can connect to. */
 struct visit {
 	struct app *app;
-	/* The arguments for the lab_*() functions, set to the current cluster's Region. */
+	/*
+	 * The simulated account and client configuration, with the current cluster's Region
+	 * selected.
+	 */
 	struct lab lab;
 	int (*callback)(struct visit *visit, const struct cluster_view *cluster, struct error *err);
 	size_t n_new;    /* Number of clusters that weren't configured yet. */
@@ -123,9 +126,10 @@ static int advise_adding(struct visit *visit, const struct cluster_view *cluster
 	if (rc != 0)
 		return rc;
 	/*
-	 * Normally, suggest 'configure-cli add-cluster'. However, a configuration without cluster
-	 * IDs can't contain several clusters. In that case, the first suggested command omits
-	 * "add-cluster", so that it replaces the configured IP address.
+	 * Build the configure-cli command that the user should run to add this cluster. A
+	 * configuration that has only an IP address, and no cluster ID, can't contain a second
+	 * cluster. For such a configuration, the first command omits "add-cluster" and replaces the
+	 * address instead.
 	 */
 	bytes_append_text(&visit->commands, "\n  ");
 	quoted_append_words(&visit->commands, "configure-cli");

@@ -214,9 +214,9 @@ static int create_initial_estate(struct command_context *context, const struct s
     struct fresh_contents *contents, struct error *err)
 {
 	/*
-	 * Install fault-injection hooks that do nothing, because their presence makes key handles
-	 * partly deterministic instead of random. The keys that --apply creates are then listed in
-	 * the same order every time.
+	 * Key handles are normally random, but they are partly deterministic while fault-injection
+	 * hooks are installed. Install hooks that do nothing, so that the keys created by --apply
+	 * are always listed in the same order.
 	 */
 	static const struct trial_port no_faults = {begin_no_change, end_no_change};
 	struct app *app = context->app;
@@ -318,8 +318,9 @@ static int run_trials(struct command_context *context, const struct args *args,
 }
 
 /*
- * Builds the 'localhsm drill' command line that repeats a single test case. The caller inserts the
- * --only option between 'before' and 'after'.
+ * Builds a 'localhsm drill' command line that the user can run to repeat one fault-injection test.
+ * The command line is returned in two parts, 'before' and 'after', so that the caller can insert
+ * the --only option between them.
  */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {
@@ -396,8 +397,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = create_initial_estate(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
 	/*
-	 * Block network access before the test runs start, so that any warning about it is printed
-	 * only once.
+	 * Block network access once, before the fault-injection tests start. Otherwise, each test
+	 * would repeat any warning about network isolation.
 	 */
 	if (rc == 0)
 		rc = network_guard(NETWORK_DENIED, app_warn, context, err);

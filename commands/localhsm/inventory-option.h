@@ -23,13 +23,16 @@
 	    .one_of = (group),                                                                     \
 	    .help = "This option is a synonym for --inventory"}
 
-/* Returns the directory that either option specifies, or NULL. */
+/*
+ * Returns the directory that --inventory or its synonym --lists specifies, or NULL if neither is
+ * used.
+ */
 static inline const char *inventory_option_path(const struct args *args, unsigned index)
 {
 	return args_text(args, args_has(args, index) ? index : index + 1);
 }
 
-/* Fails if the user specified both the inventory option and its synonym. */
+/* Returns ERR_USAGE if the user specified both --inventory and its synonym --lists. */
 static inline int inventory_option_check(const struct args *args, unsigned index, struct error *err)
 {
 	if (args_has(args, index) && args_has(args, index + 1))

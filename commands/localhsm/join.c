@@ -150,8 +150,9 @@ static int reject_unknown_cluster(
 }
 
 /*
- * Fills in missing cluster IDs in the client configuration. Fails if a configured cluster isn't in
- * this simulated account, because the cluster may belong to another simulated account or to AWS.
+ * Checks that every cluster in the client configuration belongs to this simulated AWS account. An
+ * unknown cluster is an error, because it may be a real cluster or belong to another simulated
+ * account. Also fills in any missing cluster ID.
  */
 static int check_config(const struct host *host, struct error *err)
 {
@@ -245,9 +246,9 @@ static int accept_invitation(struct join_job *job, const struct args *args, stru
 }
 
 /*
- * Disconnects this host from the shared database after 'localhsm join' fails. If the host was
- * already connected and only its connection string changed, the new string is kept, because it is
- * known to work.
+ * Disconnects this host from the shared database after 'localhsm join' fails. A host that was
+ * connected before the command ran stays connected. It also keeps its new connection string, which
+ * is known to work.
  */
 static void undo_join(const struct join_job *job, struct error *err)
 {

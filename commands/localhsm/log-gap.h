@@ -9,9 +9,10 @@
 #include "localhsm/logs.h"
 
 /*
- * Prints a hint after the command's output if some events weren't logged because the user reduced
- * logging. 'left_out' names those events, such as "Session keys". If 'reply' is not NULL, the
- * function also adds the "logs" and "logs-until" fields to it.
+ * Prints a hint that a log is incomplete, if 'localhsm set logs changes' prevented some events from
+ * being logged. 'left_out' describes the missing events, such as "Session keys". If the log is
+ * incomplete and 'reply' is not NULL, the logging setting is also added to the JSON output, in the
+ * "logs" and "logs-until" fields.
  */
 void log_gap_reply(struct command_context *context, struct reply *reply, const struct log_gap *gap,
     const char *left_out);

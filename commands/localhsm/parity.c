@@ -111,8 +111,8 @@ static int write_script(
 static int prepare(struct command_context *context, struct scratch *scratch, struct error *err)
 {
 	/*
-	 * These environment variables are removed, so that the user's credentials and settings
-	 * can't affect the comparison with a real cluster.
+	 * The environment variables to remove before running the test script that compares localhsm
+	 * with a real cluster. The user's credentials and settings must not affect the results.
 	 */
 	static const char *const settings[] = {"CLOUDHSM_*", "DESTINATION_CLOUDHSM_*", "AWS_*",
 	    "PROBE_*", "LOCALHSM_TRIAL*", "LOCALHSM_GUESS*", "LOCALHSM_DATABASE", "BASH_ENV",
@@ -155,9 +155,9 @@ static int raise_probe_error(const struct scratch *scratch, int status, struct e
 }
 
 /*
- * Runs the test script (scripts/probe) on a temporary cluster. 'header' describes the real cluster
- * whose output was recorded. The header comes from an untrusted file, so only validated numbers and
- * keywords are passed to the script.
+ * Runs the compatibility test (scripts/probe) on a temporary simulated cluster. 'header' describes
+ * the real cluster that the same test was run on earlier. The header comes from an untrusted file,
+ * so only validated numbers and keywords are passed to the test.
  */
 static int run_probe(
     struct app *app, const struct scratch *scratch, const struct json *header, struct error *err)

@@ -107,8 +107,8 @@ static int make_twin(
 	int rc = host_choose(host, workspace_path(scratch, "estate", path), err);
 
 	/*
-	 * Creating backups and generating RSA keys are the slowest steps. Skip both, because
-	 * planning a migration needs neither backups nor key material.
+	 * Backups and RSA key generation are the slowest parts of building a local replica of a
+	 * cluster. Skip both, because planning a migration needs neither backups nor key material.
 	 */
 	lists->uses_placeholder_keys = true;
 	for (size_t i = 0; i < lists->n_clusters; i++)
@@ -146,9 +146,9 @@ int plan_from_lists(const char *directory, const struct plan_request *request, s
 	if (rc != 0)
 		return rc;
 	/*
-	 * Don't give the planner a client configuration. The plan is computed on a temporary
-	 * simulated cluster, whose generated configuration may differ from the one that the user's
-	 * real clients have.
+	 * The migration plan is computed on a temporary simulated cluster. Don't pass that
+	 * cluster's client configuration to the planner, because it may differ from the
+	 * configuration of the user's real clients.
 	 */
 	ours.config = NULL;
 	ours.lists = lists;

@@ -62,8 +62,8 @@ static enum file_state inspect(const char *path, const struct runbook_file *want
 		return FILE_ABSENT;
 	if (file_read_regular(path, SCRIPT_MAX, &text, &ignored) == 0) {
 		/*
-		 * Only a regular file may be replaced. A symbolic link might point to a file in the
-		 * localhsm installation.
+		 * Never mark a symbolic link as safe to overwrite, because it might point to a file
+		 * in the localhsm installation.
 		 */
 		if (wanted && text.len == wanted->size &&
 		    memcmp(text.data, wanted->text, text.len) == 0)
@@ -113,9 +113,8 @@ static bool is_wanted_module(const struct runbook *runbook, const char *name)
 }
 
 /*
- * Calls 'action' for each file in the Python package directory that the new plan doesn't need.
- * Hidden files are skipped, because file_write() uses them as temporary files and cleans them up
- * itself.
+ * Calls 'action' for each file in the migration script's Python package that the new migration plan
+ * doesn't need. Skips hidden files, because they are temporary files that file_write() cleans up.
  */
 static int each_obsolete_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
@@ -165,7 +164,8 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 	if (lstat(runbook->package, &status) == 0 && !S_ISDIR(status.st_mode))
 		return reject_foreign(runbook->package, err);
 	/*
-	 * If migrate.sh doesn't exist, an existing plan.json probably belongs to another program.
+	 * localhsm always writes plan.json together with migrate.sh. If only plan.json exists, it
+	 * probably belongs to another program, so don't overwrite it.
 	 */
 	if (lstat(runbook->launcher, &status) != 0 && file_exists(runbook->plan))
 		return error_raisef(err, ERR_PLAN,

@@ -326,9 +326,9 @@ static int plan_in_estate(
 	request.config = host->config;
 	host_judge_leniencies(host);
 	/*
-	 * 'localhsm run --guess' makes the simulator behave as if one of its assumptions about AWS
-	 * were wrong. Turn that off here, because the migration plan always says that it relies on
-	 * the default assumptions.
+	 * A migration plan states that it relies on localhsm's default assumptions about AWS. The
+	 * user can reverse one of those assumptions with 'localhsm run --guess', so restore the
+	 * defaults before computing the plan.
 	 */
 	guess_choose(GUESS_COUNT);
 	return plan_make(host->estate, &request, plan, err);

@@ -80,9 +80,9 @@ static int list_known(
 }
 
 /*
- * Collects the IDs of the clusters to remove from the client configuration. If an error occurs, the
- * list is left empty. Returns false only if the configuration lists clusters and looking them up in
- * the database failed.
+ * Collects the IDs of the clusters to remove from the client configuration. Leaves 'ids' empty on
+ * any error. Returns false if there are configured clusters that couldn't be looked up in the
+ * database, and true otherwise.
  */
 static bool list_configured(struct app *app, struct ids *ids)
 {

@@ -20,9 +20,9 @@ extern const struct reply_node removal_answer;
 void removal_explain_missing(struct error *err);
 
 /*
- * Performs the steps that 'localhsm destroy' and 'localhsm leave' share. Closes the database, calls
- * the 'remove' callback, removes the clusters from the client configuration, and fills in 'reply'.
- * 'view' describes whether and how the database was shared.
+ * Performs the steps that are common to 'localhsm destroy' and 'localhsm leave'. Closes the
+ * database, calls the 'remove' callback, removes the clusters from the client configuration, and
+ * fills in 'reply'. 'view' describes the shared database that this host was using, if any.
  */
 MUST_CHECK int removal_run(struct command_context *context,
     int (*remove)(const struct host *host, struct error *err), const struct share_view *view,

@@ -20,9 +20,9 @@
 #include <string.h>
 
 /*
- * Returns true if all commands agree on the location of the client configuration directory.
- * Commands that create clusters and commands that edit the configuration use different rules to
- * find it.
+ * Returns true if all commands use the same client configuration directory. They might not, because
+ * commands that create clusters search for the directory differently than commands that edit the
+ * configuration.
  */
 static bool has_one_client(const struct host *host)
 {
@@ -54,9 +54,10 @@ int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 }
 
 /*
- * Prepares a temporary copy of the user's client configuration, so that it also works in strict
- * mode. A client library that has no configuration file normally uses cloudhsm-cli's file. Strict
- * mode turns off that fallback, so this function configures the libraries explicitly.
+ * Prepares the temporary copy of the user's client configuration to work in strict mode. A client
+ * library that has no configuration file normally uses cloudhsm-cli's file, but strict mode
+ * disables that fallback. This function keeps the fallback working by marking cloudhsm-cli's file
+ * as shared by all programs.
  */
 static int keep_client(struct command_context *context, struct error *err)
 {
@@ -168,8 +169,8 @@ static int choose_home(
 	int rc = host_choose(host, workspace_path(scratch, TRIAL_ESTATE, path), err);
 
 	/*
-	 * These variables refer to the user's own simulated account, so they don't apply to the
-	 * temporary account.
+	 * These environment variables refer to the user's permanent simulated AWS account. Unset
+	 * them, because the command will run in a temporary account.
 	 */
 	if (!has_users_client) {
 		(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");

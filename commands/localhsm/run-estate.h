@@ -26,9 +26,9 @@ struct fresh_contents {
 	/* The parsed --apply file. Its resources are created after any snapshot has been loaded. */
 	struct lab_plan *plan;
 	/*
-	 * If this array isn't empty, a cluster is created with these crypto users. The admin
-	 * password comes from LOCALHSM_ADMIN_PASSWORD. If that variable is empty, it is set to a
-	 * random password.
+	 * The crypto users to create in a new cluster. No cluster is created if this array is
+	 * empty. The cluster's admin password comes from LOCALHSM_ADMIN_PASSWORD. If that variable
+	 * is empty, it is set to a random password.
 	 */
 	const struct lab_user *crypto_users;
 	size_t n_crypto_users;
@@ -36,8 +36,9 @@ struct fresh_contents {
 	const char *mode;   /* The mode of the new cluster. NULL means FIPS. */
 	bool is_strict;
 	/*
-	 * True if the user's client configuration has already been copied to the temporary
-	 * directory. In that case, 'snapshot' is a copy of the user's own simulated account.
+	 * True if the temporary directory already contains a copy of the user's client
+	 * configuration. If so, the 'snapshot' field names a snapshot of the user's permanent
+	 * simulated account.
 	 */
 	bool has_users_client;
 };
@@ -48,9 +49,9 @@ struct fresh_contents {
  */
 
 /*
- * Opens the user's own simulated account, and creates it if necessary. 'keeps_network' is false if
- * the child process will have no network access. In that case, returns ERR_RUN if the account's
- * database can be reached only over the network.
+ * Opens the user's permanent simulated AWS account, and creates it if necessary. Pass false for
+ * 'keeps_network' if the child process will have no network access. The function then returns
+ * ERR_RUN if the account's database requires a network connection.
  */
 MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct error *err);
 /* Creates a simulated account and a client configuration in the temporary directory. */

@@ -113,8 +113,8 @@ struct run {
 	struct up_users users;
 	struct aws_settings aws;
 	/*
-	 * The user's own localhsm directories. They are hidden from the child process if it uses a
-	 * temporary simulated account.
+	 * The paths of the user's permanent localhsm directories. If the child process uses a
+	 * temporary simulated account, these directories are hidden from it.
 	 */
 	struct bytes places;
 	struct scratch scratch;

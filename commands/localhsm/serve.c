@@ -206,8 +206,8 @@ static void append_secret_expression(struct bytes *text, const struct args *args
 }
 
 /*
- * Generates the output of --print-env. The output includes a shell alias, because older versions of
- * the AWS CLI ignore the endpoint variables.
+ * Generates the shell commands that --print-env prints. Older versions of the AWS CLI ignore the
+ * AWS_ENDPOINT_URL variables, so the commands also define an alias that passes --endpoint-url.
  */
 static void fill_environment(struct reply *reply, const struct args *args, const char *address)
 {

@@ -34,14 +34,14 @@ void sharing_reply_fill(struct reply *reply, const struct share_view *view);
 MUST_CHECK int sharing_check(const struct args *args, const char *invitation, struct error *err);
 
 /*
- * Builds a request to share or join a database, from the simulated account's directory and the
- * --database option.
+ * Collects the parameters for 'localhsm share' or 'localhsm join', including the simulated
+ * account's directory and the value of --database.
  */
 struct share_request sharing_request(
     const struct app *app, const struct args *args, const char *invitation);
 /*
- * If the request has no connection string, uses the value of LOCALHSM_DATABASE, if any. The value
- * is copied to 'storage', which must outlive the request.
+ * Reads the database connection string from LOCALHSM_DATABASE, unless 'request' already has one or
+ * the variable is unset. The string is copied to 'storage', which must outlive 'request'.
  */
 MUST_CHECK int sharing_use_environment(
     struct share_request *request, struct secret *storage, struct error *err);

@@ -35,7 +35,7 @@ struct screen {
 	size_t list_max;
 };
 
-/* Returns a formatting code if the output is a terminal, and an empty string otherwise. */
+/* Returns the formatting code 'text' if the output is a terminal, and an empty string otherwise. */
 static const char *mark(const char *text)
 {
 	return output_is_terminal() ? text : "";
@@ -389,7 +389,10 @@ static void put_summary(const struct screen *screen, size_t critical, size_t war
 	bytes_append_text(out, "." SCREEN_PLAIN);
 }
 
-/* Prints all problems, followed by a summary. On a terminal, this section ends the output. */
+/*
+ * Prints the problems found in the clusters, followed by a summary. On a terminal, this is the last
+ * section of the status output.
+ */
 static void put_all_problems(const struct screen *screen)
 {
 	const struct status *status = &screen->view->status;

@@ -31,7 +31,7 @@ MUST_CHECK int sdk3_save_certificate(
 
 /*
  * A quorum service is a category of operations that can require quorum approval, such as user
- * management. There are four services, and the first two apply to crypto officers.
+ * management. Client SDK 3 has four quorum services, two of which apply to crypto officers (COs).
  */
 enum { SDK3_CO_SERVICES = 2, SDK3_SERVICES = 4 };
 /*

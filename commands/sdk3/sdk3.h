@@ -46,9 +46,9 @@ void sdk3_done(struct sdk3_app *app);
  * Loads the client configuration and opens app->host.client. Does nothing if the client is already
  * open. Returns the same errors as host_open_sdk3().
  *
- * 'file' is the path of a cloudhsm_mgmt_util.cfg file, or NULL to use cloudhsm_client.cfg. A
- * cloudhsm_mgmt_util.cfg file can specify a different CA file for each HSM, so we treat each HSM in
- * that file as a separate cluster.
+ * 'file' is the path of a cloudhsm_mgmt_util.cfg file, or NULL to use cloudhsm_client.cfg. The
+ * client supports only one CA certificate per cluster, but cloudhsm_mgmt_util.cfg can specify one
+ * per HSM. We therefore treat each HSM in that file as a separate cluster.
  */
 MUST_CHECK int sdk3_open(struct command_context *context, const char *file, struct error *err);
 
@@ -63,9 +63,9 @@ MUST_CHECK int sdk3_role(const char *type, enum user_role *role, struct error *e
 
 /* An HSM return code and its message. */
 struct sdk3_code {
-	unsigned number;  /* For example, 0xc6. */
-	const char *kind; /* For example, "HSM Error". */
-	const char *text; /* For example, "Key Access is denied". */
+	unsigned number;  /* The numeric return code, such as 0xc6. */
+	const char *kind; /* The error category, such as "HSM Error". */
+	const char *text; /* The message, such as "Key Access is denied". */
 };
 /*
  * Returns the HSM return code for 'rc', which is 0 or a localhsm error. Returns NULL if the error

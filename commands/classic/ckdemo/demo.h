@@ -30,8 +30,8 @@ struct form {
 	/* The string that the user entered: a PIN, a file path, or the data to sign. */
 	struct secret text;
 	/*
-	 * The second string, for menu items that prompt for two. It is a new PIN, an HSM label, or
-	 * the path of the OAEP source data file.
+	 * The second string that the user entered, if the menu item prompts for two strings. It is
+	 * a new PIN, an HSM label, or the path of the OAEP source data file.
 	 */
 	struct secret second_text;
 	struct bytes in, source, out;

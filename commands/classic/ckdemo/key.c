@@ -18,14 +18,15 @@ static const struct {
 };
 
 /*
- * The prompts for a new key's Boolean attributes. One answer can set two attributes, such as
- * CKA_SIGN on the private key and CKA_VERIFY on the public key. A secret key gets both attributes.
+ * The prompts for a new key's Boolean attributes. One prompt can set two attributes, such as
+ * CKA_SIGN on the private key and CKA_VERIFY on the public key. For a secret key, both attributes
+ * are set on the same key.
  */
 static const struct {
 	const char *question;
 	/*
-	 * The attributes that the answer sets. If the prompt doesn't apply to public keys,
-	 * 'public_attribute' is LUNA_ATTRIBUTES, which means "none".
+	 * The attributes that this prompt sets on the private key and the public key. If the prompt
+	 * doesn't apply to public keys, 'public_attribute' has the sentinel value LUNA_ATTRIBUTES.
 	 */
 	enum luna_attribute private_attribute, public_attribute;
 } flags[] = {

@@ -133,9 +133,9 @@ MUST_CHECK int tool_check_initialized(
  */
 void tool_member_name(const char *hapg_arn, uint64_t appliance, char name[LUNA_NAME_MAX + 1]);
 /*
- * Adds a partition to a high-availability group. A group can have only one partition on each
- * appliance, so this replaces any existing member on that appliance. If 'partition' is 0, only
- * removes the existing member.
+ * Adds a partition to a high-availability group. A group can have only one partition per appliance,
+ * so any partition that the group already has on 'appliance' is removed from the group first. Pass
+ * 0 for 'partition' to remove that partition without adding another.
  */
 MUST_CHECK int tool_set_member(
     struct tool *tool, const char *hapg_arn, uint64_t appliance, uint64_t partition);

@@ -10,8 +10,8 @@
 #include <string.h>
 
 /*
- * Gets a client and checks whether the partition is assigned to it. If the client isn't registered,
- * zeroes *client and succeeds.
+ * Looks up the client named 'label' on the partition's appliance, and checks whether the partition
+ * is assigned to that client. If the client isn't registered, zeroes *client and returns 0.
  */
 static int look_up(struct tool *tool, const char *label, const struct luna_partition *partition,
     struct luna_client *client, bool *is_assigned)

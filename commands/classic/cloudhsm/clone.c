@@ -213,9 +213,9 @@ static int assign_copies(
 }
 
 /*
- * Registers a client on the destination HSM, and assigns the cloned partitions to it. If the client
- * is unknown to the CloudHSM Classic API, prints a warning and skips the client. AWS's tools can't
- * register such a client, because they get its certificate from that API.
+ * Registers a client on the destination HSM, and assigns the cloned partitions to the client. AWS's
+ * tools get the client's certificate from the CloudHSM Classic API, so they can't register a client
+ * that the API doesn't know. We skip such a client with a warning.
  */
 static int copy_client(
     struct tool *tool, const struct cloning *cloning, const struct luna_client *client)

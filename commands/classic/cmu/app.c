@@ -33,7 +33,10 @@ int cmu_run(struct command_context *context, const struct args *args, struct rep
 	call->reply = reply;
 	rc = action->run(call);
 	code = rc != 0 && call->session ? luna_return_of(err) : NULL;
-	/* An ERR_LUNA_REFUSED message already begins with the name of the return code. */
+	/*
+	 * Prefix the error message with the name of the PKCS #11 return code. Skip
+	 * ERR_LUNA_REFUSED, whose message already begins with that name.
+	 */
 	if (code && err->code != ERR_LUNA_REFUSED)
 		error_prefix(err, code->name);
 	return rc;

@@ -54,7 +54,7 @@ struct named_key {
 bool named_key_find(struct connection *connection, const struct args *args, const char *option,
     struct named_key *key);
 
-/* Adds a hint to an error that concerns one of the keys that the command's filters select. */
+/* Adds a hint to 'err' if the error involves a key that was selected with a filter option. */
 void advise_about_keys(struct connection *connection, const struct args *args, struct error *err);
 /* Adds a hint that identifies the option whose value isn't valid base64. */
 void advise_base64(const struct args *args, struct error *err);

@@ -210,8 +210,8 @@ void advise_value_as_path(const struct args *args, struct error *err)
 		const char *path = args_text_by_name(args, options[i][0]);
 
 		/*
-		 * Many file paths happen to be valid base64. Show the hint only if the value
-		 * contains '+' or '=', which are rare in paths.
+		 * Detect base64 data that was passed in place of a file path. Many real paths are
+		 * also valid base64, so require a '+' or '=', which are rare in paths.
 		 */
 		if (path && strlen(path) >= ENCODED_LENGTH_MIN && strpbrk(path, "+=") &&
 		    is_base64(path) && !file_exists(path))

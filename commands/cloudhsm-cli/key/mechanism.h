@@ -22,8 +22,8 @@ enum mechanism_family mechanism_family(enum wrap_mechanism mechanism);
 unsigned mechanism_own_options(enum wrap_mechanism mechanism);
 
 /*
- * The relative position of each option that is specific to a key wrapping mechanism. The GCM
- * options and the OAEP options both start at 0, because no mechanism uses both sets.
+ * The indexes of a key wrapping mechanism's options, relative to the mechanism's first option. The
+ * GCM options and the OAEP options both start at 0, because no mechanism uses both sets.
  */
 enum own_option {
 	OWN_AAD,

@@ -12,7 +12,10 @@ struct reply;
 /* A key's JSON object has three fields: "key-reference", "key-info", and "attributes". */
 #define KEY_FIELDS 3
 extern const struct reply_node key_fields[KEY_FIELDS];
-/* The schema for a key in 'key list', where the fields that only --verbose prints are optional. */
+/*
+ * The JSON schema for a key in the output of 'key list'. Fields that appear only with --verbose are
+ * marked as optional.
+ */
 extern const struct reply_node listed_key_fields[KEY_FIELDS];
 
 #define KEY_NODE(field) OBJECT_NODE(field, key_fields)

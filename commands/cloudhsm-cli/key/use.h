@@ -25,11 +25,11 @@ struct key_requirement {
  * NULL if the option isn't limited to one type of key.
  */
 const struct key_requirement *key_requirement_of(const char *path, const char *option);
-/* Returns true if the key has the required type and curve, regardless of its class. */
+/* Returns true if the key has the required type and curve. The key class isn't checked. */
 bool key_has_required_type(const struct key_requirement *requirement, const struct key_view *key);
 /*
- * Returns true if 'key' has the type and class that the command 'path' requires for its filter
- * option 'option'. The key's other attributes aren't checked.
+ * Returns true if 'key' has the right type and class for a command's filter option. 'path' is the
+ * command's name, and 'option' is the option's name. The key's other attributes aren't checked.
  */
 bool key_suits_option(const char *path, const char *option, const struct key_view *key);
 

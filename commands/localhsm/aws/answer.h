@@ -18,9 +18,9 @@ void aws_answer_fill(
 /* A schema that accepts any JSON, for operations whose response has no declared schema. */
 extern const struct reply_node aws_any_answer;
 /*
- * Converts the numeric timestamps in an API response to strings. Use this function if the response
- * has no schema. It treats any number with a fractional part as a timestamp. Returns false if
- * memory runs out.
+ * Converts the numeric timestamps in an API response to strings. This function is for responses
+ * that have no schema to identify their timestamps. Any number with a fractional part is assumed to
+ * be a timestamp. Returns false if memory runs out.
  */
 MUST_CHECK bool aws_answer_convert_times(struct json *answer);
 

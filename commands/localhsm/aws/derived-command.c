@@ -252,8 +252,8 @@ static void add_help(struct derived *derived, const struct api_help *help)
 }
 
 /*
- * Allocates a command with only as much memory as its options need, because commands are generated
- * every time the program starts.
+ * Allocates the struct for a generated command. Commands are generated every time the program
+ * starts, so we allocate only as much memory as this command's options need.
  */
 static struct derived *allocate(const struct api_shape *input)
 {
@@ -288,7 +288,7 @@ struct command *derived_command_new(
 		return NULL;
 	/*
 	 * Convert the operation name to a command name. For example, CreateCluster becomes
-	 * create-cluster. Option names follow the same rule, so reuse that function.
+	 * create-cluster. Option names are converted the same way, so we reuse aws_name_option().
 	 */
 	aws_name_option("", &(const struct api_member){.name = operation->name}, flag);
 	(void)snprintf(

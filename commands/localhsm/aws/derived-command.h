@@ -20,13 +20,13 @@ struct derived_service {
 	/* Tab completion callbacks for parameters. May be NULL. */
 	const struct member_completion *completions;
 	/*
-	 * The name of the API operation that creates the simulated AWS account if it doesn't exist
-	 * yet. If this field is NULL, any operation can create the account.
+	 * Only the API operation named here, such as "CreateCluster", may create the simulated AWS
+	 * account when no account exists yet. NULL removes this restriction.
 	 */
 	const char *creates_estate;
 	/*
-	 * True if the responses have schemas, so that --generate-cli-skeleton can print a sample
-	 * response.
+	 * True if the service's API responses have JSON schemas. The --generate-cli-skeleton option
+	 * needs a schema to print a sample response.
 	 */
 	bool declares_answers;
 	bool hides_binary_format;

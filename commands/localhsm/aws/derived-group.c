@@ -70,8 +70,9 @@ static const struct command_group cloudhsm = {
 };
 
 /*
- * The first SERVICES_WITH_PAGES entries of 'services' have a man page for each command. Currently,
- * that is only cloudhsmv2. Commands for the other services are generated only when they are needed.
+ * The number of AWS services, at the start of the 'services' array, that have a man page for each
+ * command. Currently, only cloudhsmv2 does. The commands of the other services are generated only
+ * when they are needed.
  */
 #define SERVICES_WITH_PAGES 1
 static const struct derived_service services[] = {
@@ -103,9 +104,10 @@ static bool begins_command(const struct program *program, const char *word)
 }
 
 /*
- * Returns true if commands must be generated for all AWS services, not just cloudhsmv2. This is the
- * case if 'argv' names the kms or cloudhsm service. It is also the case if 'argv' names no command,
- * because help, tab completion, and spelling suggestions list every service.
+ * Returns true if localhsm must generate the API commands of every AWS service, not just those of
+ * cloudhsmv2. All commands are needed if 'argv' names the kms or cloudhsm service. They are also
+ * needed if 'argv' names no command, because help, tab completion, and spelling suggestions list
+ * every service.
  */
 static bool needs_all_services(const struct program *program, int argc, char *const *argv)
 {
@@ -160,8 +162,8 @@ static struct command **derive_service(
 }
 
 /*
- * The program with the generated commands added. Its tables are never freed, because they are
- * needed until the process exits.
+ * A copy of the program's definition that also contains the generated AWS API commands. Its tables
+ * are never freed, because they are needed until the process exits.
  */
 static struct program extended;
 

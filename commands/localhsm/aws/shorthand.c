@@ -34,8 +34,8 @@ static void append_blanks(const char *from, const char *to, struct bytes *out)
 {
 	for (; from < to; from++) {
 		/*
-		 * Append one space per character, not per byte, by skipping UTF-8 continuation
-		 * bytes.
+		 * These spaces align the caret in a syntax error message. Skip UTF-8 continuation
+		 * bytes, so that each character gets only one space.
 		 */
 		if (((unsigned char)*from & 0xc0U) != 0x80U)
 			bytes_append_char(out, ' ');

@@ -26,8 +26,8 @@ struct json *aws_blob_new(const void *data, size_t len)
 }
 
 /*
- * Appends base64 padding, and clears the unused bits of the last character. Python ignores those
- * bits, but the service rejects them unless they are zero.
+ * Appends base64 padding, and clears the unused bits of the last character. The AWS CLI's base64
+ * decoder ignores those bits, but the service rejects them unless they are zero.
  */
 static void pad(struct bytes *text, size_t pads)
 {

@@ -74,7 +74,10 @@ struct cmu_call {
 	const struct args *args;
 	struct reply *reply;
 	void *data; /* Command-specific data for the callback that runs on each server. */
-	/* Output for cmu_for_each_server_to(). Untrusted text must already be escaped. */
+	/*
+	 * Collects the output that cmu_for_each_server_to() prints or saves to a file. Escape any
+	 * untrusted text before appending it.
+	 */
 	struct bytes out;
 	/* cmu_for_each_server() updates the following fields as it runs the command on each HSM. */
 	const struct cmu_server *server;
@@ -101,8 +104,8 @@ struct cmu_step {
 	bool skips_faults;
 	enum cmu_recovery recovery;
 	/*
-	 * True if AWS's documentation confirms the prompt that follows a failure of this command,
-	 * such as "Retry/Ignore/Abort?". False if the prompt is our assumption.
+	 * True if AWS documents which prompt, such as "Retry/Ignore/Abort?", appears when this
+	 * command fails. False if we had to guess.
 	 */
 	bool is_recovery_known;
 	/*

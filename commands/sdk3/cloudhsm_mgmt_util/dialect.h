@@ -34,7 +34,7 @@ struct cmu_dialect {
 	 * it asks for confirmation.
 	 */
 	bool servers_check_input;
-	/* True if "Creating User ..." is printed before the -2fa prompt. */
+	/* True if "Creating User ..." is printed before the two-factor authentication prompt. */
 	bool announces_before_2fa;
 	/*
 	 * Prints instructions for signing the two-factor authentication file. Returns the prompt

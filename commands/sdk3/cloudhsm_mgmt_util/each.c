@@ -100,7 +100,10 @@ enum decision { RETRY, NEXT_SERVER, STOP };
 
 static int ask_recovery(const struct cmu_call *call, enum decision *decision, struct error *err)
 {
-	/* Each prompt lists its valid responses in the order of enum decision. */
+	/*
+	 * The valid responses to each prompt, such as "R I A", must be in the same order as 'enum
+	 * decision'.
+	 */
 	static const struct question questions[] = {
 	    [CMU_RETRY_IGNORE_ABORT] = {"\nRetry/Ignore/Abort?(R/I/A):", "R I A",
 		"Invalid option, please type 'R', 'I' or 'A'\n"},
@@ -122,9 +125,9 @@ static int ask_recovery(const struct cmu_call *call, enum decision *decision, st
 }
 
 /*
- * Runs the command on one HSM. If the command fails, the user may be offered a retry. The HSM's
- * error is saved in 'first', unless 'first' already contains an error. Returns nonzero only for a
- * local error, which must stop the command on all remaining HSMs.
+ * Runs the command on one HSM, and may offer to retry it if it fails. 'first' receives the first
+ * error that any HSM reports. An HSM error doesn't affect the return value. A nonzero return value
+ * means a client-side error, and the caller must skip the remaining HSMs.
  */
 static int run_on_server(
     struct cmu_call *call, enum decision *decision, struct error *first, struct error *err)

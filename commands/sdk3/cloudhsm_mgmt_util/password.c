@@ -157,9 +157,9 @@ const struct command cmu_login = {
 };
 
 /*
- * Saves a validation error so that it can be reported for each HSM later, and returns 0. This
- * simulates newer releases of cloudhsm_mgmt_util, which leave validation to the HSMs. For older
- * releases, returns 'rc' unchanged.
+ * Newer releases of cloudhsm_mgmt_util let each HSM validate a command's arguments. To simulate
+ * that, this function saves the validation error 'rc' to be reported for each HSM later, and
+ * returns 0. When simulating an older release, it returns 'rc' unchanged.
  */
 static int defer_error(const struct cmu_call *call, int rc, struct error *err)
 {

@@ -43,7 +43,10 @@ struct kmu_call {
 	const char *name;
 	unsigned layout;
 };
-/* Sets the 'data' field of a command to the first HSM API function that the command calls. */
+/*
+ * Creates the value of a command's 'data' field. The value names the first HSM API function that
+ * appears in the command's output, such as Cfm3FindKey.
+ */
 #define KMU_CALL(...) (&(const struct kmu_call){__VA_ARGS__})
 
 struct kmu_app {
@@ -63,7 +66,10 @@ struct kmu_app {
  */
 MUST_CHECK int kmu_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
-/* Runs after each command, and prints the connection's pending warning unless it is transient. */
+/*
+ * Runs after each command, and prints the latest warning from the cluster connection, if any.
+ * Warnings about problems that will resolve themselves are skipped.
+ */
 void kmu_finish(struct command_context *context, const struct command *command);
 
 /* answer.c */
@@ -77,8 +83,8 @@ void kmu_trailer(struct command_context *context, const struct command *command,
 /* Prints the success message for the current API function (app->call). */
 void kmu_print_success(const struct kmu_app *app, struct reply *reply);
 /*
- * Prints the success message for the current HSM API function, and then a blank line. 'name' is the
- * next API function that the command's output will mention.
+ * Prints a success message for the HSM API function that just finished, followed by a blank line.
+ * Then makes 'name' the current function, so that later messages refer to it.
  */
 void kmu_next_call(struct kmu_app *app, struct reply *reply, const char *name);
 /* Prints the status of each HSM after an operation that returned 'rc'. */

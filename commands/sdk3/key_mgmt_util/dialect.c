@@ -43,8 +43,9 @@ static const struct rewording {
 };
 
 /*
- * Return codes that changed in newer key_mgmt_util releases, according to customers' scripts. Even
- * in those releases, the status line for each HSM shows the old code.
+ * Lists the return codes that differ between older ('early') and newer ('late') key_mgmt_util
+ * releases, according to customers' scripts. Newer releases still print the old code in each HSM's
+ * status line.
  */
 static const struct {
 	const char *command;

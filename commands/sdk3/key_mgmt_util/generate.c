@@ -215,9 +215,9 @@ static int gen_ecc(struct command_context *context, const struct args *args, str
 	uint64_t id = kmu_number(args, "i");
 
 	/*
-	 * We assume that AWS rejects the binary curves (IDs 3 to 12) and accepts curves 13 and 15.
-	 * This is unconfirmed, so record the assumption. localhsm can then tell the user that the
-	 * result might differ on AWS.
+	 * We assume that AWS rejects the binary curves (IDs 3 to 12) and accepts curves 13 and 15,
+	 * but we haven't confirmed this. Record that the command relied on this assumption, so that
+	 * localhsm can warn that the result might differ on AWS.
 	 */
 	if ((id >= 3 && id <= 13) || id == 15)
 		guess_record(GUESS_KMU_CURVES);

@@ -138,8 +138,9 @@ int kmu_print_new_key(const struct kmu_app *app, const struct args *args, struct
 
 	kmu_print_success(app, reply);
 	/*
-	 * Some commands print this message without indentation. If the message has the wording of
-	 * newer key_mgmt_util releases (words != text), it is always indented.
+	 * Print the line that reports the new key's handle. Some commands don't indent this line.
+	 * However, the line is always indented if it uses the wording of newer key_mgmt_util
+	 * releases (words != text).
 	 */
 	reply_print(
 	    reply, (app->call.layout & KMU_NO_INDENT) && words == text ? "\n%s" : "\n\t%s", words);
