@@ -204,8 +204,8 @@ static struct approvers count_admin_approvers(
 }
 
 /*
- * Returns the highest quorum value that any HSM in 'hsms' has for 'service'. Sets '*enforcing' to a
- * mask of the HSMs that require a quorum. The other HSMs don't check approvals.
+ * Returns the highest quorum value for 'service' among the HSMs in 'hsms'. Sets '*enforcing' to a
+ * mask of the HSMs that require quorum approval for the service.
  */
 static unsigned find_enforcing_hsms(const struct inventory *cluster, enum quorum_service service,
     uint64_t hsms, uint64_t *enforcing)

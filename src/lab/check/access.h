@@ -35,9 +35,11 @@ bool access_is_unlocked_on(const struct inventory_user *user, enum user_role rol
 bool access_can_log_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 
 /*
- * Returns a user who is locked on an HSM in 'hsms', but not on any HSM that is reachable now. That
- * user would be locked out as soon as the HSMs in 'hsms' became reachable. Returns NULL if there is
- * no such user, and for a real cluster, whose locks aren't known for each HSM.
+ * Finds a user who isn't locked out now, but would be if the HSMs in 'hsms' became reachable. Such
+ * a user is locked on one of those HSMs, but not on any HSM that is currently reachable.
+ *
+ * Returns NULL if there is no such user. Always returns NULL for a real cluster, because we can't
+ * tell on which of its HSMs a user is locked.
  */
 const struct inventory_user *access_find_hidden_lock(
     const struct inventory *cluster, uint64_t hsms);
@@ -53,9 +55,14 @@ struct approvers {
 	 * counts the unlocked users, and 'locked' counts the locked users.
 	 */
 	size_t ready, locked;
-	/* The number of users who can approve now, and still could after the suggested repairs. */
+	/*
+	 * The number of users who can approve a quorum request now, and who will still be able to
+	 * after the report's repair commands are run.
+	 */
 	size_t ready_after_repairs;
-	/* The number of users who could approve if they registered a signing key. */
+	/*
+	 * The number of users who could approve a quorum request if they registered a signing key.
+	 */
 	size_t unregistered;
 	const struct inventory_user *first_locked, *first_unregistered, *first_absent;
 	bool is_presumed;

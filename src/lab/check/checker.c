@@ -226,9 +226,9 @@ bool checker_require(struct checker *checker, unsigned facts)
 
 	for (size_t i = 0; i < ARRAY_LENGTH(sources); i++) {
 		/*
-		 * Skip the rule if it needs the cluster's users or keys and they are unavailable.
-		 * Don't report the skip, because note_scope() has already reported it once for all
-		 * rules.
+		 * Skip the rule if it needs data from the HSMs and the cluster's contents are
+		 * unavailable. There is no need to tell the user here, because note_scope() has
+		 * already added one note that covers all such rules.
 		 */
 		if ((facts & sources[i].facts) && sources[i].is_from_hsms &&
 		    !(cluster->has_contents && check_is_in_service(cluster)))
@@ -310,8 +310,8 @@ static void apply_rule(struct checker *checker, enum rule_id rule)
 }
 
 /*
- * Applies every rule. The missing-list rule runs last, because it reports the data that the other
- * rules found to be missing.
+ * Applies every rule to the cluster. RULE_MISSING_LIST runs last, because it reports the input data
+ * that the other rules needed but couldn't find.
  */
 static void apply_rules(struct checker *checker)
 {

@@ -17,8 +17,8 @@
 /* Facts about a cluster that are needed to build repair commands. Set by repair_prepare(). */
 struct repair_context {
 	/*
-	 * Advice on what to fix before any cloudhsm-cli repair command can work, or NULL if nothing
-	 * blocks those commands.
+	 * If a problem would make every cloudhsm-cli repair command fail, this is advice on how to
+	 * fix that problem. Otherwise, it is NULL.
 	 */
 	const char *obstacle;
 	bool has_faults; /* True if an injected fault would make a change fail. */
@@ -26,8 +26,8 @@ struct repair_context {
 	/* True if any admin can run the repair commands, so the advice doesn't need to name one. */
 	bool any_admin_works;
 	/*
-	 * A way to recover when no admin can log in to all HSMs: the admin 'helper' repairs the
-	 * account of the admin 'helped'. Both are NULL if there is no such pair of admins.
+	 * If no admin can log in to all HSMs, one admin ('helper') may still be able to repair the
+	 * account of another admin ('helped'). Both fields are NULL if there is no such pair.
 	 */
 	const struct inventory_user *helper, *helped;
 	uint64_t to_replace; /* A mask of the HSMs that must be replaced to end a lockout. */
@@ -63,15 +63,16 @@ struct checker {
 	 */
 	struct check_report *report;
 	/*
-	 * The memory pool for results. It belongs to the report, or to the cluster if 'report' is
-	 * NULL.
+	 * The memory pool for results. This is the report's pool, or the cluster's pool if 'report'
+	 * is NULL.
 	 */
 	struct pool *pool;
 	struct pool scratch;
 	struct repair_context repairs;
 	/*
-	 * For each key, true if a problem with the key has been reported. A rule that suggests an
-	 * irreversible change sets this flag only if it also adds a repair command.
+	 * One flag for each key, which is true if a problem with the key has been reported. A
+	 * finding that recommends an irreversible change to the key counts only if it includes a
+	 * repair command.
 	 */
 	bool *has_finding;
 	/* The RSA keys sorted by modulus. Valid only if 'has_rsa_index' is set. */
@@ -93,7 +94,11 @@ struct checker {
 	enum rule_id rule;
 	enum severity min_severity;
 	/* The remaining fields describe the finding that a rule is currently writing. */
-	const char *name; /* The affected resource, or NULL if no finding is in progress. */
+	/*
+	 * The name of the resource that the current finding is about, or NULL if no finding is
+	 * being written.
+	 */
+	const char *name;
 	const char *label;
 	char reference[KEY_REFERENCE_SIZE];
 	enum severity severity;
@@ -140,8 +145,8 @@ void check_add_orphaned_store(
     struct check_report *report, const char *store_id, const char *cluster_id);
 
 /*
- * Records why a rule couldn't be fully applied to a cluster. 'is_limit' is true if the cause is an
- * inherent limitation, and false if the cause is missing data.
+ * Records why a rule couldn't be fully applied to a cluster. Set 'is_limit' to true if the cause is
+ * a limitation of 'localhsm check', or to false if the cause is missing input data.
  */
 void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
     bool is_limit, const char *format, ...) PRINTF_LIKE(5, 6);
@@ -151,8 +156,8 @@ void check_omit(struct check_report *report, enum rule_id rule, const char *clus
  */
 void checker_note_missing(struct checker *checker, const char *subject, const char *reason);
 /*
- * Records that the current rule couldn't be fully checked, because it needs data that the input
- * format can't provide.
+ * Records that the current rule couldn't be fully applied because of a limitation of the input. For
+ * example, a saved listing of a real cluster never shows each HSM's own quorum value.
  */
 void checker_note_limit(struct checker *checker, const char *reason);
 /*
@@ -183,7 +188,10 @@ void checker_for_each_key(struct checker *checker, uint64_t attributes,
  * admin.
  */
 bool checker_require_admins(struct checker *checker, unsigned facts);
-/* Complete sentences that report the expiration status of one type of certificate. */
+/*
+ * The messages for a certificate whose expiration date is unknown, has passed, or is near. Each
+ * message is a complete sentence.
+ */
 struct expiry_messages {
 	const char *unknown, *expired, *expiring;
 };

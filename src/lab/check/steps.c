@@ -39,9 +39,10 @@ static size_t separator_length(const char *text)
 }
 
 /*
- * Advances '*rest' past the next step of a shell command line, and returns the number of bytes
- * skipped. Separators inside single quotes are ignored. Escaped quotes inside a quoted string need
- * no handling, because base/quoted.c never writes them, even in the $'...' form.
+ * Advances '*rest' past the next command (step) in a shell command line, and returns the number of
+ * bytes skipped. Command separators inside single quotes are ignored. We don't need to handle an
+ * escaped quote inside a quoted string, because our quoting code (base/quoted.c) never generates
+ * one, even in $'...' strings.
  */
 size_t steps_take(const char **rest)
 {

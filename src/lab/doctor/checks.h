@@ -27,10 +27,13 @@ struct component {
 	bool allows_several_clusters; /* True if the component can use more than one cluster. */
 };
 
-/* Identifies one cluster entry in a component's configuration file. */
+/*
+ * Identifies one cluster entry in the configuration file of a client program or library (a
+ * component).
+ */
 struct doctor_entry {
 	const struct component *component;
-	const struct config *config; /* NULL if the component has no configuration yet. */
+	const struct config *config; /* NULL if the program or library isn't configured yet. */
 	size_t index;
 };
 
@@ -83,8 +86,8 @@ bool doctor_repair_unreachable(struct doctor *doctor, const struct cluster_view 
 struct known_cluster *doctor_run_rules(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
 /*
- * Reports the findings from doctor_run_rules(). Findings that don't depend on the component are
- * reported only once for each cluster.
+ * Reports the findings from doctor_run_rules(). A finding that isn't specific to one client program
+ * or library is reported only once for each cluster.
  */
 void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, struct known_cluster *known);

@@ -148,8 +148,9 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 	const struct hsm_summary summary = summarize_hsms(doctor, entry, &target->view);
 
 	/*
-	 * Don't report a cluster that has no reachable HSM or isn't initialized yet. The rules of
-	 * 'localhsm check', which also run, report those problems.
+	 * Don't report the connection failure if the cluster has no reachable HSM or isn't
+	 * initialized yet. 'localhsm doctor' also runs the rules of 'localhsm check', which report
+	 * those problems.
 	 */
 	if (summary.reachable == 0 || !target->view.cluster_certificate ||
 	    target->view.state == CLUSTER_INITIALIZE_IN_PROGRESS)
@@ -227,8 +228,8 @@ static bool note_leniency(void *context, enum leniency_id id)
 }
 
 /*
- * Reports configuration mistakes that localhsm tolerates outside strict mode. Returns true if
- * strict mode rejected the connection because of one of them.
+ * Reports configuration mistakes that AWS might reject. localhsm tolerates them unless strict mode
+ * is on. Returns true if strict mode is on and one of these mistakes made the connection fail.
  */
 static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct leniency_recorder *recorder)

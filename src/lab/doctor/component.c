@@ -88,9 +88,9 @@ static bool has_library(const struct doctor *doctor)
 }
 
 /*
- * Reports a program or library that has no cluster configured. This is normally an error. For
- * cloudhsm-cli, it is just a warning if a library is configured, because the host might not need
- * the CLI.
+ * Reports a program or library that has no cluster configured. This is normally an error. It is
+ * only a warning for cloudhsm-cli on a host that has a configured library, because such a host
+ * might not need the CLI.
  */
 static void report_unconfigured(
     struct doctor *doctor, const struct doctor_entry *entry, const char *path)
@@ -137,8 +137,8 @@ static void report_unloaded(struct doctor *doctor, const struct doctor_entry *en
 }
 
 /*
- * Checks a client configuration file. If 'file' is NULL, checks the default file of the program or
- * library. Returns true if the first finding for the file reports success.
+ * Checks a client configuration file, and reports the results. If 'file' is NULL, checks the
+ * default file of the program or library. Returns true if the first reported result is DOCTOR_OK.
  */
 static bool check_file(struct doctor *doctor, const struct component *component, const char *file)
 {

@@ -15,9 +15,9 @@
 
 #define LOCAL_WAIT_MS 5000
 /*
- * The time to wait for a busy PostgreSQL database. If localhsm waits much longer than this, it
- * terminates the connection that holds the write lock. 'localhsm doctor' must never terminate
- * another program's connection, so it gives up early.
+ * How long 'localhsm doctor' waits for a busy PostgreSQL database. The timeout is short on purpose.
+ * After a much longer wait, localhsm's database code would terminate the connection that holds the
+ * write lock, and a diagnostic command must never disconnect another program.
  */
 #define SHARED_WAIT_MS 1500
 
@@ -71,9 +71,9 @@ static bool check_permissions(struct doctor *doctor, bool is_shared)
 }
 
 /*
- * Adds repair steps that create a new simulated account with 'localhsm up'. That command doesn't
- * remove old clusters from a client configuration in a custom location, so earlier steps remove
- * them if necessary.
+ * Adds repair steps that create a new simulated account with 'localhsm up'. If the client
+ * configuration is in a custom location, 'localhsm up' doesn't remove the old clusters from it. In
+ * that case, we first add steps that remove them.
  */
 static void repair_by_new_estate(struct doctor *doctor)
 {
@@ -128,8 +128,8 @@ static void repair_database(struct doctor *doctor, const struct error *error)
 		doctor_append(doctor, " <INVITATION> --database <URL>");
 	} else {
 		/*
-		 * We have no repair command for the remaining errors, and their messages already
-		 * say what to do. Just suggest running 'localhsm doctor' again afterward.
+		 * We have no repair command for other errors, and their messages already say what
+		 * to do. Just suggest running 'localhsm doctor' again after following that advice.
 		 */
 		doctor_localhsm(doctor, "doctor");
 	}

@@ -63,11 +63,14 @@ void doctor_append(struct doctor *doctor, const char *text);
 /* Appends words to the repair command, quoting them for the shell where necessary. */
 #define doctor_words(doctor, ...) quoted_append_words(doctor_command(doctor), __VA_ARGS__)
 struct bytes *doctor_command(struct doctor *doctor);
-/* Starts a new step with the given words. The step runs only if the earlier steps succeed. */
+/*
+ * Starts a new step in the repair command, beginning with the given words. The step runs only if
+ * the earlier steps succeed.
+ */
 #define doctor_step(doctor, ...) steps_add(doctor_command(doctor), __VA_ARGS__)
 /*
- * Starts a step that runs one of localhsm's programs. The step uses the program's full path if PATH
- * would find a different program.
+ * Starts a repair step that runs one of localhsm's programs. The step uses the program's full path
+ * if searching PATH would find a different program with the same name.
  */
 void doctor_program(struct doctor *doctor, const char *name);
 #define doctor_localhsm(doctor, ...)                                                               \
@@ -78,14 +81,14 @@ void doctor_program(struct doctor *doctor, const char *name);
  */
 void doctor_add_steps(struct doctor *doctor, const char *line);
 /*
- * Starts a step of the form "RUNNER NAME=VALUE localhsm", where 'runner' is a command such as env
- * or sudo.
+ * Starts a repair step that runs localhsm with an environment variable set. The step has the form
+ * "RUNNER NAME=VALUE localhsm", where 'runner' is a command such as env or sudo.
  */
 void doctor_localhsm_with_variable(
     struct doctor *doctor, const char *runner, const char *name, const char *value);
 /* Adds a step that installs a system package, given its names on Debian and on RPM systems. */
 void doctor_install(struct doctor *doctor, const char *debian_name, const char *rpm_name);
-/* Adds a step that exports an environment variable. */
+/* Adds a repair step that exports an environment variable. */
 void doctor_export(struct doctor *doctor, const char *name, const char *value);
 /*
  * Adds a step that renames a file or directory by appending ".broken", without overwriting

@@ -138,8 +138,9 @@ static bool can_join(const struct doctor_entry *entry, const struct doctor_targe
 
 /*
  * Adds a repair step that saves the cluster's CA certificate to a file, and appends the file's name
- * to 'path'. Only 'localhsm join' can write this file. The step runs that command with a separate
- * configuration directory, so that the user's configuration is unchanged.
+ * to 'path'. The step runs 'localhsm join', because no other command writes this file. That command
+ * also writes a client configuration, so the step gives it a separate directory to keep the user's
+ * configuration unchanged.
  */
 static void fetch_ca(struct doctor *doctor, const struct doctor_target *target, struct bytes *path)
 {
@@ -196,7 +197,10 @@ void doctor_repair_with_any_cluster(struct doctor *doctor, const struct doctor_e
 			remove_entry(doctor, entry);
 		doctor_localhsm(doctor, "up");
 	} else if (entry->config) {
-		/* Without its own file, a library falls back to the cloudhsm-cli configuration. */
+		/*
+		 * Move the library's configuration file aside. The library then falls back to the
+		 * cloudhsm-cli configuration.
+		 */
 		doctor_rename_broken(doctor, config_path(entry->config));
 	}
 	doctor_target_done(&target);

@@ -85,9 +85,9 @@ static const char *check_name_for(const struct check_finding *finding,
 }
 
 /*
- * Returns true if the finding has a repair command that should be shown for this program or
- * library. A command that logs in with cloudhsm-cli isn't shown for libraries, because their
- * configuration can differ from that of cloudhsm-cli.
+ * Returns true if the finding has a repair command that should be shown for the program or library
+ * being checked. For a library, we hide commands that log in with cloudhsm-cli, because the CLI
+ * might be configured differently from the library.
  */
 static bool has_command(const struct doctor_entry *entry, const struct check_finding *finding)
 {

@@ -55,8 +55,9 @@ static enum doctor_result result_of(struct doctor *doctor, int rc)
 }
 
 /*
- * Returns true if Client SDK 3 can use the configured HSM. Otherwise, reports the problem. We don't
- * call connection_check_sdk3(), because it would record this test as a real use of Client SDK 3.
+ * Returns true if Client SDK 3 can use the configured HSM. Otherwise, reports the problem. We avoid
+ * connection_check_sdk3() here, because it would record that Client SDK 3 was used, although this
+ * is only a connection test.
  */
 static bool check_server(
     struct doctor *doctor, struct client *client, const struct doctor_entry *entry)

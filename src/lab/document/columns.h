@@ -49,7 +49,10 @@
 	const struct reply_node reply = OBJECT_NODE("", put##_nodes); \
 	void put(struct json_writer *out, __VA_ARGS__) { COLUMNS(PUT_ALWAYS, PUT_IF) }
 
-/* Loops for the LIST, TEXTS, and MAP entries of a field table. The loop variable is 'i'. */
+/*
+ * These macros provide the loop header for a JSON array or map field (LIST, TEXTS, or MAP). The
+ * loop variable is 'i'.
+ */
 #define EACH(count) for (size_t i = 0; i < (count); i++)
 #define EACH_IF(count, condition) EACH(count) if (condition)
 

@@ -132,9 +132,9 @@ static void say_markdown_word(struct page *page, char *word)
 {
 	const size_t opening = strspn(word, "(\"'");
 	/*
-	 * At the start of a block, Markdown treats words such as "-" and "1." as list markers. Such
-	 * a word must be displayed as code. A word is safe if it is an integer, or if it starts
-	 * with a letter, parenthesis, or quotation mark.
+	 * At the start of a block, Markdown treats words such as "-" and "1." as list markers, so
+	 * we must format such words as code. A word can't be a list marker if it consists only of
+	 * digits, or if it starts with a letter, parenthesis, or quotation mark.
 	 */
 	const bool could_start_list = page->block.len == 0 && opening == 0 &&
 				      !isalpha((unsigned char)*word) &&

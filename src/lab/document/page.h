@@ -156,9 +156,9 @@ struct page_flow_edge {
 	enum page_tone tone;
 	const char *from_note, *to_note; /* Optional captions, such as "hsm1.medium, FIPS". */
 	/*
-	 * The total number of keys to display for the edge's source. If this is 0, the counts of
-	 * the source's edges are added up. Set it explicitly if a key can be counted in more than
-	 * one edge.
+	 * The total number of keys to display for this edge's source ('from') in the diagram. If it
+	 * is 0, the total is the sum of 'count' over all edges from that source. Set it explicitly
+	 * if that sum could count a key twice.
 	 */
 	size_t from_count;
 };

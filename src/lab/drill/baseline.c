@@ -48,8 +48,8 @@ static const char *find_last_message(const char *output)
 }
 
 /*
- * Reruns the failed command with strict mode off, so that localhsm accepts some requests that AWS
- * rejects. Sets '*works' to true if the command then succeeds.
+ * Reruns the tested command after it has failed, this time with strict mode off. localhsm then
+ * accepts some requests that AWS rejects. Sets '*works' to true if the command succeeds.
  */
 static int works_without_strict_mode(struct setup *setup, bool *works, struct error *err)
 {
@@ -174,9 +174,9 @@ static int run_to_success(
 }
 
 /*
- * Reads the final state of a fault-free run into '*state', and frees the previous value. If 'drill'
- * is not NULL, also records the requests that the run sent and the assumptions about AWS that it
- * relied on.
+ * Reads the state of the simulated account after a fault-free run into '*state', and frees the
+ * previous value. If 'drill' is not NULL, also records the run's requests, and the assumptions
+ * about AWS that affected localhsm's responses.
  */
 static int read_state(struct setup *setup, size_t number, struct drill_state **state,
     struct drill *drill, struct error *err)
@@ -194,7 +194,10 @@ static int read_state(struct setup *setup, size_t number, struct drill_state **s
 	return rc;
 }
 
-/* Compares the final states of the latest and the first baseline run. */
+/*
+ * Compares the state of the simulated account after the latest fault-free run with its state after
+ * the first one.
+ */
 static int compare_latest(
     struct setup *setup, struct drill_differences *differences, struct error *err)
 {
@@ -317,9 +320,9 @@ int baseline_run_again(
 	rc = run_next(setup, &run, err);
 	if (rc != 0 || run.runs[0].status != 0) {
 		/*
-		 * This extra fault-free run failed. Prevent any further ones, because the next one
-		 * would recompute the expected results from all fault-free runs, including this
-		 * one.
+		 * The tested command failed even though no fault was injected. Prevent any more
+		 * fault-free runs. Another run would recompute the expected results from all
+		 * fault-free runs, including this failed one.
 		 */
 		setup->n_baseline_runs = BASELINE_RUNS_MAX;
 		return rc;

@@ -60,9 +60,10 @@ static bool next_line(struct request_log *request_log, char *columns[COLUMNS])
 }
 
 /*
- * Finds the command that sent a request, given its entry number in the command history. Returns
- * NULL if there is no entry, which happens if a library sent the request or the process was killed.
- * Lookups usually come in order, so the search resumes at the previous match.
+ * Returns the entry in the command history for the command that sent a request. 'entry' is the
+ * entry's number, as a string. Returns NULL if there is no entry, which happens if a library sent
+ * the request or the process was killed. Entries are usually looked up in order, so the search
+ * resumes at the previous match.
  */
 static const struct journal_command *find_command(
     struct request_log *request_log, const char *entry)
@@ -211,8 +212,9 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 		    has_fault ? find_command(&request_log, columns[ENTRY]) : NULL;
 
 		/*
-		 * Prefer this test case's command line to the one from the fault-free run, because
-		 * its IDs and key references match the output that the report shows.
+		 * Use the command line that received the fault in this test case, not the
+		 * equivalent one from the fault-free run. Its IDs and key references then match the
+		 * output that the report shows.
 		 */
 		if (command)
 			trial->command = describe(setup->pool, command, columns);

@@ -42,9 +42,9 @@ static void add_repetition(
 }
 
 /*
- * Adds the test case 'original' if its name matches 'only', the argument of --only. If 'only' is
- * that name followed by a suffix such as "+rerun", adds the corresponding variant of the test case
- * instead.
+ * Adds the test case 'original' if the user selected it with the --only option, whose argument is
+ * 'only'. The argument can also be the test case's name followed by a suffix such as "+rerun". In
+ * that case, the variant with that suffix is added instead.
  */
 static void add_if_named(struct drill *drill, const struct drill_trial *original, const char *only)
 {
@@ -176,11 +176,12 @@ bool drill_wants_rerun(const struct setup *setup, const struct drill *drill)
 }
 
 /*
- * Returns the assumptions about AWS that the first round of test cases has already covered, so that
- * the second round can skip them.
+ * Returns the assumptions about AWS that were tested in the first round of test cases, so that the
+ * second round can skip them.
  *
- * Assumptions about how AWS reports errors are tested again if they passed. A script that handles
- * an expected error may still mishandle an injected error.
+ * Assumptions about how AWS reports errors are left out of the result if their test case passed.
+ * They need to be tested again together with a fault, because a script that handles an expected
+ * error may still mishandle an injected one.
  */
 static struct guess_set find_tested_guesses(const struct setup *setup, const struct drill *drill)
 {
@@ -198,13 +199,15 @@ static struct guess_set find_tested_guesses(const struct setup *setup, const str
 }
 
 /*
- * Returns true if an existing test case already combines the same request type, injected fault, and
- * assumption about AWS ('guess'). The caller then skips this combination. Always returns false in
- * two cases:
- * - The command sends fewer than three requests of this type, so they probably aren't repetitions
- *   from a loop.
- * - The fault is throttling, and the assumption is about cloudhsm-cli's exit status. The script may
- *   then miss the failure, with a different effect for each request.
+ * Returns true if a proposed test case is redundant. It is redundant if an existing test case has
+ * the same request type, injects the same fault, and changes the same assumption about AWS
+ * ('guess').
+ *
+ * There are two exceptions, for which this function always returns false:
+ * - The tested command sends fewer than three requests of this type. They probably don't come from
+ *   a loop, so each one needs its own test.
+ * - The fault is throttling, and the assumption is about cloudhsm-cli's exit status. The tested
+ *   command may then overlook the failure, which has a different effect for each request.
  */
 static bool is_already_covered(
     const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)

@@ -287,9 +287,9 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 		    directory_make(trial_path(setup, number, cover->substitute, target), NULL, err);
 		(void)trial_file(setup, number, cover->real, link);
 		/*
-		 * Skip the link if its parent directory wasn't copied (ENOENT). Also skip it if the
-		 * path already exists (EEXIST), as it can when the parent is itself a symbolic
-		 * link.
+		 * Two errors from symlink() are harmless. ENOENT means that the link's parent
+		 * directory wasn't copied. EEXIST can occur if the parent directory is itself a
+		 * symbolic link.
 		 */
 		if (rc == 0 && symlink(target, link) != 0 && errno != ENOENT && errno != EEXIST)
 			rc = raise_copy_error(cover->real, err);

@@ -52,9 +52,10 @@ int exports_learn(struct setup *setup, const struct drill *drill, struct error *
 }
 
 /*
- * Returns true if the command deleted as many keys in this test case as it does without faults.
- * Normally, we count the keys that existed before the run and are now gone. That misses a key that
- * the command both creates and deletes, so in that case we look for a delete request instead.
+ * Returns true if the tested command deleted as many keys in this test case as it does without
+ * faults. Normally, we count the keys that existed before the run and are now gone. If the command
+ * deletes only keys that it created itself, that count is zero, so we look for a delete request
+ * instead.
  */
 static bool has_deleted_all(
     const struct setup *setup, const struct drill_state *state, const struct drill_trial *trial)

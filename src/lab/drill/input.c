@@ -1,7 +1,8 @@
 /*
- * Replays the drill's standard input for every run. Input is only peeked at until a run actually
- * reads it. As a result, a command that ignores its input never blocks, and the input remains
- * available to the calling shell.
+ * Buffers the standard input of 'localhsm drill', so that every run of the tested command receives
+ * the same input. We only peek at the input until the command actually reads it. As a result, a
+ * command that ignores its input never blocks, and the input remains available to the calling
+ * shell.
  */
 #include "lab/drill/isolation.h"
 
@@ -157,7 +158,7 @@ static void end_feed(struct feed *feed)
 	feed->writer = -1;
 }
 
-/* Returns the number of unread bytes in the run's input pipe, or -1 on error. */
+/* Returns the number of unread bytes in the tested command's input pipe, or -1 on error. */
 static int count_unread(const struct feed *feed)
 {
 	int unread;

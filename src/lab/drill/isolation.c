@@ -47,8 +47,8 @@ static bool has_mirror(const struct isolation *isolation)
 
 /*
  * Sets TMPDIR for a test case. If the temporary directory is inside one of the user's directories,
- * TMPDIR points to a symbolic link to it. The real path could contain spaces, which would break
- * scripts that don't quote the output of mktemp.
+ * its path could contain spaces, which would break scripts that don't quote the output of mktemp.
+ * In that case, TMPDIR is set to a symbolic link to the temporary directory.
  */
 static bool set_temporary(const struct setup *setup, size_t number)
 {
@@ -93,7 +93,10 @@ bool isolation_describe(const struct setup *setup, size_t number)
 	return is_described;
 }
 
-/* Returns true if the mounts that have been chosen so far succeed in a child process. */
+/*
+ * Tries out the sandbox's mounts, as configured so far, in a child process. Returns true if they
+ * succeed.
+ */
 static bool can_mount(const struct setup *setup)
 {
 	/* Mounting over the root directory has no effect, so don't try it. */
@@ -123,8 +126,8 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 		added = POOL_ADD(setup->pool, chosen->items, chosen->count);
 		*added = wanted->items[i];
 		/*
-		 * Don't use an overlay mount if an enclosing directory is isolated by copying. The
-		 * files copied for that directory would end up in the overlay's upper layer.
+		 * Don't mount an overlay on this directory if one of its ancestors is copied for
+		 * each test case. The copied files would end up in the overlay's upper layer.
 		 */
 		added->has_overlay = !is_nested && !mounts_exist_below(added->path);
 		if (added->has_overlay && !can_mount(setup))
@@ -166,9 +169,9 @@ static int choose_temporary(const struct setup *setup, struct error *err)
 }
 
 /*
- * Moves TMPDIR to the next location that hasn't been tried. Each overlay mount is tried first. The
- * working directory is tried last, because the tested script would then see the temporary directory
- * among its own files.
+ * Moves the tested command's TMPDIR to the next location that hasn't been tried. The directories
+ * with overlay mounts are tried first. The working directory is the last resort, because the
+ * command would see the temporary directory among its own files.
  */
 int isolation_move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
 {

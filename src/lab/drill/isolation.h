@@ -25,7 +25,10 @@
 #define TRIAL_FILES "files"
 /* The file that receives the output of the tested command's current run. */
 #define TRIAL_OUTPUT "output"
-/* The directory that contains the complete output of the test case's earlier runs. */
+/*
+ * The directory that keeps the tested command's earlier output when a test case runs the command
+ * more than once.
+ */
 #define TRIAL_EARLIER_OUTPUT "earlier-output"
 
 /*
@@ -35,9 +38,9 @@
 struct private_directory {
 	const char *path; /* The absolute path, with symbolic links resolved. */
 	/*
-	 * If true, the directory is left unprotected when it can't have an overlay mount. On a
-	 * system without mount namespaces, it is left unprotected only if it is world-writable,
-	 * like /tmp.
+	 * True if write protection for this directory is optional. An optional directory is left
+	 * unprotected if an overlay can't be mounted on it. If the system has no mount namespaces,
+	 * this exemption applies only to world-writable directories such as /tmp.
 	 */
 	bool is_optional;
 	/*
@@ -46,9 +49,9 @@ struct private_directory {
 	 */
 	bool has_overlay;
 	/*
-	 * If true, we create symbolic links to the directory's files instead of copying them. This
-	 * applies to the home directory if HOME is unset, because we then can't use HOME to direct
-	 * programs to the copies.
+	 * If true, the directory's files are represented by symbolic links instead of copies. We do
+	 * this for the home directory when HOME is unset, because we then can't point programs to
+	 * the copies by changing HOME.
 	 */
 	bool only_links;
 };
@@ -73,9 +76,11 @@ struct landlock {
 	 * True if the Landlock ruleset blocks connections to the user's 'localhsm serve' processes.
 	 */
 	bool protects_ports;
-	/* True if the command may create files in world-writable directories such as /tmp. */
+	/*
+	 * True if the tested command may create files in world-writable directories such as /tmp.
+	 */
 	bool allows_public;
-	const char **guarded; /* The directories that the command must not write to. */
+	const char **guarded; /* The directories that the tested command must not write to. */
 	size_t n_guarded;
 };
 
@@ -85,12 +90,12 @@ struct isolation {
 	struct covers covers;
 	bool has_mounts;
 	/*
-	 * The path of the tested command's temporary directory if it is inside one of the user's
-	 * isolated directories. NULL if it is in the default location, the test case's own
-	 * directory.
+	 * The path of the tested command's temporary directory, or NULL for the default location
+	 * inside the test case's directory. Any other location is inside the sandboxed version of
+	 * one of the user's directories.
 	 */
 	const char *temporary;
-	/* The index of the next location that isolation_move_temporary() will try. */
+	/* The index of the next location that isolation_move_temporary() will try for TMPDIR. */
 	size_t next_temporary;
 	struct landlock landlock;
 	struct tcp_ports endpoints; /* The ports of the user's own 'localhsm serve' processes. */
@@ -107,8 +112,8 @@ struct isolation {
  * isolation_enter() makes the process use the test case's copies of the user's files. It may
  * rewrite the paths in 'argv'.
  *
- * isolation_describe() saves the environment variables that define the sandbox. A subprocess that
- * starts with an empty environment can then still find them.
+ * isolation_describe() saves the environment variables that define the sandbox, so that a
+ * subprocess can find their values even if it starts with an empty environment.
  */
 MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **argv);
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
@@ -134,8 +139,8 @@ bool directory_is_public(const char *path);
 bool mounts_exist_below(const char *directory);
 /*
  * Enters a new mount namespace, and mounts private copies over the user's files. 'sandbox' is the
- * directory that contains the copies. It is either one test case's directory or the temporary
- * directory of the whole test. On failure, returns false and sets errno.
+ * directory that contains the copies. It is either a test case's directory or the top-level
+ * temporary directory that all test cases share. On failure, returns false and sets errno.
  */
 MUST_CHECK bool mounts_enter(const struct setup *setup, const char *sandbox);
 
@@ -196,8 +201,9 @@ MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 /* landlock.c */
 
 /*
- * Creates the Landlock ruleset that all runs share. If the kernel doesn't support Landlock, only
- * lists the directories to protect. Fails with ERR_RUN.
+ * Creates the Landlock ruleset that restricts every run of the tested command. If the kernel
+ * doesn't support Landlock, this function just builds the list of directories to protect. Fails
+ * with ERR_RUN.
  */
 MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
 /*
@@ -225,8 +231,8 @@ MUST_CHECK int client_redirect_paths(const struct setup *setup, size_t number, s
 /* descendants.c */
 
 /*
- * The longest sleep that isn't treated as a hang. Scripts commonly sleep for up to a minute between
- * retries.
+ * If the tested command sleeps longer than this, we treat it as hung. Scripts commonly sleep for up
+ * to a minute between retries.
  */
 #define PAUSE_MAX_MS 65000
 #define SLEEPERS_MAX 256

@@ -76,9 +76,9 @@ static bool is_covered(const struct isolation *isolation, const char *path)
 }
 
 /*
- * Returns the target for the symbolic link that represents 'path' in the copied directory tree. If
- * 'path' is an absolute link to a file that is also copied, a relative target is returned. The link
- * then points to the copy of that file, wherever the tree is moved.
+ * Returns the target for the symbolic link that stands in for 'path' in a copied directory tree. If
+ * 'path' is itself an absolute link to a file that is also copied, the returned target is relative.
+ * The new link then points to the copied file, even if the tree is moved.
  */
 static const char *link_target(const struct setup *setup, const char *path)
 {
@@ -134,8 +134,8 @@ static int add_entry(struct mirror *mirror, const char *from, struct error *err)
 		return 0;
 	if (lstat(template_file(setup, from, to), &existing) == 0) {
 		/*
-		 * The copy of this entry already exists. It was created earlier, for example as the
-		 * parent of another copied directory.
+		 * This file or directory already exists in the copied tree. For example, it may
+		 * have been created as the parent of another copied directory.
 		 */
 		if (S_ISDIR(existing.st_mode) && mirror->entries_left > 0 &&
 		    strcmp(from, setup->isolation->directory) != 0)

@@ -134,8 +134,8 @@ static bool mount_read_only(const char *directory)
 }
 
 /*
- * If a new mount hides the workspace, bind-mounts the workspace back in place. The workspace must
- * be the current directory.
+ * If the mount at 'mounted' hides our own temporary directory (the workspace), makes that directory
+ * visible again with a bind mount. The workspace must be the current directory.
  */
 static bool restore_workspace(const struct setup *setup, const char *mounted)
 {

@@ -87,9 +87,9 @@ int outputs_check(
 	struct drill_differences *found = &trial->differences;
 
 	/*
-	 * Don't look for output files if the command failed. Also skip test cases that run the
-	 * command to completion before they inject the fault into a second run, because the second
-	 * run may have nothing left to write.
+	 * Don't look for output files if the tested command failed. Also skip test cases that run
+	 * the command twice and inject the fault into the second run. The first run has already
+	 * done the work, so the second may have nothing to write.
 	 */
 	if (trial->runs[trial->n_runs - 1].status != 0 || trial->variant == VARIANT_RERUN)
 		return 0;

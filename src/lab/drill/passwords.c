@@ -14,7 +14,8 @@ struct password_check {
 	size_t number;
 	struct password_notes notes;
 	/*
-	 * True if the command's last run failed, and the last admin login in that run was rejected.
+	 * True if the tested command's last run failed, and its last attempt to log in as an admin
+	 * was rejected.
 	 */
 	bool login_failed;
 	/* Caches search results, because every HSM in a cluster usually has the same password. */
@@ -26,8 +27,9 @@ struct password_check {
 };
 
 /*
- * Returns the first log record in which the password was set or used to log in, or NULL if there is
- * none. If the tested command created the password, this is the record in which it was set.
+ * Searches the password log for the password identified by 'verifier'. Returns the first record in
+ * which that password was set or used to log in, or NULL if there is none. For a password that the
+ * tested command created, this is the record in which it was set.
  */
 static const struct trial_password *find_note(const struct password_notes *notes, uint64_t verifier)
 {
@@ -67,8 +69,8 @@ static bool search_for_password(const struct password_check *c, const struct dri
 	if (!password)
 		password = find_note(&baseline->runs[0], login->verifier);
 	/*
-	 * The password counts as safe if the tested command never used it. It is also safe if it
-	 * appears in the command's arguments, environment, output, or files.
+	 * A password can't have been lost if the tested command never used it. It also isn't lost
+	 * if it appears in the command's arguments, environment, output, or files.
 	 */
 	if (!password || trace_is_in_command(c->setup, c->number, password) ||
 	    trace_is_in_files(c->setup, c->number, password))
@@ -77,9 +79,9 @@ static bool search_for_password(const struct password_check *c, const struct dri
 		return !c->login_failed &&
 		       (is_untraced || !trace_was_in_original_files(c->setup, password));
 	/*
-	 * If both fault-free runs set this same password, the command can generate it again, so it
-	 * isn't lost. This doesn't apply to a password that came from one of the user's files,
-	 * because that file no longer contains it.
+	 * If the tested command set this same password in both fault-free runs, it can reproduce
+	 * the password, so the password isn't lost. The exception is a password that came from one
+	 * of the user's files, because the search above showed that it is no longer in any file.
 	 */
 	if (is_set_in(&baseline->runs[0], password) && is_set_in(&baseline->runs[1], password) &&
 	    !trace_was_in_original_files(c->setup, password))

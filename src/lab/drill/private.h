@@ -11,11 +11,12 @@
 #include <limits.h>
 
 /*
- * The maximum number of times that the tested command is run without faults to get the expected
- * results. It always runs twice. It may run more often if it creates names that might contain
- * timestamps.
+ * The maximum number of fault-free runs of the tested command. These runs determine the expected
+ * results. There are always two, and there can be more if the command creates names that might
+ * contain timestamps.
  *
- * Each run has a numbered directory. Numbers below this value are reserved for the fault-free runs.
+ * Every run has a numbered directory. Numbers below this value are reserved for the fault-free
+ * runs.
  */
 #define BASELINE_RUNS_MAX 4
 
@@ -24,8 +25,9 @@ struct baseline_passwords {
 	struct password_notes runs[2];
 	struct drill_trial first;
 	/*
-	 * Password problems that occur even without faults: the users whose passwords the command
-	 * doesn't save, and the clusters in which it locks out all admins.
+	 * Password problems that occur even when no fault is injected. 'untraced_users' lists the
+	 * users whose passwords the tested command doesn't save. 'locked_clusters' lists the
+	 * clusters in which it locks out all admins.
 	 */
 	struct drill_names untraced_users, locked_clusters;
 };
@@ -42,7 +44,8 @@ struct setup {
 	 */
 	unsigned idle_ms;
 	struct drill_state *start, *baseline;
-	struct guess_set guesses; /* The assumptions about AWS that the baseline run relied on. */
+	/* The assumptions about AWS that localhsm relied on during the fault-free run. */
+	struct guess_set guesses;
 	struct baseline_passwords passwords;
 	size_t n_baseline_runs;
 	/*
@@ -50,15 +53,17 @@ struct setup {
 	 * AWS rejects. This is used to find out whether strict mode made the command fail.
 	 */
 	bool is_lenient;
-	struct drill_names outputs; /* The output files that every baseline run writes. */
+	/* The output files that the tested command writes in every fault-free run. */
+	struct drill_names outputs;
 	/*
-	 * The number of keys that the command wraps in a fault-free run, and the number of those
-	 * that it saves to files.
+	 * 'n_wraps' is the number of keys that the tested command wraps when no fault is injected.
+	 * 'n_saved' is how many of those wrapped keys it saves to files.
 	 */
 	size_t n_wraps, n_saved;
 	/*
-	 * True if, in a fault-free run, the tested command deletes a key and never unwraps or
-	 * imports any key. Such a command might be exporting keys to files.
+	 * True if the tested command appears to export keys to files and then delete them. We
+	 * assume this if, when no fault is injected, it deletes a key but never unwraps or imports
+	 * one.
 	 */
 	bool only_exports;
 	/*
@@ -99,9 +104,9 @@ void isolation_end(struct setup *setup, struct drill *drill);
 
 /*
  * Allows later runs of the tested command to create files in world-writable directories such as
- * /tmp. Landlock then can't protect the user's files in those directories, so we check them for
- * changes after each run. Sets '*has_changed' to false if this was already allowed. Fails with
- * ERR_RUN.
+ * /tmp. Landlock then can't protect the user's files in those directories, so we check the files
+ * for changes after each run. Sets '*has_changed' to true unless such access was already allowed.
+ * Fails with ERR_RUN.
  */
 MUST_CHECK int landlock_allow_public(
     const struct setup *setup, bool *has_changed, struct error *err);
@@ -121,8 +126,8 @@ int64_t drill_monotonic_ms(void);
  * Runs the tested command once under 'localhsm run', and then kills any processes that it left
  * behind. Fails with ERR_RUN or ERR_INTERRUPTED.
  *
- * 'target' names the fault to inject. 'guess' names one of localhsm's assumptions about AWS, which
- * is reversed for this run. Either may be NULL.
+ * 'target' names the fault to inject. 'guess' names an unconfirmed assumption about AWS, and makes
+ * localhsm simulate the alternative behavior in this run. Either may be NULL.
  */
 MUST_CHECK int drill_run_process(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err);
@@ -146,9 +151,10 @@ MUST_CHECK int drill_run_workers(struct setup *setup, struct drill_trial *trials
 MUST_CHECK int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
 /*
- * Runs the tested command once more without faults. This detects resource names that vary slowly,
- * such as names that contain the current minute. If the expected results change, sets
- * '*baseline_changed', and the caller must rerun the test cases that didn't match the old results.
+ * Runs the tested command once more without faults, to detect resource names that vary slowly, such
+ * as names that contain the current minute. Sets '*baseline_changed' to true if this run changes
+ * the expected results. The caller must then repeat the test cases that didn't match the old
+ * results.
  */
 MUST_CHECK int baseline_run_again(
     struct setup *setup, struct drill *drill, bool *baseline_changed, struct error *err);
@@ -162,15 +168,15 @@ MUST_CHECK int baseline_run_again(
 MUST_CHECK int drill_choose_trials(
     const struct setup *setup, struct drill *drill, struct error *err);
 /*
- * Returns true if faults should also be injected into a second run of the tested command. This is
- * the case if the command ignored a failed read request, because it could then overlook an existing
- * resource and create a duplicate.
+ * Returns true if we should also test running the command twice, with a fault injected into the
+ * second run. That test is needed if the command ignored a failed read request. In a second run,
+ * such a command could overlook a resource from the first run and create a duplicate.
  */
 bool drill_wants_rerun(const struct setup *setup, const struct drill *drill);
 /*
- * Adds the second round of test cases, which repeats some of the first round under different
- * conditions. Set 'may_rerun' to allow test cases that run the command twice. Do so only if the
- * command is idempotent.
+ * Adds the second round of test cases, which repeats some first-round test cases under different
+ * conditions. 'may_rerun' allows test cases that run the tested command twice, so set it only if
+ * the command is idempotent.
  */
 void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
 
@@ -201,11 +207,11 @@ bool trace_was_in_original_files(const struct setup *setup, const struct trial_p
 
 /* exports.c */
 
-/* Records how many keys the command exports. Call this after the first baseline run. */
+/* Records how many keys the tested command exports. Call this after the first fault-free run. */
 MUST_CHECK int exports_learn(struct setup *setup, const struct drill *drill, struct error *err);
 /*
- * Reports a lost key if the command deleted keys in this test case, but exported fewer keys than it
- * does without faults.
+ * Checks whether the injected fault made the tested command delete a key without exporting it.
+ * Reports a lost key if the command deleted keys, but exported fewer keys than in a fault-free run.
  */
 MUST_CHECK int exports_check(const struct setup *setup, size_t number,
     const struct drill_state *state, struct drill_trial *trial, struct error *err);
@@ -218,8 +224,8 @@ MUST_CHECK int exports_check(const struct setup *setup, size_t number,
  */
 MUST_CHECK int outputs_learn(struct setup *setup, struct error *err);
 /*
- * Removes a file from the list of expected output files if the fault-free run 'number' didn't write
- * that file. Returns true if any file was removed from the list.
+ * Updates the list of expected output files by removing those that the tested command didn't write
+ * in a fault-free run. 'number' identifies the run. Returns true if the list changed.
  */
 bool outputs_drop_unwritten(struct setup *setup, size_t number);
 /* Returns true if the name of an output file contains a digit, and so might contain a timestamp. */
@@ -235,7 +241,10 @@ MUST_CHECK int outputs_check(
 
 /* Describes the errors that the sandbox caused in one run of the tested command. */
 struct obstacles {
-	/* Explains to the user how the sandbox caused the first error. This field may be NULL. */
+	/*
+	 * A message that tells the user how the sandbox caused the tested command's first error, or
+	 * NULL.
+	 */
 	const char *explanation;
 	/* True if the command couldn't create a file in a directory such as /tmp. */
 	bool needs_public_directory;
@@ -255,13 +264,15 @@ const char *obstacles_quote(struct pool *pool, const char *line);
 /* passwords.c */
 
 /*
- * Records how the command handles passwords when no fault is injected. Call this after the second
- * fault-free run, and again whenever drill_state_learn_names() changes the name patterns.
+ * Records how the tested command handles passwords when no fault is injected. Call this after the
+ * second fault-free run. Call it again whenever drill_state_learn_names() changes the patterns for
+ * resource names that vary between runs.
  */
 MUST_CHECK int passwords_learn(struct setup *setup, struct error *err);
 /*
- * Records a difference for each password that the command lost in a test case. 'last_run' is the
- * offset in the password log (TRIAL_PASSWORDS) at which the command's last run begins.
+ * Reports each password that the tested command lost in a test case, by adding it to
+ * 'trial->differences'. 'last_run' is the offset in the password log (TRIAL_PASSWORDS) at which the
+ * command's last run begins.
  */
 MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t last_run,
     const struct drill_state *state, struct drill_trial *trial, struct error *err);
@@ -293,15 +304,15 @@ MUST_CHECK int trial_load(
 /* changes.c */
 
 /*
- * Reads the requests that the command sent in a fault-free run. Also reads the unconfirmed
- * assumptions about AWS that localhsm relied on to handle them.
+ * Reads the requests that the tested command sent in a fault-free run. Also stores in 'guesses' the
+ * unconfirmed assumptions about AWS that affected localhsm's responses.
  */
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
 /*
- * Reads a test case's request log, and records in 'trial' whether the fault was injected and what
- * the command did afterward. The log can cover several runs of the command. 'run_end' is the offset
- * at which the run with the fault ends.
+ * Reads the log of requests that the tested command sent during a test case. Records in 'trial'
+ * whether the fault was injected, and what the command did afterward. The log can cover several
+ * runs of the command. 'run_end' is the log offset at the end of the run that received the fault.
  */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err);

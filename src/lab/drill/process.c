@@ -23,13 +23,14 @@
 #define POLL_MS 5
 #define IDLE_POLL_MS 50
 #define PAUSE_POLL_MS 500
-/* A command that prints more than this is assumed to be in an endless loop. */
+/* If the tested command prints more bytes than this, we assume that it is in an endless loop. */
 #define OUTPUT_MAX ((off_t)64 << 20)
 #define TAIL_SHORT 2000
 #define TAIL_LONG 1000000
 /*
- * The simulated clock is advanced by this much while the command is idle. That is long enough for
- * key synchronization (5 minutes), but too short for quorum tokens to expire (10 minutes).
+ * If the tested command stops making changes, it may be waiting for a background operation, so we
+ * advance the simulated clock by this many minutes. That is long enough for key synchronization (5
+ * minutes), but too short for quorum tokens to expire (10 minutes).
  */
 #define SYNCHRONIZATION_MINUTES 6
 #define STATUS_TIMED_OUT 124
@@ -48,7 +49,10 @@ static bool set_environment(const struct setup *setup, size_t number, const char
 	static const char *const paths[][2] = {{"LOCALHSM_HOME", TRIAL_ESTATE},
 	    {"LOCALHSM_CLIENT", TRIAL_ESTATE "/client"}, {TRIAL_DIRECTORY, ""}};
 	char text[PATH_MAX];
-	/* Disable retries in the AWS SDKs, so that the command itself has to handle each fault. */
+	/*
+	 * Disable retries in the AWS SDKs, so that the tested command has to handle each injected
+	 * fault itself.
+	 */
 	bool is_set = setenv("AWS_MAX_ATTEMPTS", "1", 1) == 0 && unsetenv("OLDPWD") == 0 &&
 		      unsetenv(GUESS_VARIABLE) == 0;
 
@@ -149,9 +153,10 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 		    events[0].revents != 0)
 			rc = error_raise(err, ERR_INTERRUPTED);
 		/*
-		 * An idle command may be waiting for a background operation, so advance the
-		 * simulated clock. This fails if the command is replacing the database at that
-		 * moment, in which case the next iteration tries again.
+		 * If the tested command hasn't changed anything for a while, it may be waiting for
+		 * a background operation. Advance the simulated clock so that the operation
+		 * finishes. If that fails because the command is replacing the database, the next
+		 * iteration tries again.
 		 */
 		if (!run->advanced_clock && setup->idle_ms > 0 && now - changed > setup->idle_ms)
 			run->advanced_clock = trial_advance_clock(setup, number,
@@ -222,8 +227,8 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 
 /*
  * Registers this worker process as the owner of the test case's sandbox. Also sets the
- * TRIAL_DIRECTORY environment variable. While it is set, the worker won't connect to a remote
- * database, even if the tested command has configured one.
+ * TRIAL_DIRECTORY environment variable, which prevents the worker from connecting to any remote
+ * database that the tested command may have configured.
  */
 static int claim_sandbox(
     const struct setup *setup, size_t number, sigset_t *denial, struct error *err)
@@ -254,9 +259,9 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 	if (rc == 0)
 		rc = watch_check(setup, &before, err);
 	/*
-	 * We receive a signal if the sandbox blocks the tested command from using the user's own
-	 * simulated account. Report this only if the command succeeded anyway. If it failed, its
-	 * output already shows the error.
+	 * The sandbox sends us a signal when it blocks the tested command from using the user's own
+	 * simulated account. We report the blocked attempt only if the command succeeded anyway,
+	 * because a failed command's output already shows the error.
 	 */
 	if (sigtimedwait(&denial, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,

@@ -140,9 +140,10 @@ static void reset_differing_trials(struct drill *drill, size_t from)
 }
 
 /*
- * Runs the test cases from index 'from' onward. An unexpected result might just be caused by a
- * timestamp in a name, so the command may then be run once more without faults. If that run changes
- * the expected results, the test cases that didn't match are repeated.
+ * Runs the test cases, starting at index 'from'. A test case can appear to fail just because a
+ * resource name contains a timestamp. To rule that out, we may run the tested command once more
+ * without faults. If that run changes the expected results, the test cases that appeared to fail
+ * are repeated.
  */
 static int run_round(
     struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
@@ -185,9 +186,9 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 }
 
 /*
- * Removes the test cases that never ran. Also removes the "+rerun" test cases whose fault was never
- * injected. Such a test case targets a request in a second run of the command, and the second run
- * may not send that request.
+ * Removes the test cases that never ran. Also removes each "+rerun" test case whose fault was never
+ * injected. A "+rerun" test case runs the tested command twice, and injects the fault into a
+ * request of the second run. That run doesn't always send the request.
  */
 static void drop_unused_trials(const struct drill_request *request, struct drill *drill)
 {

@@ -35,11 +35,11 @@ struct password_notes {
  * is closed. Don't call this function inside a transaction.
  *
  * Before the tested command runs, pass NULL as 'start' to read the initial state. In later calls,
- * pass that initial state as 'start'. It must outlive the later states, and it can't be passed to
- * drill_state_compare().
+ * pass that initial state as 'start'. The initial state must outlive the later states, and can't be
+ * passed to drill_state_compare().
  *
- * 'notes' lists the passwords that the command set. If it is NULL, a password that was set on each
- * HSM separately appears to differ between the HSMs.
+ * 'notes' lists the passwords that the command set, and may be NULL. Without this list, a password
+ * that was set on each HSM separately appears to differ between the HSMs.
  */
 MUST_CHECK int drill_state_read(struct estate *estate, const struct drill_state *start,
     const struct password_notes *notes, struct drill_state **state, struct error *err);
@@ -54,14 +54,14 @@ MUST_CHECK int drill_state_compare(struct pool *pool, const struct drill_state *
     const struct drill_state *state, struct drill_differences *differences, struct error *err);
 
 /*
- * Returns the number of secret and private keys that existed before the run, but no longer exist in
- * any cluster or in KMS.
+ * Returns the number of secret and private keys that existed before the tested command ran, but no
+ * longer exist in any cluster or in KMS.
  */
 size_t drill_state_count_removed(const struct drill_state *state);
 
 /*
- * Returns true if the command created a name or label that contains a digit. Such a name might
- * include a timestamp.
+ * Returns true if the tested command created a resource whose name or label contains a digit. Such
+ * a name might include a timestamp.
  */
 bool drill_state_has_numbered_name(const struct drill_state *state);
 /*
@@ -80,7 +80,8 @@ struct drill_login {
 	/* The zero-based index of the HSM, and the number of HSMs in the cluster. */
 	size_t hsm, n_hsms;
 	bool is_admin, is_locked;
-	uint64_t verifier; /* Identifies the stored password by the first bytes of its salt. */
+	/* The first bytes of the password's salt, which identify the password. */
+	uint64_t verifier;
 };
 /* Returns all user accounts, grouped by cluster and then by HSM. The array belongs to 'state'. */
 const struct drill_login *drill_state_logins(const struct drill_state *state, size_t *count);

@@ -65,11 +65,14 @@ struct execution {
 	const struct setup *setup;
 	size_t number;
 	struct drill_trial *trial;
-	/* The total time by which the simulated clock has been advanced between runs. */
+	/*
+	 * How far the simulated clock has been advanced, in total, between runs of the tested
+	 * command.
+	 */
 	unsigned minutes;
 	/* The offset in the request log at which the run with the injected fault ends. */
 	size_t fault_run_end;
-	/* The offset in the password log at which the command's latest run begins. */
+	/* The size of the password log when the tested command's latest run started. */
 	size_t last_run_begin;
 };
 
@@ -91,7 +94,10 @@ static int wait_until(struct execution *execution, unsigned minutes, struct erro
 	return step > 0 ? trial_advance_clock(execution->setup, execution->number, step, err) : 0;
 }
 
-/* Moves the previous run's output aside, because it may contain the only copy of a password. */
+/*
+ * Keeps the output from the tested command's previous run by renaming the output file. That output
+ * may contain the only copy of a generated password.
+ */
 static int save_output(const struct execution *execution, struct error *err)
 {
 	char name[64], output[PATH_MAX], directory[PATH_MAX], saved[PATH_MAX];
@@ -106,9 +112,9 @@ static int save_output(const struct execution *execution, struct error *err)
 }
 
 /*
- * Runs the tested command once. The test case's fault is injected only on the first call, so that a
- * retry can succeed. If the test case changes an assumption about AWS, the change applies on every
- * call.
+ * Runs the tested command once. A test case can call this function several times. Its fault is
+ * injected only in the first run, so that a retry can succeed. If the test case changes one of
+ * localhsm's assumptions about AWS, that change applies to every run.
  */
 static int run_once(struct execution *execution, struct error *err)
 {
@@ -149,8 +155,9 @@ static int read_state(
 }
 
 /*
- * Lets background operations finish, and records whether they changed the simulated account. If
- * they did, timing may matter, so a later test case retries the failed command without this wait.
+ * Lets background operations finish before the failed command is retried, and records whether they
+ * changed the simulated account. If they did, the outcome may depend on timing, so a later test
+ * case retries the command without waiting.
  */
 static int wait_and_compare(struct execution *execution, struct error *err)
 {
@@ -315,8 +322,8 @@ void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_
 	const int rc = execute_trial(setup, number, trial, &err);
 
 	/*
-	 * Delete the test case's directory, unless this is a fault-free run (which has no name).
-	 * The parent process reads the directories of those runs later.
+	 * Delete the test case's directory. Keep the directory of a fault-free run, for which
+	 * 'trial->name' is NULL, because the parent process reads it later.
 	 */
 	(void)trial_path(setup, number, "", path);
 	if (trial->name)

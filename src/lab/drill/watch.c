@@ -136,8 +136,8 @@ static bool is_same(const struct stat *one, const struct stat *other)
 }
 
 /*
- * Returns true if any process has the file open for writing. The tested command has already exited,
- * so that process is assumed to be responsible for any change to the file.
+ * Returns true if any process has the file open for writing. The tested command has already exited
+ * at this point. If the file is still open, we assume that an unrelated program changed it.
  */
 static bool is_being_written(const glob_t *descriptors, const struct listed_file *file)
 {
@@ -176,7 +176,7 @@ static bool has_new_permissions(const struct stat *old, const struct stat *now)
 
 struct changes {
 	const struct setup *setup;
-	struct bytes text; /* A description of the first few changes. */
+	struct bytes text; /* A description of the first few changes to the user's files. */
 	size_t count;
 	const char *last_path;
 	bool has_estate;

@@ -7,7 +7,10 @@
 #include "base/text.h"
 
 #define BLANKS " \t\r\n"
-/* Limits the number of parse attempts, because each attempt can scan the entire output. */
+/*
+ * The maximum number of attempts to find a JSON response in a command's output. The limit is needed
+ * because each attempt can scan the entire output.
+ */
 #define TRIES_MAX 16
 
 size_t parity_object_length(const char *text)

@@ -25,7 +25,8 @@
 
 struct field_walk {
 	struct parity_comparison *comparison;
-	size_t n_old_references; /* The number of key references that were seen in earlier steps. */
+	/* The number of key references that were seen before the current test step. */
+	size_t n_old_references;
 	struct json_writer out;
 	struct bytes path;
 };
@@ -147,9 +148,9 @@ static bool is_reference(const char *text)
 }
 
 /*
- * Records that the key references 'local' (from localhsm) and 'recorded' (from the real cluster)
- * identify corresponding keys. Does nothing if 'local' is already paired, or if 'recorded' was
- * paired earlier in this response.
+ * Records that two key references identify the equivalent key on localhsm ('local') and on the real
+ * cluster ('recorded'). An existing pairing takes precedence, so nothing is recorded if 'local' is
+ * already paired. The same applies if 'recorded' was paired earlier in the current response.
  */
 static void pair_references(struct field_walk *walk, const char *local, const char *recorded)
 {
@@ -201,8 +202,9 @@ static bool has_name(const struct json *element, const char *name)
 }
 
 /*
- * Returns the child of 'other' that corresponds to 'child' in 'parent', or NULL. Array elements
- * that have the same name are matched in order.
+ * 'parent' and 'other' are JSON objects or arrays that are being compared. Given a child of
+ * 'parent', returns the corresponding child of 'other', or NULL. If several array elements have the
+ * same key label or username, they are matched in order.
  */
 static const struct json *find_match(
     const struct json *parent, const struct json *child, const struct json *other)

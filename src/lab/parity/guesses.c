@@ -136,8 +136,8 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 	const struct guess_scope *scope = guess->id < 0 ? &text : &scopes[guess->id];
 	/*
 	 * Some test steps deliberately send a request that localhsm allows but AWS is expected to
-	 * reject. If the real cluster rejects it, that is no evidence against the other assumptions
-	 * about AWS that the step relies on.
+	 * reject. Such a step can also test assumptions about AWS. The rejection is expected, so it
+	 * doesn't count as evidence against those assumptions.
 	 */
 	const bool is_explained =
 	    guess->id < GUESS_COUNT && step->guesses && strstr(step->guesses, GUESS_LENIENCY_MARK);
@@ -169,10 +169,10 @@ static const char *find_argument(const char *text, const char *argument, size_t 
 }
 
 /*
- * Converts the real cluster's error message, 'theirs', into a template by replacing each variable
- * part, such as a username, with "{}". We find the variable parts by comparing localhsm's message,
- * 'ours', with the template that produced it, 'form'. Returns false if any of them is missing from
- * 'theirs'.
+ * Converts the real cluster's error message ('theirs') into a template, in which "{}" replaces each
+ * variable value, such as a username. To identify the values, we compare localhsm's message
+ * ('ours') with its own template ('form'). Returns false if the real cluster's message is missing
+ * one of the values.
  */
 static bool replace_arguments(
     const char *form, const char *ours, const char *theirs, struct bytes *out)
@@ -216,9 +216,10 @@ static void append_message(const struct response *response, struct bytes *out)
 }
 
 /*
- * Returns true if an error message template can be added to errors.def. A template is rejected if
- * it still contains a value that is specific to this test, such as a username, key label, or masked
- * ID. localhsm has no argument from which to fill in that value.
+ * Returns true if an error message template is general enough to add to errors.def, localhsm's
+ * table of error messages. The template must not contain a username, key label, or ID placeholder
+ * from this test, because localhsm couldn't substitute the correct value when it prints the
+ * message.
  */
 static bool is_usable_template(const char *template)
 {
@@ -260,9 +261,9 @@ static void append_line(const struct step *step, struct bytes *line)
 }
 
 /*
- * Suggests a line for errors.def that would make localhsm's message for 'error' match the real
- * cluster's. Several test steps can cause the same error. Writes nothing unless they all lead to
- * the same suggestion.
+ * Suggests a corrected line for errors.def, so that localhsm's message for 'error' would match the
+ * real cluster's message. If several test steps caused this error and they imply different
+ * corrections, nothing is suggested.
  */
 static void write_line(
     struct json_writer *out, const struct parity_comparison *comparison, enum error_code error)

@@ -185,8 +185,8 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 }
 
 /*
- * Prints a list item with the names of all elements whose 'field' equals 'value'. Prints nothing if
- * there are none.
+ * Prints a list item that names the matching elements of a JSON array, starting at 'item'. An
+ * element matches if its field 'field' equals 'value'. Prints nothing if no element matches.
  */
 static void put_names(struct page *page, const char *introduction, const struct json *item,
     const char *field, const char *value, const char *name)

@@ -9,8 +9,8 @@
 #include "lab/parity.h"
 
 /*
- * The maximum number of key references to track. The probe script creates less than a tenth as many
- * keys.
+ * The maximum number of key references to track. This is more than ten times the number of keys
+ * that the test script, scripts/probe, creates.
  */
 #define REFERENCES_MAX 1024
 
@@ -18,11 +18,12 @@ enum parity_side { LOCAL, RECORDED, SIDES };
 
 enum verdict { NOT_COMPARED, LENIENT, TOO_STRICT, FIELDS, WORDING, SAME, VERDICTS };
 extern const struct verdict_strings {
-	const char *name; /* The value that appears in JSON output. */
+	const char *name; /* The name of this comparison result in JSON output. */
 	/* The heading of the report section that lists the steps with this result. */
 	const char *heading;
-	const char *introduction;  /* The first paragraph of the section. */
-	const char *step_sentence; /* A sentence that describes a single step with this result. */
+	const char *introduction; /* The paragraph that follows the heading in the report. */
+	/* A sentence that describes one test step that had this comparison result. */
+	const char *step_sentence;
 } parity_verdicts[VERDICTS];
 
 /* The reasons why a step's results from localhsm and from a real cluster can't be compared. */
@@ -38,8 +39,11 @@ enum skip_reason {
 	SKIP_REASONS
 };
 extern const struct skip_strings {
-	const char *name; /* The value that appears in JSON output. */
-	/* The sentence that introduces the steps that were skipped for this reason. */
+	const char *name; /* The name of this skip reason in JSON output. */
+	/*
+	 * The sentence that the report prints above the list of test steps that were skipped for
+	 * this reason.
+	 */
 	const char *explanation;
 } parity_skip_reasons[SKIP_REASONS];
 
@@ -52,9 +56,10 @@ enum response_kind { KIND_SUCCESS, KIND_ERROR, KIND_USAGE, KIND_STARTUP_ERROR, K
 struct response {
 	enum response_kind kind;
 	int status; /* The exit status, or -1 if the command ran in an interactive session. */
-	struct json *tree;         /* The parsed response, or NULL if the response is not JSON. */
-	struct bytes text;         /* The error message, if the command failed. */
-	struct bytes other_output; /* All remaining output, such as prompts and log lines. */
+	struct json *tree; /* The parsed response, or NULL if the response is not JSON. */
+	struct bytes text; /* The error message, if the command failed. */
+	/* The command's output other than its response, such as prompts and log lines. */
+	struct bytes other_output;
 };
 
 struct step {
@@ -81,9 +86,9 @@ struct step {
 	/* The first prompt or log line that the real cluster printed but localhsm didn't. */
 	struct bytes extra_output;
 	/*
-	 * The places in this step where localhsm might differ from AWS, one per line, or NULL. Each
-	 * line is either an unconfirmed assumption about AWS, or a request that localhsm allows but
-	 * AWS may reject.
+	 * The known ways in which localhsm might differ from AWS in this test step, one per line,
+	 * or NULL. Each line names either an unconfirmed assumption about AWS, or a request that
+	 * localhsm allows but AWS may reject.
 	 */
 	const char *guesses;
 	enum error_code error; /* The error code that the step's command returned on localhsm. */
@@ -109,8 +114,9 @@ struct parity_comparison {
 size_t parity_object_length(const char *text);
 void parity_read_response(struct response *response, const struct json *record);
 /*
- * Finds the first line of 'text' that appears in neither the standard output nor the standard error
- * saved in 'record'. Appends that line to 'line', or returns false if there is none.
+ * Finds the first line of 'text' that is absent from a command's recorded output ('record'), and
+ * appends it to 'line'. Both standard output and standard error are searched. Returns false if
+ * there is no such line.
  */
 bool parity_find_new_line(
     const char *text, const struct json *record, bool skips_warnings, struct bytes *line);

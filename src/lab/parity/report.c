@@ -13,10 +13,12 @@
 #include <string.h>
 
 /*
- * Reads the entries in localhsm's command history that belong to one record of the probe script's
- * output, and advances the index '*next' past them. If 'step' isn't NULL, it receives the error
- * code and the assumptions about AWS from the last entry. If the history has too few entries,
- * '*next' ends up greater than their number.
+ * Matches localhsm's command history to one record of the test script's output. '*next' is the
+ * index of the next unread history entry, and is advanced past the record's commands. If the
+ * history has too few entries, '*next' ends up greater than the number of entries.
+ *
+ * If 'step' isn't NULL, this function also copies two fields from the last entry into it: the error
+ * code, and the assumptions about AWS that the command relied on.
  */
 static void consume_entries(const struct journal_report *journal, size_t *next,
     const struct json *record, struct step *step)
@@ -36,8 +38,9 @@ static void consume_entries(const struct journal_report *journal, size_t *next,
 
 /*
  * Pairs each test step that ran on localhsm with the step of the same name that ran on the real
- * cluster. Also assigns the entries of localhsm's command history to the steps, in order. Returns
- * false if the history has too many or too few entries, because the assignment is then unreliable.
+ * cluster. Also finds each step's commands in localhsm's command history, based on their order.
+ * Returns false if the history doesn't have the expected number of commands, because they may then
+ * have been matched to the wrong steps.
  */
 static bool list_steps(struct parity_comparison *comparison, const struct recording *local,
     const struct journal_report *journal, const struct recording *recorded)
@@ -166,9 +169,10 @@ static void write_notes(struct json_writer *out, const struct recording *recorde
 }
 
 /*
- * Two kinds of differences from the real cluster can affect many test steps: exit statuses, and
- * extra prompts or log lines. The report therefore summarizes them. It has at most one finding
- * about extra output, and one about the exit status for each type of response.
+ * Some differences between localhsm and the real cluster repeat in many test steps, so the report
+ * lists each of them only once, as a finding. There is one possible finding for extra prompts or
+ * log lines. There is also one for each type of response (success, error, and so on) whose exit
+ * status can differ.
  */
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {
@@ -194,7 +198,8 @@ static bool has_finding(const struct step *step, unsigned finding)
 }
 
 /*
- * Writes a difference that affects several steps, and uses the first of those steps as the example.
+ * Writes a recurring difference between localhsm and the real cluster to the JSON report. The first
+ * test step that shows the difference serves as the example.
  */
 static void write_finding(
     struct json_writer *out, const struct parity_comparison *comparison, unsigned finding)
@@ -238,7 +243,10 @@ static void write_step(struct json_writer *out, const struct step *step)
 	json_write_end(out);
 }
 
-/* Compares all steps and returns the report. Returns NULL if memory runs out. */
+/*
+ * Compares the results of every test step on localhsm and on the real cluster, and returns a JSON
+ * report. Returns NULL if memory runs out.
+ */
 static struct json *make_report(
     struct parity_comparison *comparison, const struct recording *recorded)
 {

@@ -48,9 +48,9 @@ const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
 };
 
 /*
- * Returns true if the named test step succeeded only on localhsm or only on the real cluster. Also
- * returns true if that happened to a step that it depends on. 'name' is 'len' bytes long, and
- * doesn't have to be NUL-terminated.
+ * Returns true if the named test step, or a step that it depends on, succeeded on only one of the
+ * two compared systems (localhsm and the real cluster). 'name' is 'len' bytes long, and doesn't
+ * have to be NUL-terminated.
  */
 static bool has_diverged(const struct parity_comparison *comparison, const char *name, size_t len)
 {

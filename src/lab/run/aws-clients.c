@@ -29,8 +29,8 @@
 #define PRIVATE_FILE (S_IRUSR | S_IWUSR)
 
 /*
- * These variables are removed because they can contain credentials or endpoints. Other AWS_
- * variables are kept, because they are preferences or belong to the script.
+ * These environment variables are unset, because they can contain AWS credentials or endpoints.
+ * Other AWS_ variables are kept, because they are preferences or are defined by the user's script.
  */
 static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_*_TOKEN",
     "AWS_*_TOKEN_FILE", "AWS_BEARER_TOKEN*", "AWS_*CREDENTIAL*", "AWS_*_EXPIRATION", "AWS_PROFILE",

@@ -12,8 +12,9 @@
 #include <string.h>
 
 /*
- * These settings are copied from the user's named AWS profiles to the dummy profiles. For the
- * default profile, the caller supplies them instead.
+ * These settings are copied from each of the user's named AWS profiles to the dummy profile that
+ * replaces it. The dummy default profile gets them from the caller of aws_profiles_write_dummies()
+ * instead.
  */
 static const char *const caller_settings[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",

@@ -151,8 +151,8 @@ static bool has_reached_child(const struct child *child, const siginfo_t *info)
 	if (sigismember(&child->early_signals, info->si_signo))
 		return false;
 	/*
-	 * If the signal came from the child, assume that the child received it too. It probably
-	 * signaled its whole process group, as 'kill 0' does.
+	 * If the child process sent this signal, assume that the child also received it. The child
+	 * probably signaled its whole process group, as 'kill 0' does.
 	 */
 	if (info->si_code != SI_KERNEL)
 		return info->si_pid == child->pid;
@@ -259,8 +259,9 @@ void child_raise_signal(const struct child *child)
 	if (child->signal == 0)
 		return;
 	/*
-	 * Disable core dumps. Crash reporters ignore RLIMIT_CORE, and would report the child's
-	 * signal as a crash in localhsm.
+	 * We are about to terminate with the same signal as the child process. Disable core dumps
+	 * first, so that this isn't reported as a crash in localhsm. Setting RLIMIT_CORE isn't
+	 * enough, because crash reporters ignore it.
 	 */
 	(void)prctl(PR_SET_DUMPABLE, 0);
 	raise_with_default_action(child->signal);

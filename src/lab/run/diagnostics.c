@@ -25,8 +25,8 @@
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
 /*
- * The summary prints at most ERRORS_SHOWN errors. Up to this many of those entries are reserved for
- * secondary errors, which are errors that an earlier failure probably caused.
+ * A secondary error is one that an earlier failure probably caused. Of the ERRORS_SHOWN errors that
+ * the summary can print, up to this many places are reserved for secondary errors.
  */
 #define SECONDARY_ERRORS_RESERVED 3
 /* If several messages differ only in a number or a label, at most this many are printed. */
@@ -54,8 +54,8 @@ struct group_list {
 	size_t count;
 	size_t occurrences;
 	/*
-	 * The 'identity' strings of the message groups that were selected for printing. The array
-	 * is large enough for either errors or warnings.
+	 * The messages that were selected for printing. Each entry is the 'identity' field of a
+	 * struct group. The array is large enough for either errors or warnings.
 	 */
 	const char *shown[ERRORS_SHOWN];
 	size_t n_shown;
@@ -230,9 +230,9 @@ static bool is_variant(const char *text, const char *other)
 }
 
 /*
- * Selects messages of the given type for printing, until 'limit' messages are selected. Similar
- * messages are selected one per pass, so that hundreds of variants of one error can't crowd out
- * other errors.
+ * Selects messages of the given type for printing, until 'limit' messages are selected. Each pass
+ * selects at most one variant of each message, so that hundreds of variants of one error can't
+ * crowd out other errors.
  */
 static void choose(struct group_list *list, enum diagnostic_kind kind, size_t limit)
 {

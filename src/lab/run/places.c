@@ -19,8 +19,8 @@
 
 /*
  * Hides the user's simulated account and client configuration by mounting temporary directories
- * over them. The mounts are only an extra safeguard, so mount errors are ignored. Inside the
- * sandbox, localhsm's programs refuse to open those directories anyway.
+ * over them. Mount errors are ignored, because the mounts are only an extra safeguard. Inside the
+ * sandbox, localhsm's programs already refuse to open the user's account and configuration.
  */
 static int cover_places(
     const struct scratch *scratch, const struct bytes *places, struct error *err)

@@ -5,8 +5,8 @@
 #include "lab/run.h"
 
 /*
- * The workspace subdirectory that is prepended to PATH. This name is also hard-coded in
- * aws-wrapper.sh.
+ * The subdirectory of our temporary directory that is prepended to PATH. This name is also
+ * hard-coded in aws-wrapper.sh.
  */
 #define PROGRAMS_DIRECTORY "bin"
 

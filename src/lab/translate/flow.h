@@ -8,10 +8,11 @@ struct flow {
 	const char *text, *end;
 	struct outline outline;
 	bool is_too_complex; /* True if the script is too complex to analyze. */
-	size_t budget; /* Number of bytes that the analysis may still search before it gives up. */
+	/* How many more bytes of the script the analysis may search before it gives up. */
+	size_t budget;
 	/*
-	 * The cached result of is_script_read(), which checks whether the script reads its own
-	 * redirected output. The result is valid only if 'is_script_checked' is true.
+	 * 'is_script_read' is true if the script redirects all of its output with 'exec', and might
+	 * later read that output. This cached result is valid only if 'is_script_checked' is true.
 	 */
 	bool is_script_checked, is_script_read;
 };

@@ -10,8 +10,8 @@
 
 #define DEPTH_MAX 64
 /*
- * A placeholder for the closing character of a shell block that ends with a keyword: }, fi, done,
- * or esac.
+ * This value stands in for the closing character of a shell block that ends with a keyword (}, fi,
+ * done, or esac).
  */
 #define BY_KEYWORD '}'
 
@@ -23,8 +23,8 @@ struct level {
 	size_t owner;   /* Index of the command that encloses this nesting level. */
 	size_t command; /* Index of the current command, or 0 between commands. */
 	/*
-	 * Between a shell function's name and its body, this is the index of the function
-	 * definition. Otherwise, it is 0.
+	 * If the parser has read a shell function's name but not yet its body, this is the index of
+	 * the function's definition. Otherwise, it is 0.
 	 */
 	size_t function;
 	const char *word; /* Start of the current word, or NULL between words. */
@@ -240,7 +240,10 @@ static size_t consume_operator(struct outline_reader *reader)
 	return strncmp(at, "||", 2) == 0 ? 2 : 1;
 }
 
-/* Consumes the next part of a word, and returns the number of bytes consumed. */
+/*
+ * Consumes one piece of a word in a shell command, such as a character, an escape sequence, or a
+ * single-quoted string. Returns the number of bytes consumed.
+ */
 static size_t consume_text(struct outline_reader *reader)
 {
 	const char *at = reader->at;

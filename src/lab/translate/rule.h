@@ -42,7 +42,11 @@ struct rule {
  */
 struct value_table {
 	const char *name, *pairs;
-	const char *title; /* The row title in the --table output, or NULL to omit the row. */
+	/*
+	 * The title of this table's row in the output of 'localhsm translate --table', or NULL to
+	 * omit the row.
+	 */
+	const char *title;
 };
 
 /* Each of these arrays ends with an all-zero entry. */

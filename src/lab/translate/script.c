@@ -19,8 +19,8 @@ struct script {
 	const char *at, *end; /* The start and end of the current line. */
 	const char *heredoc;  /* The first "<<" in the current line, or NULL. */
 	/*
-	 * Bit mask of the Client SDK 3 tools whose interactive commands are being translated. It is
-	 * 0 while shell code is being translated.
+	 * In an interactive Client SDK 3 session, this is a bit mask of the tools that the commands
+	 * may belong to. It is 0 while ordinary shell code is being translated.
 	 */
 	unsigned tools;
 	char delimiter[64]; /* The delimiter of the current here-document, or an empty string. */
@@ -322,8 +322,8 @@ static bool is_read(const char *end)
 
 /*
  * Warns if the script reads a translated command's output, because cloudhsm-cli's output has a
- * different format. The current line is checked separately, because flow_follow() doesn't analyze
- * here-documents.
+ * different format. is_read() first looks for a pipe or command substitution on the command's own
+ * line. This is needed because flow_follow() doesn't analyze commands inside here-documents.
  */
 static void check_readers(struct script *script, const char *start, const char *end)
 {

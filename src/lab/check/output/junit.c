@@ -99,7 +99,10 @@ static void add_rule(struct junit *junit, const struct check_result *result, con
 				     : JUNIT_PASSED);
 }
 
-/* Adds a skipped JUnit test case for each note about missing data that applies to all rules. */
+/*
+ * Adds a skipped JUnit test case for each "not checked" note that isn't specific to one rule. For
+ * example, such a note can say that a whole cluster was skipped.
+ */
 static void add_general_omissions(
     struct junit *junit, const struct check_result *result, enum check_list list, const char *kind)
 {

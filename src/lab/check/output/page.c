@@ -71,8 +71,8 @@ static void say_subject(struct page *page, const struct check_row *row, bool has
 }
 
 /*
- * Writes one finding. If all findings in its group have the same message or advice, that text is
- * passed in 'shared' and isn't repeated here.
+ * Writes one finding. 'shared' contains any message or advice that is common to all findings in the
+ * same group. The group's shared text is printed only once, so it is omitted here.
  */
 static void put_finding(struct page *page, const struct check_row *row,
     const struct check_finding *shared, bool has_one_cluster)
@@ -112,11 +112,11 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 }
 
 /*
- * Starts the output line for the skipped rule rows[at]. Rules that were skipped for the same reason
- * share one line, which is written for the last of those rules.
+ * Starts a line of output that reports the skipped rule rows[at]. If several rules were skipped for
+ * the same reason, they are listed together on the line for the last of them.
  *
- * If rows[at] is that last rule, writes the names of the earlier rules and returns true. Otherwise,
- * writes nothing and returns false.
+ * Returns false, and writes nothing, if this rule will be listed on a later line. Otherwise, writes
+ * the names of any earlier rules that share this line, and returns true.
  */
 static bool begin_omission(struct page *page, const struct check_row *rows, size_t count, size_t at)
 {
@@ -166,7 +166,9 @@ static void put_heading(
 	(void)snprintf(
 	    detail, sizeof(detail), "(%s, %zu %s)", rule->name, COUNTED(count, "finding"));
 	page_say(page, "%s ", rule->title);
-	/* In plain text, page_quote() prevents a line break inside the parentheses. */
+	/*
+	 * In plain text, use page_quote() so that the parenthesized text isn't split across lines.
+	 */
 	if (page->form == PAGE_TEXT)
 		page_quote(page, detail);
 	else

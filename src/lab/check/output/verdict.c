@@ -169,9 +169,9 @@ int check_conclude(
 			: entry->cluster_id;
 
 		/*
-		 * Report the ignore file's entries that matched no finding. An entry without a
-		 * cluster ID might match a finding in an unchecked cluster, so it is marked as
-		 * stale only if all clusters were checked.
+		 * Report the entries in the ignore file that matched no finding. If only one
+		 * cluster was checked, an entry without a cluster ID isn't marked as stale, because
+		 * it might apply to another cluster.
 		 */
 		if (!entry->is_used && (!cluster_id || cluster_ids_match(own, cluster_id)))
 			add_row(result, CHECK_UNUSED,

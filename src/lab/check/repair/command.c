@@ -134,8 +134,8 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, b
 	if (needs_session && checker->repairs.has_faults)
 		return defer_repair(checker, CLEAR_FAULTS_FIRST);
 	/*
-	 * 'localhsm join' configures this host for a cluster. If it is needed, it is normally the
-	 * first step of the repair command. In two cases, we ask the user to run it separately
+	 * If this host isn't configured for the cluster yet, the repair command normally starts
+	 * with 'localhsm join'. In two cases, we ask the user to run 'localhsm join' separately
 	 * instead:
 	 * - The repair needs an interactive cloudhsm-cli session, which can't run other programs.
 	 * - The host is already configured for another cluster. Adding a second cluster would break
@@ -194,8 +194,8 @@ bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 
 /*
  * Returns NULL if the key's owner can change the key. Otherwise, returns advice on what to fix
- * first. By default, the client refuses to use a key that exists on only one HSM. We skip that
- * check if the key is being deleted.
+ * first. One possible obstacle is that, by default, the client refuses to use a key that exists on
+ * only one HSM. We ignore that obstacle if the key is being deleted.
  */
 static const char *find_key_obstacle(const struct inventory *cluster, const struct key_record *key,
     const struct inventory_user *owner)
@@ -267,8 +267,8 @@ void repair_add_region_option(struct checker *checker)
 }
 
 /*
- * This function can run for thousands of keys, so it saves time by quoting only the value. The
- * other words never need quotes.
+ * This function can run for thousands of keys. To save time, it applies shell quoting only to the
+ * attribute's value, because the rest of the command never needs quoting.
  */
 void repair_add_key_step(
     struct checker *checker, const struct key_record *key, const char *attribute, const char *value)

@@ -7,8 +7,9 @@
 #include <string.h>
 
 /*
- * Before the user replaces HSMs, we list the users and keys that would be lost. This is the maximum
- * number of names in that list. If the list would be longer, no repair command is suggested.
+ * When we recommend replacing HSMs, we list the users and keys that would be lost. This is the
+ * maximum length of that list. If more would be lost, we don't suggest a command to replace the
+ * HSMs.
  */
 #define NAMES_MAX 20
 
@@ -94,8 +95,8 @@ static const char *find_blocker(const struct inventory *cluster)
 }
 
 /*
- * Returns the number of HSMs that the report's repair commands would add to the clusters that were
- * checked earlier in the same Region.
+ * Returns the number of new HSMs that the report already recommends for other clusters in this
+ * Region.
  */
 static uint64_t count_planned_hsms(const struct checker *checker)
 {
@@ -212,18 +213,27 @@ struct name_list {
 };
 
 struct impact {
-	/* The users, keys, and changes that exist only on the HSMs to be deleted. */
+	/*
+	 * The users, keys, and changes that would be lost, because they exist only on the HSMs to
+	 * be replaced.
+	 */
 	struct name_list losses;
-	/* The partially deleted users and keys that now exist only on the HSMs to be replaced. */
+	/*
+	 * The users and keys whose deletion was incomplete, and whose remaining copies are all on
+	 * the HSMs to be replaced.
+	 */
 	struct name_list leftovers;
 	/*
-	 * Sentences that describe the KMS resources and key quorums that replacing the HSMs would
-	 * break.
+	 * Descriptions of the KMS resources and key quorums that would stop working if the HSMs
+	 * were replaced.
 	 */
 	struct name_list effects;
 };
 
-/* Counts one more item, and returns true if the list is still short enough to show it. */
+/*
+ * Increments the list's count. Returns true if the new item should be displayed, which is the case
+ * for the first NAMES_MAX items.
+ */
 static bool count_item(struct name_list *list)
 {
 	return list->count++ < NAMES_MAX;
@@ -252,9 +262,9 @@ static void add_name(
 }
 
 /*
- * Records in 'impact' how one user or key would be affected if only the HSMs in 'survivors'
- * remained. 'has_identical_copy' is true if each of its copies on the other HSMs is identical to a
- * copy on a remaining HSM.
+ * Records in 'impact' what would happen to one user or key if all HSMs except 'survivors' were
+ * deleted. 'has_identical_copy' is true if every version of the user or key on the deleted HSMs
+ * also exists on a surviving HSM.
  */
 static void assess_item(struct impact *impact, const struct spread *spread, uint64_t survivors,
     bool has_identical_copy, const char *name, const struct key_record *key)
@@ -457,8 +467,8 @@ static void find_survivors(struct checker *checker, size_t *fewest_losses)
 }
 
 /*
- * With realistic delays enabled, a deleted HSM still counts toward the quotas while its replacement
- * is created.
+ * Returns true if the account's quotas allow the HSMs to be replaced. If AWS's delays are being
+ * simulated, a deleted HSM still counts toward the quotas while its replacement is created.
  */
 static bool replacement_fits_quotas(const struct inventory *cluster, uint64_t to_replace)
 {

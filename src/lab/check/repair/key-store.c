@@ -33,7 +33,7 @@ static void step_password(struct checker *checker, const char *command)
 
 /*
  * Adds repair steps that reset the password for kmsuser. It is safe to run the steps twice. If the
- * second run fails, it does so before it disconnects the key store.
+ * second run fails, the failure comes before the step that disconnects the KMS key store.
  */
 static void write_steps(struct checker *checker, const struct inventory_user *user, bool connects)
 {

@@ -10,9 +10,9 @@
 #include <string.h>
 
 /*
- * These key attributes can't be changed back once they are false (ENDS_FALSE) or true (ENDS_TRUE).
- * If one has changed on some HSMs, the only way to make the key consistent is to change it on the
- * other HSMs too.
+ * Changes to these key attributes are irreversible. ENDS_FALSE attributes can't be set back to
+ * true, and ENDS_TRUE attributes can't be set back to false. If such a change reached only some
+ * HSMs, the only way to make the key consistent is to apply the change to the other HSMs too.
  */
 #define ENDS_FALSE (ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE))
 #define ENDS_TRUE ATTRIBUTE(WRAP_WITH_TRUSTED)
@@ -182,9 +182,9 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 }
 
 /*
- * Counts the users with whom the key is shared on some HSMs but not on others. 'are_shared' selects
- * which of them to count: those who have access to the key on the HSM 'model' (true), or those who
- * don't (false).
+ * Counts the users with whom the key is shared on some HSMs but not on others. If 'are_shared' is
+ * true, counts only those who have access to the key on the HSM 'model'. If it is false, counts
+ * only those who have no access on that HSM.
  */
 static size_t count_shares(const struct spread *spread, uint64_t model, bool are_shared)
 {
@@ -260,9 +260,9 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 }
 
 /*
- * Returns true if making all copies of the key match the copy on the HSM 'model' would break the
- * key's quorum. This can happen because some approvers may lose access to the key. Returns false if
- * the quorum already has too few approvers.
+ * An inconsistent key is repaired by making all of its copies match the copy on one HSM, 'model'.
+ * Some users can lose access to the key as a result. Returns true if that would leave the key's
+ * quorum with too few approvers. Returns false if the quorum already has too few.
  */
 static bool breaks_quorum(
     const struct inventory *cluster, const struct key_record *key, uint64_t model)
@@ -288,9 +288,10 @@ static bool can_make_consistent(
 	    count_shares(spread, model, true) + count_shares(spread, model, false);
 	const size_t choices = shares + count_attributes(attributes & ~(ENDS_FALSE | ENDS_TRUE));
 	/*
-	 * Find out whether even the most up-to-date HSM has missed a change to the key. 'n_missed'
-	 * counts only the changes that the other HSMs missed. If the key's copies have more
-	 * differences than that, the most up-to-date HSM must have missed a change too.
+	 * Determine whether even the most up-to-date HSM ('model') has missed a change to the key.
+	 * 'n_missed' is the number of changes that the other HSMs missed. If there are more
+	 * differences between the HSMs than those changes explain, 'model' must have missed a
+	 * change too.
 	 */
 	const bool is_model_behind =
 	    spread->has_diverged && shares + count_attributes(attributes) > spread->n_missed;

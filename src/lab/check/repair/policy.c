@@ -22,9 +22,9 @@ bool repair_may_change_users(const struct checker *checker)
 }
 
 /*
- * Returns true if AWS would allow the most recently set quorum value for 'service' on every HSM.
- * The 'user' service can't require more approvals than the 'quorum' service, unless the 'quorum'
- * service requires none.
+ * Returns true if AWS would allow every HSM to use the most recently set quorum value for
+ * 'service'. AWS doesn't allow the 'user' service to require more approvals than the 'quorum'
+ * service. This limit doesn't apply if the 'quorum' service requires no approvals.
  */
 static bool respects_quorum_order(const struct inventory *cluster, enum quorum_service service)
 {
@@ -50,8 +50,9 @@ static size_t count_admins_on_all(const struct inventory *cluster)
 }
 
 /*
- * The repair applies the most recently set quorum value for 'service' to all HSMs. Returns the
- * reason why that isn't possible now, or NULL if it is possible.
+ * A quorum value that differs between HSMs is repaired by applying the most recently set value to
+ * all of them. Returns the reason why that isn't possible now for 'service', or NULL if it is
+ * possible.
  */
 static const char *find_blocker(const struct checker *checker, enum quorum_service service)
 {

@@ -55,9 +55,9 @@ bool repair_run_as_user(
 	    repair_add_region_option(checker))
 #define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
 /*
- * Starts a cloudhsm-cli step in the repair command. Returns false if the command must run in an
- * interactive session and already has a step, because such a command can have only one. The next
- * run of 'localhsm check' suggests the omitted step.
+ * Starts a cloudhsm-cli step in the repair command. A repair command that needs an interactive
+ * cloudhsm-cli session is limited to one step. If such a command already has its step, this
+ * function returns false, and the next run of 'localhsm check' suggests the omitted step.
  */
 bool repair_begin_cli_step(struct checker *checker);
 void repair_add_cluster_option(struct checker *checker);
@@ -76,8 +76,8 @@ void repair_save(struct checker *checker, struct pool *pool, struct spread *spre
 void repair_load(struct checker *checker, const struct spread *spread);
 
 /*
- * Adds the repair for a locked or inconsistent user. The current finding must not have any advice
- * yet.
+ * Adds advice and a repair command for a user account that is locked or differs between HSMs. The
+ * current finding must not have any advice yet.
  */
 void repair_user(struct checker *checker, const struct inventory_user *user);
 /*
@@ -86,15 +86,21 @@ void repair_user(struct checker *checker, const struct inventory_user *user);
  */
 void repair_find_helper(struct checker *checker);
 
-/* Adds the repair for the inconsistent key at 'index'. The cluster must be simulated. */
+/*
+ * Adds advice and a repair command for the key at 'index', which differs between HSMs. This works
+ * only for a simulated cluster.
+ */
 MUST_CHECK int repair_key(struct checker *checker, size_t index, struct error *err);
 
-/* Adds the repair for a quorum value that differs between the HSMs of a simulated cluster. */
+/*
+ * Adds advice and a repair command for a quorum value that differs between the HSMs of a simulated
+ * cluster.
+ */
 void repair_quorum_value(struct checker *checker, enum quorum_service service);
 /*
- * Returns true if the report might suggest a command that changes a user account. The report must
- * then not suggest enabling or disabling a quorum, because the account change would fail if the
- * quorum were changed first.
+ * Returns true if the report might suggest a command that changes a user account. That command
+ * would fail if the user enabled or disabled a quorum first, so the report must not also suggest
+ * such a quorum change.
  */
 bool repair_may_change_users(const struct checker *checker);
 

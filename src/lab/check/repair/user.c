@@ -54,9 +54,10 @@ static bool can_create(const struct inventory_user *helper, const struct invento
 }
 
 /*
- * Returns true if the admin 'helper' can unlock the admin 'helped', although both are locked on
- * some HSMs. A lock on any reachable HSM blocks a login. The repair therefore disconnects the
- * client temporarily from the HSMs on which 'helper' is locked.
+ * Returns true if the admin 'helper' can unlock the admin 'helped', even though each of them is
+ * locked on some HSMs. A user who is locked on any reachable HSM can't log in. To let 'helper' log
+ * in, the repair command temporarily disconnects the client from the HSMs on which 'helper' is
+ * locked.
  */
 static bool can_unlock(const struct inventory *cluster, const struct inventory_user *helper,
     const struct inventory_user *helped)
@@ -323,7 +324,10 @@ void repair_user(struct checker *checker, const struct inventory_user *user)
 {
 	struct spread *cached = &checker->repairs.user_repairs[user - checker->cluster->users];
 
-	/* The finding must have no advice or command yet, because that text would be cached too. */
+	/*
+	 * The finding's advice and repair command are cached below for reuse. They must be empty
+	 * now, or unrelated text would end up in the cache.
+	 */
 	assert(checker->advice.len == 0 && checker->command.len == 0);
 	if (!cached->advice) {
 		write_repair(checker, user);

@@ -295,9 +295,9 @@ void rule_kms_key(struct checker *checker)
 	const uint64_t accepting_login =
 	    access_responding_hsms(cluster) & ~find_login_failure(cluster).hsms;
 	/*
-	 * If KMS can't log in at all, ignore the login failure and check the keys on all responding
-	 * HSMs. The key-store-broken rule already reports that failure, so there is no need to
-	 * repeat it for every key.
+	 * If KMS can't log in to any HSM, check the keys on all responding HSMs as if it could.
+	 * Another rule (key-store-broken) already reports the login failure, so we don't repeat it
+	 * for every key.
 	 */
 	const uint64_t reached =
 	    accepting_login != 0 ? accepting_login : access_responding_hsms(cluster);

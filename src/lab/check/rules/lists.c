@@ -71,8 +71,9 @@ void rule_old_list(struct checker *checker)
 	const struct inventory_lists *lists = &checker->cluster->lists;
 	const int64_t saved = lists->saved_at != 0 ? lists->saved_at : lists->modified;
 	/*
-	 * Measure the age of the cluster's saved listing from the time of the report. Don't use
-	 * cluster->now, because that time may have been estimated from the listing itself.
+	 * Compute how old the cluster's saved listing is at the time of the report. Don't use
+	 * cluster->now as the current time, because it may have been estimated from the listing
+	 * itself.
 	 */
 	const int64_t age = checker->report->now - saved;
 	char date[TIME_TEXT_SIZE];

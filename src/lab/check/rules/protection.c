@@ -42,8 +42,8 @@ void rule_no_quorum(struct checker *checker)
 	advise(checker, "Set the quorum values for the 'user' and 'quorum' services. The cluster "
 			"already has enough admins with signing keys to meet these quorums.");
 	/*
-	 * Setting a quorum would break the report's other repair commands, which don't request
-	 * approval.
+	 * Don't suggest a command that enables a quorum while other repairs are pending. Their
+	 * commands don't request quorum approval, so they would fail once the quorum was enabled.
 	 */
 	if (repair_may_change_users(checker) || check_hsms_disagree(checker->cluster)) {
 		advise(checker, " First fix any reported problems with user accounts, and any "
@@ -204,9 +204,9 @@ static bool has_finding(const struct checker *checker, const struct key_record *
 }
 
 /*
- * Adds 'advice', which recommends changing the key's attributes, to the finding. If the key isn't
- * modifiable, recommends replacing it instead. Returns true if the caller may also add a repair
- * command.
+ * Adds 'advice', a recommendation to change the key's attributes, to the current finding. If the
+ * key isn't modifiable, recommends replacing the key instead. Returns true if the caller may also
+ * add a repair command.
  */
 static bool advise_change(struct checker *checker, const struct key_record *key, const char *advice)
 {
@@ -231,8 +231,8 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
 
 /*
  * Returns true if we can suggest a command that changes the key irreversibly. The key's owner must
- * be able to run the command. There must also be no other finding about the key, or about the other
- * key of its pair.
+ * be able to run the command, and no other problem may have been reported for the key or its key
+ * pair.
  */
 static bool allows_irreversible_repair(
     struct checker *checker, const struct key_record *key, bool needs_quorum)
@@ -250,9 +250,10 @@ static bool allows_irreversible_repair(
 }
 
 /*
- * Returns true if the key is a trusted wrapping key that can be relied on to export keys that have
- * 'wrap-with-trusted' set. RSA keys don't qualify, because we haven't confirmed that AWS allows
- * this use. A migration's temporary wrapping keys don't qualify, because they will be deleted.
+ * Returns true if the key is a trusted wrapping key that will remain usable for exporting
+ * 'wrap-with-trusted' keys. RSA keys don't qualify, because we haven't confirmed that AWS supports
+ * them for this purpose. Temporary wrapping keys from a key migration don't qualify either, because
+ * they will be deleted.
  */
 static bool is_lasting_trusted_key(const struct inventory *cluster, const struct key_record *key)
 {
@@ -294,8 +295,8 @@ static void find_wrapping_keys(struct checker *checker)
 }
 
 /*
- * Returns true if the owner could still export the key as before after 'wrap-with-trusted' is set
- * on it. Otherwise, explains the problem in the finding's advice and returns false.
+ * Returns true if setting 'wrap-with-trusted' on the key wouldn't break its owner's existing ways
+ * of exporting it. Otherwise, explains the problem in the finding's advice and returns false.
  */
 static bool keeps_exports_working(struct checker *checker, const struct key_record *key)
 {
@@ -388,8 +389,8 @@ static void examine_usage(struct checker *checker, const struct key_record *key)
 
 	if (wraps && decrypts(checker, key)) {
 		/*
-		 * Skip untrusted keys that belong to KMS, because KMS sets their attributes and
-		 * never wraps with them.
+		 * Don't report a key that belongs to KMS, unless its 'trusted' attribute is set.
+		 * KMS chooses the attributes of its keys, and never uses them for wrapping.
 		 */
 		if (is_trusted(checker, key) || !check_is_kms_user(checker->cluster, key->owner))
 			report_usage(checker, key, NULL, is_trusted(checker, key));

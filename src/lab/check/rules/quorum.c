@@ -17,7 +17,10 @@ static enum rule_id classify_quorum(const struct approvers *approvers, bool is_k
 	return is_key_quorum ? RULE_KEY_QUORUM_NO_SPARE : RULE_QUORUM_NO_SPARE;
 }
 
-/* Describes a quorum's approvers. The finding's message must already state the quorum value. */
+/*
+ * Appends a description of a quorum's approvers to the current finding's message. The message must
+ * already say how many approvals the quorum requires.
+ */
 static void describe_approvers(struct checker *checker, const struct approvers *approvers)
 {
 	const struct inventory_user *unregistered = approvers->first_unregistered;
@@ -110,9 +113,10 @@ static void advise_service(struct checker *checker, enum quorum_service service)
 }
 
 /*
- * Lowers the finding's severity to a warning if the quorum might have enough approvers after all.
- * Each HSM has its own quorum value, but a listing of a real cluster shows only the highest one. An
- * HSM that is missing an approver's account or key might therefore not require any approvals.
+ * Lowers the finding's severity to a warning if we can't be sure that the quorum has too few
+ * approvers. Each HSM has its own quorum value, but the output saved from a real cluster shows only
+ * the highest value. The HSMs that are missing an approver's account or signing key might not
+ * require approvals at all.
  */
 static void downgrade_if_uncertain(struct checker *checker, enum quorum_service service)
 {

@@ -178,9 +178,9 @@ static const struct row {
 };
 
 /*
- * Returns the type of resource, such as a user or a cluster, that the suggested fix should use as
- * its example. This is the type of the first resource that ended up in the wrong state. If there is
- * none, it is the type that the failed request acted on.
+ * Chooses the type of resource, such as a user or a cluster, for the example in the suggested fix.
+ * We use the type of the first resource that ended up in the wrong state. If there is no such
+ * resource, we use the type that the failed request acted on.
  */
 static enum drill_resource example_resource(const struct drill_trial *trial)
 {

@@ -72,8 +72,9 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	const struct drill_difference *worst =
 	    trial->differences.count > 0 ? trial->differences.items : NULL;
 	/*
-	 * A test case can repeat an earlier one with one change, such as a different assumption
-	 * about AWS. That change counts as the cause only if it made the result worse.
+	 * Some test cases repeat an earlier test case with one condition changed, such as an
+	 * assumption about AWS. We blame the changed condition only if the result is worse than
+	 * that of the earlier test case.
 	 */
 	const bool is_worse = drill_severity(trial) > trial->original_severity;
 
@@ -116,9 +117,9 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
 {
 	/*
-	 * A test case can both inject a fault and change an assumption about AWS. If it was run by
-	 * itself with --only, there is no result for the fault alone. We then can't tell whether
-	 * the changed assumption caused the failure.
+	 * A test case can both inject a fault and change an assumption about AWS. To blame the
+	 * assumption, we need to compare with a test case that injects only the fault. That
+	 * comparison isn't possible if the user ran a single test case with --only.
 	 */
 	if (view->shows_output && trial->change)
 		return false;

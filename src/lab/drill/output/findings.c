@@ -371,9 +371,10 @@ static void put_finding(struct page *page, const struct drill_view *view,
 }
 
 /*
- * Prints one section of the report's list of problems. If 'depends_on_guess' is true, it contains
- * the problems that occur only if AWS behaves differently from localhsm. On a terminal, the worst
- * problem comes last, because earlier lines scroll out of view.
+ * Prints one section of the report's list of problems. If 'depends_on_guess' is true, prints the
+ * problems that would occur only if AWS behaved differently from localhsm. Otherwise, prints all
+ * other problems. On a terminal, the worst problem comes last, because earlier lines scroll out of
+ * view.
  */
 static void put_section(struct page *page, const struct drill_view *view, bool depends_on_guess,
     struct numbering *numbering)

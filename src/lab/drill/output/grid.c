@@ -99,8 +99,9 @@ static void say_mark(struct page *page, const struct mark *mark)
 }
 
 /*
- * Returns the number of characters in 'text'. We need this to lay out the plain-text results table
- * by hand, because the generic table renderer is too wide and doesn't support color.
+ * Returns the number of characters in 'text', for aligning the columns of the plain-text results
+ * table. We lay out that table ourselves, because the generic table code produces output that is
+ * too wide and has no color.
  */
 
 static size_t width_of(const struct bytes *text)
@@ -309,12 +310,12 @@ static const char *suffix_of(const struct drill_trial *trial)
 }
 
 /*
- * Finds the worst result among the test cases that have the same name suffix (such as "+rerun") as
- * trials[first]. Returns the test case with that result, and sets '*n_alike' to the number of test
- * cases with the suffix.
+ * Test cases are grouped by the suffix of their names, such as "+rerun". Returns the test case with
+ * the worst result in the group that contains trials[first], and sets '*n_with_suffix' to the size
+ * of the group.
  *
- * Returns NULL if an earlier test case has the suffix, so that the caller lists each suffix only
- * once.
+ * Returns NULL if trials[first] isn't the first test case in its group, so that the caller lists
+ * each group only once.
  */
 static const struct drill_trial *find_worst(
     const struct drill_trial *trials, size_t count, size_t first, size_t *n_with_suffix)

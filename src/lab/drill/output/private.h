@@ -29,9 +29,9 @@
 /* Returns the number of test cases that had the specified result. */
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /*
- * Returns the number of requests that were selected for fault injection, but never received a fault
- * because the tested command didn't send them again. Read-only requests of the same type count as
- * one request.
+ * Returns the number of requests that we planned to inject a fault into, but couldn't. This happens
+ * if the tested command sent a request in the fault-free run, but not in the later test runs.
+ * Read-only requests of the same type count as one request.
  */
 size_t drill_count_untested(const struct drill *drill);
 /* Appends a one-line summary of the overall result. */
@@ -41,8 +41,8 @@ void drill_append_command(const struct drill *drill, struct bytes *out);
 void drill_append_repeat(
     const struct drill_view *view, const struct drill_trial *trial, struct bytes *out);
 /*
- * These functions count and print the caveats that describe what the drill was unable to test for
- * this command.
+ * A caveat is a note in the report about something that couldn't be tested. These functions return
+ * the number of caveats, and append the text of one caveat.
  */
 size_t drill_count_caveats(const struct drill *drill);
 void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out);
@@ -54,7 +54,10 @@ enum problem_kind {
 	PROBLEM_EXIT_STATUS,
 	PROBLEM_WORDING,
 	PROBLEM_ORDER,
-	/* The command relies on some other unconfirmed assumption about AWS. */
+	/*
+	 * The tested command relies on an unconfirmed assumption about AWS that has no more
+	 * specific problem type.
+	 */
 	PROBLEM_GUESS,
 	PROBLEM_NOT_INJECTED,
 	PROBLEM_TIMEOUT,
@@ -101,7 +104,7 @@ bool drill_is_in_finding(
 
 /* advice.c */
 struct drill_advice {
-	const char *cause; /* The identifier that appears in JSON output. */
+	const char *cause; /* The name of the failure's cause in JSON output. */
 	const char *title;
 	const char *sentence, *shell; /* The recommended fix, and an example in shell syntax. */
 };

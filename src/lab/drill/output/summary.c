@@ -65,8 +65,8 @@ size_t drill_count_untested(const struct drill *drill)
 }
 
 /*
- * Returns true if at least one test case injected a fault. If the user selected test cases with
- * --only, changing an assumption about AWS counts as a fault too.
+ * Returns true if at least one test case injected a fault. A test case that only changes an
+ * assumption about AWS counts too, but only if the user selected it with --only.
  */
 static bool has_injected_fault(const struct drill_view *view)
 {

@@ -71,9 +71,9 @@ static void append_change(struct bytes *out, const char *baseline, const char *a
 }
 
 /*
- * Decides whether a change to a resource is harmful. A cluster that has gained or lost a single HSM
- * isn't considered damaged, because the command may have stopped while replacing that HSM. Losing
- * the last HSM does count as damage.
+ * Decides whether a change to a resource counts as damage. A cluster may gain or lose one HSM
+ * without counting as damaged, because the tested command may have stopped while replacing that
+ * HSM. Losing the last HSM does count as damage.
  */
 static enum drill_damage classify_change(const struct state_comparison *c,
     const struct state_item *baseline, const struct state_item *item)
@@ -139,9 +139,11 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 }
 
 /*
- * Decides whether an unexpected number of resources with the same name counts as a loss, a
- * duplicate, or neither. Leftover resources don't count as duplicates of each other if their name
- * contains a placeholder, because their real names may differ.
+ * A test case ended with 'count' resources of a given name, instead of the expected number,
+ * 'wanted'. Decides whether this counts as a loss, a duplicate, or neither.
+ *
+ * A name can contain a placeholder for a part that varies, such as a timestamp. Leftover resources
+ * with such a name aren't duplicates of each other, because their real names may differ.
  */
 static enum drill_damage classify_count(
     const struct state_comparison *c, const struct state_item *item, size_t count, size_t wanted)
@@ -158,8 +160,8 @@ static enum drill_damage classify_count(
 }
 
 /*
- * Reports that the test case left more or fewer resources with this item's name than a fault-free
- * run does.
+ * Reports that a test case ended with an unexpected number of resources named 'item->subject'. The
+ * expected number comes from a fault-free run.
  */
 static void report_number(struct state_comparison *c, const struct state_item *item)
 {

@@ -1,4 +1,7 @@
-/* Builds the items that describe resources, and merges the copies that different HSMs store. */
+/*
+ * Builds a description (struct state_item) of each resource in the simulated account. If several
+ * HSMs store the same resource, their descriptions are merged.
+ */
 #include "lab/drill/state/private.h"
 
 #include "base/text.h"
@@ -85,8 +88,8 @@ void state_add_item(struct state_reader *r, enum drill_resource resource, const 
 	*r->item = (struct state_item){
 	    .subject = pool_take(&state->pool, &masked), .holders = 1, .resource = resource};
 	/*
-	 * If memory has run out, POOL_ADD() returned a dummy item that is never freed. Any memory
-	 * that the item's buffers allocated would leak, so disable them by marking them as failed.
+	 * If memory has run out, POOL_ADD() returned a dummy item that is never freed. Mark that
+	 * item's buffers as failed, so that they don't allocate memory that would leak.
 	 */
 	r->item->properties.failed = r->item->exact.failed = state->pool.failed;
 }

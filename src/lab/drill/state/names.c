@@ -78,8 +78,8 @@ static size_t word_start(const char *name, size_t at)
 
 /*
  * Computes the lengths of the common prefix and the common suffix of two names, counting only whole
- * words. Numbers next to the part that differs are excluded from both. They might belong to a
- * timestamp, like an hour that happens to be the same in both names.
+ * words. A number next to the part that differs is excluded, because it might belong to a
+ * timestamp. For example, two timestamps can have the same hour but different minutes.
  */
 static void measure_common_parts(const char *name, const char *other, size_t *before, size_t *after)
 {

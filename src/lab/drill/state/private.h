@@ -28,8 +28,9 @@
 enum material_kind { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
 
 /*
- * A resource ID, or a hash of data such as a key, that was found in the simulated account. Values
- * that the tested command creates are expected to differ between runs.
+ * A resource ID or a hash (of key material, for example) that was found in the simulated account.
+ * We track these values because new ones, which the tested command creates, are expected to differ
+ * between runs.
  */
 struct known_value {
 	char text[65]; /* This field must come first, because it is the key for tsearch(). */
@@ -39,9 +40,9 @@ struct known_value {
 	 */
 	enum material_kind material;
 	/*
-	 * For key material, this is the index of the resource that contains the material. The index
-	 * is valid only in the initial state of the account, because later states reorder their
-	 * resources.
+	 * If this value is a hash of key material, 'item' is the index of the key in the state's
+	 * 'items' array. The index is valid only in the account's initial state, because later
+	 * states reorder that array.
 	 */
 	size_t item;
 	const char *name; /* The display name of a cluster that has a Name tag, or NULL. */
@@ -75,8 +76,8 @@ struct state_item {
 	uint64_t reference;
 	int64_t version;
 	/*
-	 * The actual username if the resource is a user, and NULL otherwise. Unlike 'subject', this
-	 * string never contains a placeholder.
+	 * If the resource is a user, this is the username. Otherwise, it is NULL. Unlike the
+	 * 'subject' field, it never has a placeholder for a part that varies between runs.
 	 */
 	const char *name;
 	enum drill_resource resource;
@@ -101,8 +102,9 @@ struct name_pattern {
 struct drill_state {
 	struct pool pool;
 	/*
-	 * The state of the account before the tested command ran. This field is NULL in that
-	 * initial state itself, whose items are neither sorted nor merged across HSMs.
+	 * The initial state, which describes the account before the tested command ran. This field
+	 * is NULL if this struct is itself the initial state. In that case, 'items' is unsorted,
+	 * and has a separate entry for each HSM's copy of a resource.
 	 */
 	const struct drill_state *start;
 	struct state_item *items;
@@ -110,16 +112,23 @@ struct drill_state {
 	struct known_value *values;
 	void *value_tree; /* A tsearch() tree that indexes 'values'. */
 	/*
-	 * The key labels and resource names that didn't exist before the tested command ran. In the
-	 * initial state, this list contains all existing labels and names instead.
+	 * The key labels and resource names that the tested command created. If this struct
+	 * describes the account before the command ran, the list instead contains all names that
+	 * existed then.
 	 */
 	struct name_list names;
 	struct drill_login *logins;
 	size_t n_logins;
-	/* The remaining fields are used only in the state that is read before the command runs. */
+	/*
+	 * The remaining fields are used only in the initial state, which is read before the tested
+	 * command runs.
+	 */
 	/* The final state that would result if the tested command changed nothing. */
 	struct drill_state *unchanged;
-	/* The new labels and names that are the same in every fault-free run of the command. */
+	/*
+	 * The key labels and resource names that the tested command creates and that are the same
+	 * in every fault-free run.
+	 */
 	struct name_list fixed_names;
 	struct name_pattern *patterns;
 	size_t n_patterns;
@@ -144,8 +153,8 @@ int state_compare_names(const void *a, const void *b);
 void state_add_value(struct state_reader *r, const char *text, enum material_kind material);
 const struct known_value *state_find_value(const struct drill_state *state, const char *text);
 /*
- * Returns true if the resource ID appeared in the initial state, or if there is no initial state to
- * compare with.
+ * Returns true if the resource ID existed before the tested command ran. Always returns true while
+ * that initial state is being read.
  */
 bool state_existed_before(const struct state_reader *r, const char *id);
 
@@ -158,9 +167,10 @@ void state_add_item(struct state_reader *r, enum drill_resource resource, const 
     PRINTF_LIKE(3, 4);
 void state_set_property(struct state_reader *r, const char *property, ...) PRINTF_LIKE(2, 3);
 /*
- * Adds a property for data such as a key or password. The property shows whether the data is new,
- * meaning that it didn't exist before the tested command ran. Returns true if the data is new.
- * 'name' appears in reports, so it must be a noun such as "password".
+ * Adds a property to the current resource that represents data such as a key or password. The
+ * property records whether the data is new, meaning that it didn't exist before the tested command
+ * ran. Returns true if the data is new. 'name' appears in reports, so it must be a noun such as
+ * "password".
  */
 bool state_set_data(struct state_reader *r, const char *name, const void *data, size_t len,
     enum material_kind material);

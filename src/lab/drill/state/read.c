@@ -49,12 +49,12 @@ static void add_login(struct state_reader *r, const char *cluster, const struct 
 }
 
 /*
- * Adds a property that identifies the user's password. The stored hash is unsuitable, because each
- * password change uses a new salt, so equal passwords can have different hashes. Instead, we use
- * the salt to look up the fingerprint that was logged when the password was set.
+ * Adds a property that identifies the user's password, so that passwords can be compared. We can't
+ * use the stored hash, because it is salted, so equal passwords can have different hashes. Instead,
+ * we use the salt to look up the fingerprint that was logged when the password was set.
  *
- * Repairing a user can reuse a salt for a different password. The lookup is then ambiguous, so we
- * fall back to the hash.
+ * Repairing a user account can reuse a salt for a different password. The lookup is then ambiguous,
+ * so we fall back to the hash.
  */
 static void set_password(struct state_reader *r, const struct password_verifier *verifier)
 {

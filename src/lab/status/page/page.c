@@ -109,9 +109,9 @@ static void say_warnings(struct page *page, size_t count, size_t all)
 }
 
 /*
- * Writes the banner's headline, which describes the clusters that are in the worst condition. The
- * headline also counts any other clusters that have problems, because the banner lists them too.
- * Returns the tone, which determines the banner's color.
+ * Writes the headline of the status page's banner, which describes the clusters that are in the
+ * worst condition. The headline also counts any other clusters that have problems, because the
+ * banner lists them too. Returns the tone (such as PAGE_BAD) that determines the banner's color.
  */
 static enum page_tone say_headline(struct page *page, const struct status *status)
 {
@@ -119,8 +119,8 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 		enum page_tone tone;
 		bool is_usable; /* True if the cluster is usable, even if it has warnings. */
 		/*
-		 * The verb phrase for one cluster and for several. If both are NULL, say_warnings()
-		 * writes the headline instead.
+		 * The singular and plural forms of the phrase that describes this condition in the
+		 * headline. If both are NULL, say_warnings() writes the headline instead.
 		 */
 		const char *singular, *plural_form;
 	} ranks[] = {{PAGE_BAD, false, "cannot be used", "cannot be used"},
