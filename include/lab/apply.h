@@ -67,14 +67,16 @@ enum lab_kind {
 struct lab_report {
 	struct pool pool;
 	/*
-	 * The number of resources with each result. A re-created cluster (LAB_REMADE) counts as
-	 * created, and a resource that couldn't be verified (LAB_UNTRIED) counts as unchanged.
+	 * The numbers of resources that were created, changed, and left unchanged. A cluster that
+	 * was deleted and created again counts as created. A resource whose state couldn't be
+	 * verified counts as unchanged.
 	 */
 	size_t created, changed, unchanged;
 	size_t removed; /* Number of partially created clusters that were deleted. */
 	struct lab_item {
 		/*
-		 * The cluster name. NULL for networks and for KMS keys that aren't in a key store.
+		 * The name of the cluster that the resource belongs to. NULL if the resource is a
+		 * network, or a KMS key that isn't in a custom key store.
 		 */
 		const char *cluster;
 		enum lab_kind kind;
@@ -84,7 +86,7 @@ struct lab_report {
 	size_t n_items;
 	struct lab_named_cluster {
 		const char *name, *cluster_id; /* The ID is empty if the cluster wasn't created. */
-	} * clusters;                          /* In the same order as in the JSON document. */
+	} * clusters; /* The clusters, in the order in which they are declared. */
 	size_t n_clusters;
 	/* 'key_stores' and 'kms_keys' are NULL unless the document has a "kms" field. */
 	struct lab_key_store {

@@ -17,12 +17,13 @@ struct json_writer;
 struct check_ignore {
 	size_t line;
 	enum rule_id rule;
-	/* Findings that are more severe than this are still reported. */
+	/* The highest severity that this entry suppresses. More severe findings are reported. */
 	enum severity max_severity;
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the entry applies to all clusters. */
+	/* The cluster whose findings are ignored, or "" for all clusters. */
+	char cluster_id[RESOURCE_ID_MAX + 1];
 	/*
-	 * If the ignore file entry names its resource with a number, this is that number formatted
-	 * as a key reference. Otherwise, it is empty.
+	 * An entry in the ignore file can identify a key by number. This field is that number in
+	 * the standard key reference format, or "" if the entry doesn't use a number.
 	 */
 	char reference[KEY_REFERENCE_SIZE];
 	const char *subject, *reason;
@@ -38,8 +39,8 @@ struct check_row {
 	const struct check_finding *finding;
 	size_t line; /* The line number of an unused entry in the ignore file, or 0. */
 	/*
-	 * True if this row is an entry of the ignore file that can safely be removed, because its
-	 * rule was fully checked and no finding matched the entry.
+	 * True if the row reports an obsolete entry in the user's list of findings to ignore. An
+	 * entry is obsolete if its rule was fully checked and produced no matching finding.
 	 */
 	bool is_stale;
 };
@@ -53,8 +54,8 @@ enum check_list {
 };
 
 /*
- * A report, split into lists for output. Initialize it to zero. All of its memory belongs to the
- * report, so check_report_done() frees it.
+ * The result of 'localhsm check', with its rows grouped for output. Initialize the struct to zero.
+ * To free all of its memory, call check_report_done() on the 'report' field.
  */
 struct check_result {
 	struct check_report report;

@@ -70,8 +70,8 @@ struct check_omission {
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	const char *reason; /* Why the rule was skipped, in complete sentences. */
 	/*
-	 * True if the rule was skipped because of a known limitation: it needs data that this type
-	 * of input never contains. False if the input should have contained the data but didn't.
+	 * True if the rule was skipped because it needs data that this type of input never
+	 * contains. Such a skipped rule is a known limitation, not a sign of incomplete input.
 	 */
 	bool is_limit;
 };
@@ -82,7 +82,10 @@ struct checked_cluster {
 	size_t hsms, users, keys; /* The number of HSMs, users, and keys that were checked. */
 	/* When the inventory was collected, in microseconds since 1970, or 0 if unknown. */
 	int64_t listed_at;
-	/* Number of HSMs that the repair commands add. They count toward the HSM quotas. */
+	/*
+	 * Number of HSMs that the suggested repair commands would add to the cluster. These HSMs
+	 * count toward the account's HSM quotas.
+	 */
 	size_t n_added_hsms;
 };
 
@@ -95,7 +98,10 @@ struct check_report {
 	/* If true, findings about keys have no message or advice, which makes the check faster. */
 	bool is_brief;
 	bool is_from_lists;
-	int64_t now; /* When the check ran, or 0 if the caller used only check_apply(). */
+	/*
+	 * The time of the check. It is 0 if the report was built by calling check_apply() directly.
+	 */
+	int64_t now;
 	struct checked_cluster *clusters;
 	size_t n_clusters;
 	/*

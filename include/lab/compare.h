@@ -33,9 +33,13 @@ struct json_writer;
  * 5. Quorum values that must be raised.
  */
 enum difference_kind {
-	DIFFERENCE_QUORUM_VALUE, /* 'name' is the quorum service. */
+	/* The number of required approvals differs for the quorum service in the 'name' field. */
+	DIFFERENCE_QUORUM_VALUE,
 
-	/* For differences between users, 'name' is the username. */
+	/*
+	 * The following values describe a user that differs between the clusters. The difference's
+	 * 'name' field contains the username.
+	 */
 	DIFFERENCE_USER_COVERAGE, /* The user is inconsistent across one cluster's HSMs. */
 	DIFFERENCE_USER,          /* The user exists on only one cluster. */
 	DIFFERENCE_ROLE,
@@ -88,13 +92,17 @@ const char *difference_kind_name(enum difference_kind kind);
  * can keep comparing and fixing until no more commands are suggested.
  */
 enum fix {
-	FIX_NONE, /* No command can fix the difference in the clusters' current state. */
+	FIX_NONE, /* No command can currently fix the difference. */
 	FIX_SET_QUORUM_VALUE,
 	FIX_USER_CREATE,
 	FIX_USER_REPLICATE,
 	FIX_USER_DELETE,
 	FIX_CHANGE_PASSWORD,
-	FIX_DEREGISTER_MFA, /* Deregistering a signing key also changes the user's password. */
+	/*
+	 * The following three commands deregister a user's MFA or quorum signing keys. They also
+	 * change the user's password.
+	 */
+	FIX_DEREGISTER_MFA,
 	FIX_DEREGISTER_QUORUM,
 	FIX_DEREGISTER_BOTH,
 	FIX_KEY_REPLICATE,
@@ -107,23 +115,26 @@ enum fix {
 struct difference {
 	enum difference_kind kind;
 	const char *name;
-	/* NULL if the field doesn't apply to this type of difference. */
+	/*
+	 * 'label' is the affected key's label. 'member' names the attribute or other detail that
+	 * differs. Each is NULL if it doesn't apply to this type of difference.
+	 */
 	const char *label, *member;
 	/* The value on each cluster, for display. These strings never contain secrets. */
 	const char *source, *destination;
 	enum fix fix;
 	/*
-	 * The key's reference on the destination cluster, which the suggested command uses to
-	 * select the key. Set only if both clusters have the key, and keys are matched by key
-	 * material. Keys that are matched by reference don't need this field.
+	 * The key's reference on the destination cluster. The suggested repair command uses it to
+	 * select the key. It is set only if the key was found on both clusters by comparing key
+	 * material, because the two copies can then have different references.
 	 */
 	const char *destination_reference;
 	/* The key owner who must run the command, or NULL if an admin runs it. */
 	const char *owner;
 	/*
-	 * Explains why no command is suggested. NULL if there is a command. Can also be NULL if the
-	 * clusters are in different simulated accounts, because no commands are ever suggested in
-	 * that case.
+	 * The reason why no repair command is suggested, or NULL if a command is suggested. It can
+	 * also be NULL if the two clusters are in different simulated accounts, because localhsm
+	 * never suggests commands for such clusters.
 	 */
 	const char *reason;
 	/* True if the command changes the source cluster instead of the destination cluster. */
@@ -134,7 +145,7 @@ struct difference {
 struct comparison {
 	struct pool pool;
 	bool clones;
-	/* Grouped by the user, key, or setting that they describe. */
+	/* The differences between the clusters, grouped by the affected user, key, or setting. */
 	struct difference *differences;
 	size_t count;
 	bool by_material;   /* True if keys are matched by key material, not by reference. */
@@ -166,7 +177,11 @@ struct compare_request {
 	struct estate *source_estate;
 	/* If true, a suggested command may delete the only remaining copy of a key. */
 	bool deletes_last_copies;
-	/* True if the cluster's clients are configured to use keys that exist on only one HSM. */
+	/*
+	 * By default, a CloudHSM client refuses to use a key that exists on only one HSM. Each
+	 * field is true if that check is turned off for the corresponding cluster, or if the
+	 * client's setting is unknown.
+	 */
 	bool source_takes_one_hsm, destination_takes_one_hsm;
 };
 /*

@@ -14,7 +14,7 @@ struct bytes;
 struct pool;
 
 struct cover {
-	const char *real; /* The user's directory, with symbolic links resolved. */
+	const char *real; /* The directory to hide, with symbolic links resolved. */
 	/*
 	 * The temporary directory to mount over 'real'. The path is relative to the sandbox
 	 * directory.
@@ -27,12 +27,12 @@ struct covers {
 };
 
 /*
- * Finds the directories to hide from a sandboxed command. 'places' lists the user's simulated
- * accounts and CloudHSM clients. An account's whole directory is hidden, but only the configuration
- * and log directories of a client are hidden.
+ * Finds the directories to hide from a sandboxed command. 'places' lists the directories of the
+ * user's simulated AWS accounts and CloudHSM clients. For an account, the whole directory is
+ * hidden. For a client, only the configuration and log directories are hidden.
  *
- * A directory is skipped if it doesn't exist, or if it contains the current directory or a path in
- * 'needed'.
+ * A directory isn't hidden if it doesn't exist, or if it contains the current directory or one of
+ * the paths in 'needed'.
  */
 void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
     size_t n_needed, struct covers *covers);

@@ -23,7 +23,10 @@ struct doctor_login {
 	const char *role_variable, *pin_variable;
 	bool has_pin, names_admin;
 	struct error error;
-	enum user_role role; /* ROLE_NONE if the variables are unset or invalid. */
+	/*
+	 * The role to log in with, or ROLE_NONE if the environment variables are unset or invalid.
+	 */
+	enum user_role role;
 	const char *username, *password;
 };
 

@@ -22,8 +22,9 @@ struct down_report {
 void down_report_done(struct down_report *report);
 
 /*
- * Returns ERR_LAB if the cluster, which may be in any Region, can't be deleted now. Otherwise, sets
- * *is_deleted to true if the cluster has already been deleted. Doesn't use lab->config.
+ * Checks that a cluster can be deleted now, and returns ERR_LAB if it can't. The cluster may be in
+ * any Region. If the cluster has already been deleted, the function succeeds and sets *is_deleted
+ * to true. lab->config isn't used.
  */
 MUST_CHECK int lab_down_check(
     const struct lab *lab, const char *cluster_id, bool *is_deleted, struct error *err);

@@ -34,7 +34,7 @@ enum drill_verdict {
 	/* The tested command timed out, or it failed and then failed again when it was rerun. */
 	DRILL_STUCK,
 	DRILL_SILENT, /* The command reported success, but the final state is wrong. */
-	DRILL_LOST,   /* The command destroyed a key that a fault-free run keeps. */
+	DRILL_LOST,   /* The tested command lost a key that it keeps when no failure is injected. */
 	DRILL_VERDICTS
 };
 const char *drill_verdict_name(enum drill_verdict verdict);
@@ -81,7 +81,7 @@ enum drill_damage { DAMAGE_NONE, DAMAGE_DUPLICATE, DAMAGE_LOSS };
 struct drill_difference {
 	enum drill_difference_kind kind;
 	const char *subject; /* Names the affected resource, such as a key or a user. */
-	/* Completes the sentence that 'subject' starts, for example with "is missing". */
+	/* The text that follows the resource's name in the report, such as "is missing". */
 	const char *detail;
 	enum drill_resource resource;
 	enum drill_damage damage;
@@ -92,11 +92,12 @@ struct drill_difference {
 	unsigned holders, hsms;
 };
 struct drill_differences {
-	struct drill_difference *items; /* The most serious differences come first. */
+	struct drill_difference *items; /* The differences, sorted from most to least serious. */
 	size_t count;
 };
 
-#define DRILL_WRAP "key-wrap" /* The request type for exporting a key. */
+/* The names under which key wrap (export) requests and key deletion requests are recorded. */
+#define DRILL_WRAP "key-wrap"
 #define DRILL_DELETE "key-delete"
 
 /* One request that the tested command sent when it ran without injected faults. */
@@ -124,16 +125,17 @@ struct drill_change {
 
 /* Records the outcome of running the tested command once. */
 struct drill_run {
-	int status;     /* The exit status, as a shell would report it. */
-	bool timed_out; /* True if the run exceeded the time limit or the output size limit. */
+	int status; /* The exit status, as a shell would report it. */
+	/* True if the tested command ran for too long or printed too much output. */
+	bool timed_out;
 	/*
 	 * The end of the tested command's output (stdout and stderr combined). The limit is 2,000
 	 * bytes, or 1 MB if the user selected test cases with --only.
 	 */
 	const char *output;
 	/*
-	 * True if the simulated clock was advanced because the command seemed to be waiting for
-	 * AWS.
+	 * True if the tested command seemed to be waiting for an AWS operation, and localhsm
+	 * therefore moved its simulated clock forward.
 	 */
 	bool advanced_clock;
 };
@@ -141,21 +143,21 @@ struct drill_run {
 enum drill_variant {
 	VARIANT_NONE,
 	/*
-	 * If the injected fault makes the command fail, the command is rerun immediately, while AWS
-	 * operations may still be in progress. If it fails again, it is run a third time after
-	 * those operations have finished.
+	 * Tests an immediate retry. If the tested command fails because of the injected failure, it
+	 * is rerun at once, while AWS operations may still be in progress. If it fails again, it is
+	 * run a third time after those operations have finished.
 	 */
 	VARIANT_AT_ONCE,
-	/* Runs the command once without faults, and then injects the fault into a second run. */
+	/* Runs the tested command normally, and then runs it again with an injected failure. */
 	VARIANT_RERUN,
 };
 #define DRILL_RUNS_MAX 3
 
 struct drill_trial {
 	/*
-	 * The test case's name, which the user can pass to --only to run just this test case. An
-	 * example is "user-create:2:refuses", in which an HSM rejects the second request to create
-	 * a user.
+	 * The test case's name. Users pass it to --only to run just this test case. For example,
+	 * the test case "user-create:2:refuses" makes an HSM reject the second request to create a
+	 * user.
 	 */
 	const char *name;
 	/*
@@ -170,13 +172,13 @@ struct drill_trial {
 	 */
 	int guess;
 	/*
-	 * Some test cases repeat an earlier test case under different conditions. This field
-	 * selects those conditions.
+	 * How this test case differs from the earlier test case that it repeats, if any. For
+	 * example, it may retry the tested command immediately after a failure.
 	 */
 	enum drill_variant variant;
 	/*
-	 * Some test cases repeat an earlier test case under different conditions. This field is the
-	 * result of the earlier test case, or DRILL_SAME if that test case wasn't run.
+	 * If this test case is a variation of an earlier test case, this field is the earlier
+	 * result. It is DRILL_SAME if the earlier test case wasn't run.
 	 */
 	enum drill_verdict original_severity;
 
@@ -186,11 +188,11 @@ struct drill_trial {
 	 * Always true for a test case that doesn't target a request.
 	 */
 	bool was_injected;
-	/* True if the command went on to send another write request after the injected fault. */
+	/* True if the tested command sent another write request after the injected failure. */
 	bool continued_after_fault;
 	/*
-	 * True if the tested command tried to delete a key in this test case. This field is set
-	 * only in the worker process that runs the test case.
+	 * True if the tested command tried to delete a key. Each test case runs in a worker
+	 * process, and this field is valid only in that process.
 	 */
 	bool deleted_key;
 	/*
@@ -205,17 +207,18 @@ struct drill_trial {
 	 */
 	const char *command;
 	struct drill_run runs[DRILL_RUNS_MAX];
-	/* Number of times that the command was run. It is 0 until the test case is executed. */
+	/* Number of times that this test case has run the tested command. */
 	size_t n_runs;
 	struct drill_differences differences;
 	/*
-	 * Number of key wrap requests that the tested command sent, excluding the request that
-	 * received the fault. This field is set only in the worker process that runs the test case.
+	 * Number of key wrap requests that the tested command sent. A request into which a failure
+	 * was injected isn't counted. Each test case runs in a worker process, and this field is
+	 * valid only in that process.
 	 */
 	size_t n_wraps;
 	/*
-	 * The unconfirmed assumptions about AWS that this test case relied on. They are recorded
-	 * only for test cases that target a request with a fault.
+	 * The unconfirmed assumptions about AWS that localhsm relied on during this test case. They
+	 * are recorded only if the test case injects a failure into a request.
 	 */
 	struct guess_set guesses;
 };
@@ -227,9 +230,9 @@ bool drill_is_repetition(const struct drill_trial *trial);
 bool drill_has_damage(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
- * Returns the test case's result for the purpose of deciding whether it failed (see --fail-on).
- * This is normally trial->verdict. However, a DRILL_STUCK result is raised to the more severe
- * DRILL_SILENT if the tested command caused damage or timed out.
+ * Returns the severity of a test case's result, for comparison with the --fail-on threshold. The
+ * severity is normally trial->verdict. There is one exception: if a DRILL_STUCK command timed out
+ * or damaged a resource, the function returns the more severe DRILL_SILENT.
  */
 enum drill_verdict drill_severity(const struct drill_trial *trial);
 
@@ -259,21 +262,21 @@ struct drill {
 	struct drill_trial *trials;
 	size_t n_trials;
 	/*
-	 * The numbers of write requests and read requests that weren't tested. By default, faults
-	 * are injected into only a sample of the requests.
+	 * By default, failures are injected into only a sample of the tested command's requests.
+	 * These fields count the write requests and the read requests that were skipped.
 	 */
 	size_t n_skipped, n_skipped_reads;
 	bool has_stopped; /* True if --fail-fast stopped the tests early. */
 	/*
-	 * Patterns for the resource names that differ each time the command runs, such as
-	 * "signer-<varies>".
+	 * The tested command may give a resource a different name on every run. These patterns
+	 * describe such names. An example is "signer-<varies>".
 	 */
 	const char **varying;
 	size_t n_varying;
 	/*
-	 * The users whose passwords the tested command never writes to a file or prints, even when
-	 * no fault is injected. The command is assumed to store these passwords somewhere else, so
-	 * they aren't reported as lost.
+	 * The HSM users whose passwords the tested command neither prints nor writes to a file,
+	 * even in a normal run. localhsm assumes that the command stores these passwords elsewhere,
+	 * and doesn't report them as lost.
 	 */
 	struct drill_names untraced_users;
 	/*
@@ -284,15 +287,16 @@ struct drill {
 	unsigned limit_seconds;         /* The time limit for each run of the command. */
 	unsigned baseline_milliseconds; /* The duration of the first fault-free run. */
 	/*
-	 * True if the command ran in a mount namespace, with copies mounted over the user's files
-	 * to protect them.
+	 * True if the tested command ran in a mount namespace in which the user's files were
+	 * replaced by copies. This protects the original files.
 	 */
 	bool has_mounts;
-	bool has_landlock; /* True if Landlock protected the user's files. */
+	/* True if Linux Landlock protected the user's files from the tested command. */
+	bool has_landlock;
 	/*
-	 * The tested command runs in a sandbox that restricts file and network access. If the
-	 * sandbox blocked an operation during a run without injected faults, this string describes
-	 * the failure. Otherwise, it is NULL.
+	 * The tested command runs in a sandbox that restricts file and network access. This message
+	 * describes an operation that the sandbox blocked during the command's normal run. It is
+	 * NULL if nothing was blocked.
 	 */
 	const char *obstacle;
 	bool has_input; /* True if the tested command read from standard input. */
@@ -309,14 +313,17 @@ struct drill_request {
 	 */
 	const char *workspace;
 	/*
-	 * The user's own localhsm directories, which the command must not access. See
-	 * base/sandbox.h.
+	 * The directories that contain the user's own localhsm data. The tested command must not
+	 * access them. See base/sandbox.h.
 	 */
 	const struct bytes *places;
 	const struct ports *ports;
 	unsigned jobs;
 	bool tries_all;
-	/* If true, stop starting new tests as soon as one has a result of 'fail_on' or worse. */
+	/*
+	 * If true, no more tests are started once a test's result is at least as severe as
+	 * 'fail_on'.
+	 */
 	bool fails_fast;
 	enum drill_verdict fail_on;
 	/*
@@ -334,9 +341,9 @@ struct drill_request {
 	uint64_t copy_megabytes; /* The size limit for copying the command's working directory. */
 };
 /*
- * Copies the user's CloudHSM client directory into 'workspace', omitting the logs. Pass true for
- * 'is_own' if localhsm manages that directory. Otherwise, only its "etc" subdirectory is copied.
- * Fails with ERR_RUN.
+ * Copies the user's CloudHSM client directory into 'workspace'. Set 'is_own' if localhsm manages
+ * the client directory. In that case, everything except the logs is copied. Otherwise, only the
+ * "etc" subdirectory is copied. Returns ERR_RUN on failure.
  */
 MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *workspace,
     const struct ports *ports, struct error *err);
@@ -376,9 +383,13 @@ struct drill_view {
 	enum drill_verdict fail_on;
 };
 /*
- * Returns true if the command passed the fault-injection tests. To pass, every test case must stay
- * below the 'fail_on' threshold, every selected request must have been tested, and at least one
- * fault must have been injected. Always returns true if the threshold is turned off.
+ * Returns true if the tested command passed the fault-injection tests. All of the following must be
+ * true:
+ * - Every result is less severe than the 'fail_on' threshold.
+ * - Every request that was selected for testing was tested.
+ * - At least one fault was injected.
+ *
+ * If the threshold is turned off, the command always passes.
  */
 bool drill_passes(const struct drill_view *view);
 /*

@@ -23,8 +23,9 @@ struct error;
 struct pool;
 
 /*
- * Identifiers for the properties of a key, which this module calls "facts". These values continue
- * enum key_attribute, and cover the properties that aren't key attributes.
+ * Identifiers for the key properties that aren't key attributes, such as the owner. They are
+ * numbered after the values of enum key_attribute, so that one bit mask can contain both types. In
+ * identifiers, a key property of either type is called a "fact".
  */
 enum { FACT_OWNER = ATTR_COUNT, FACT_SHAREES, FACT_MANAGE_QUORUM, FACT_USE_QUORUM, KEY_FACTS };
 /* Returns the display name of a key property, such as "label" or "manage-quorum". */
@@ -44,13 +45,16 @@ const char *key_fact_name(unsigned fact);
 	| (ATTRIBUTE_##kind == ATTRIBUTE_BOOL ? FACT(constant) : 0)
 #define FLAG_FACTS (0 EACH_KEY_ATTRIBUTE(FLAG_FACT))
 /*
- * The settings that must be equal for a key to count as an exact copy of another key. The type,
- * class, key material, label, and owner are compared separately.
+ * Bit mask of the settings that an exact copy of a key must share with the original key. It omits
+ * the type, class, key material, label, and owner, which are compared separately.
  */
 #define SETTING_FACTS                                                                              \
 	((FLAG_FACTS & ~ORIGIN_FACTS) | FACT(ATTR_ID) | FACT(FACT_SHAREES) | QUORUM_FACTS)
 
-/* The origin of a key, which determines which of its values are known. */
+/*
+ * Says whether a key is simulated or represents a key of a real cluster. All values of a simulated
+ * key are known, but some values of a real key may not be.
+ */
 enum key_provenance {
 	/* The key was created or imported in the simulator, so all its values are known. */
 	PROVENANCE_OWN,
@@ -65,9 +69,9 @@ enum key_provenance {
 	 */
 	PROVENANCE_COPY,
 	/*
-	 * The key is in a local replica of a real cluster, but it might be either a stand-in for a
-	 * real key or a key that was created later. An older localhsm release built the replica
-	 * without recording which keys the real cluster had.
+	 * The key's origin is unknown. The key is in a local replica of a real cluster, but an
+	 * older localhsm release built that replica without recording the real cluster's keys. The
+	 * key may represent a real key, or it may have been added to the replica later.
 	 */
 	PROVENANCE_UNRECORDED,
 };
@@ -80,7 +84,8 @@ enum key_provenance {
  * from a pool.
  */
 struct key_record {
-	uint64_t reference; /* Must be the first field, for compare_references(). */
+	/* This field must be first, because compare_references() reads the start of the struct. */
+	uint64_t reference;
 	uint64_t known;
 	/*
 	 * Bit mask of the attributes that are missing from the real cluster's saved inventory.
@@ -90,13 +95,13 @@ struct key_record {
 	/* Bit mask of the attributes whose values differ between the HSMs of the real cluster. */
 	uint64_t disputed;
 	/*
-	 * Bit mask of the Boolean attributes that are true. The bit for a wrap or unwrap template
-	 * is set if the key has that template.
+	 * Bit mask of the key's Boolean attributes that are true. The mask also has one bit for the
+	 * wrap template and one for the unwrap template, which are set if the key has them.
 	 */
 	uint64_t flags;
 	/*
-	 * For an RSA key, the Boolean attributes that are true for the other key of its key pair.
-	 * Set by key_link_pairs().
+	 * Bit mask of the Boolean attributes that are true for the other half of this RSA key pair.
+	 * key_link_pairs() sets this field.
 	 */
 	uint64_t paired_flags;
 	struct key_spec spec;
@@ -105,9 +110,9 @@ struct key_record {
 	enum key_provenance provenance;
 	const char *label, *owner;
 	/*
-	 * The key's label, or its key reference as a string if the label is empty. The migration
-	 * script labels the copy of an unlabeled key with the original's key reference, so the key
-	 * and its copy have the same name.
+	 * The key's label. If the key has no label, this is its key reference as a string. The
+	 * migration script uses the same string as the label when it copies such a key, so the key
+	 * and its copy can be matched by name.
 	 */
 	const char *name;
 	/* Sorted, NULL-terminated names of the users that the key is shared with. */
@@ -123,8 +128,8 @@ struct key_record {
 	 */
 	bool is_omitted;
 	/*
-	 * A MAC of the simulated key material, independent of the key's type and class. It is all
-	 * zeros if no fingerprint was computed.
+	 * A MAC that identifies the simulated key's material. It doesn't depend on the key's type
+	 * or class. It is all zeros if it wasn't computed.
 	 */
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
 	/*
@@ -181,13 +186,13 @@ const char *key_value(const struct key_record *key, unsigned fact);
  */
 uint64_t key_differences(const struct key_record *a, const struct key_record *b, uint64_t facts);
 /*
- * Returns a bit mask of the attributes in which 'copy' is more restricted than 'original' but still
- * usable by applications. The following restrictions qualify:
- * - The copy is harder to export, change, or delete.
- * - The copy doesn't allow an operation that 'localhsm check' recommends turning off, such as
- *   decryption with a wrapping key.
+ * Compares a key with its copy, and returns a bit mask of the attributes that are safely stricter
+ * on the copy. Applications can still use such a copy. An attribute qualifies in two cases:
+ * - It makes the copy harder to export, change, or delete.
+ * - It turns off an operation that 'localhsm check' advises against, such as decryption with a
+ *   wrapping key.
  *
- * The result for an RSA key depends on its key pair, so call key_link_pairs() first.
+ * Call key_link_pairs() first, because the result for an RSA key depends on both keys of the pair.
  */
 uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy);
 /*
@@ -262,23 +267,22 @@ enum material_test {
 	/* The key material might be the same, because nothing proves that it differs. */
 	POSSIBLE_MATERIAL,
 	/*
-	 * The two keys have the same public key or key check value, and no other attribute proves
-	 * that their key material differs.
+	 * The two keys have the same public key or the same key check value (KCV), and none of
+	 * their other attributes rules out a match.
 	 */
 	EQUAL_EVIDENCE,
 	SAME_MATERIAL, /* The key material is known to be the same (see key_same_material()). */
 	/*
-	 * The two simulated keys have identical key material. If they are dummy keys that stand in
-	 * for real keys, the real keys might still differ.
+	 * The two keys have identical key material in the simulator. For dummy keys that represent
+	 * the keys of a real cluster, this doesn't prove that the real keys are identical.
 	 */
 	EQUAL_FINGERPRINT,
 	ANY_MATERIAL,
 };
 
 /*
- * Additional matching criteria that can be set in the bit mask key_round.facts. With BY_NAME, two
- * keys match only if they have the same name. With BY_REFERENCE, they match only if they have the
- * same key reference.
+ * Flags that can be added to key_round.facts to restrict which keys match. BY_NAME requires the
+ * keys to have the same name, and BY_REFERENCE requires them to have the same key reference.
  */
 #define BY_NAME FACT(KEY_FACTS)
 #define BY_REFERENCE FACT(KEY_FACTS + 1)
@@ -294,7 +298,10 @@ struct key_round {
 	 */
 	uint64_t facts;
 	enum material_test material;
-	unsigned purpose; /* Caller-defined tag, which the pairing callbacks can read. */
+	/*
+	 * A value that the caller can use to identify this round of key matching in its callbacks.
+	 */
+	unsigned purpose;
 };
 
 /*
@@ -323,7 +330,8 @@ const struct key_record *key_index_find(const struct key_index *index, const str
     enum key_match match, const char **reason);
 
 /*
- * Holds one key while keys are paired with their copies. 'partner' is NULL until a match is found.
+ * A key that is being matched with its copy or its original. 'partner' points to the slot of the
+ * matching key, and is NULL until a match is found.
  */
 struct key_slot {
 	const struct key_record *key; /* NULL if the slot has no key to match. */

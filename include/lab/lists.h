@@ -38,8 +38,8 @@ struct listed_user {
 	char name[USERNAME_MAX + 1];
 	enum user_role role; /* Either ROLE_ADMIN or ROLE_CRYPTO_USER. */
 	/*
-	 * The user ID and the highest failed-login count on any HSM. Both are 0 unless the output
-	 * came from Client SDK 3.
+	 * The user's numeric ID, and the user's highest failed-login count on any HSM. Only Client
+	 * SDK 3 tools report these values, so both are 0 for other clients.
 	 */
 	unsigned id, failures;
 	unsigned fewest_failures; /* Lowest failed-login count on any HSM. */
@@ -50,18 +50,18 @@ struct listed_user {
 	bool is_partial;      /* True if the user is missing from some HSMs. */
 	bool mfa_differs, quorum_differs;
 	/*
-	 * True if the inventory doesn't establish the user's role, lock state, or signing key
-	 * registration, so a value was assumed.
+	 * True if the saved user listing doesn't show the user's role, lock state, or signing key
+	 * registration. localhsm then assumes the missing value.
 	 */
 	bool is_presumed;
-	bool is_unlisted; /* True if the inventory has no complete key list for the user. */
+	bool is_unlisted; /* True if no complete listing of this user's keys was saved. */
 	/*
 	 * True if the user registered a signing key for MFA or for quorum approval, respectively.
 	 */
 	bool mfa, quorum;
 	/*
-	 * In a local replica of the cluster, the user's signing key is replaced with a dummy key.
-	 * This is the number of that dummy key, starting at 1. It is 0 if the user has no signing
+	 * A local replica of the cluster uses dummy keys in place of the users' signing keys. This
+	 * number selects the user's dummy key, starting at 1. It is 0 if the user has no signing
 	 * key.
 	 */
 	size_t material;
@@ -78,18 +78,20 @@ struct listed_user {
  */
 struct listed_key {
 	/*
-	 * The real key's attributes. The owner is an empty string if it is unknown. This field must
-	 * be first, for compare_references().
+	 * The key's attributes on the real cluster. The owner is "" if it is unknown. This field
+	 * must be first, because compare_references() reads the start of the struct.
 	 */
 	struct key_view view;
 	/*
-	 * Bit mask of the attributes that are missing from the inventory and have default values.
+	 * Bit mask of the attributes that the saved key listing omits. Default values are used for
+	 * them.
 	 */
 	uint64_t absent;
 	/* False for output from clients before version 5.14, which omit key quorum values. */
 	bool has_quorum_values;
 	bool is_inconsistent; /* True if the key differs between HSMs. */
-	bool has_conflict;    /* True if the inventory files disagree about the key. */
+	/* True if the saved key listings contradict each other about this key. */
+	bool has_conflict;
 	/* True if the key is left out of the simulated copy of the real cluster. */
 	bool is_omitted;
 	/*
@@ -99,9 +101,9 @@ struct listed_key {
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
 	/* The remaining fields are temporary, and aren't saved in the database. */
 	/*
-	 * In a local replica of the cluster, the key gets dummy key material. This number selects
-	 * that material, and starts at 1. Copies of the same key share a number, and so do the
-	 * public and private keys of a key pair.
+	 * A local replica of a real cluster uses dummy key material. This number, which starts at
+	 * 1, selects the dummy material for this key. All copies of a key have the same number, as
+	 * do both keys of a key pair.
 	 */
 	size_t material;
 	/*
@@ -130,8 +132,8 @@ struct unmatched_key_store {
 };
 
 /*
- * Flags that say which of a real cluster's properties are known from its saved inventory. If a flag
- * isn't set, a default value is assumed for the property.
+ * Flags for the properties of a real cluster. A flag is set if the saved listing of the cluster
+ * shows the property. Otherwise, localhsm assumes a default value.
  */
 enum shown_fact {
 	SHOWN_TYPE = 1U << 0,
@@ -143,13 +145,14 @@ enum shown_fact {
 	SHOWN_RETENTION = 1U << 6,
 	SHOWN_TAGS = 1U << 7,
 	SHOWN_USERS = 1U << 8,
-	SHOWN_QUORUM = 1U << 9, /* The quorum value of every supported service is known. */
+	/* The number of required approvals is known for every supported quorum service. */
+	SHOWN_QUORUM = 1U << 9,
 	SHOWN_ANCHORS = 1U << 10,
 	SHOWN_MTLS = 1U << 11,
 	SHOWN_KEY_STORES = 1U << 12,
 	/*
-	 * The cluster's clone relationships are known. This flag is not set if the cluster is only
-	 * assumed to be a clone of another cluster because the two have matching keys.
+	 * It is known which clusters are clones of this cluster. The flag isn't set if localhsm
+	 * only inferred a clone relationship from matching keys.
 	 */
 	SHOWN_CLONES = 1U << 13,
 	SHOWN_NETWORK_TYPE = 1U << 14,
@@ -160,7 +163,7 @@ struct listed_hsm {
 	char zone[32], eni_id[32], ip[16];
 	/* State of the real HSM. In a local replica of the cluster, every HSM is ACTIVE. */
 	enum hsm_state state;
-	const char *state_message; /* May be NULL. */
+	const char *state_message; /* The HSM's StateMessage, or NULL if it has none. */
 };
 
 struct listed_backup {
@@ -168,7 +171,7 @@ struct listed_backup {
 	int64_t created; /* Creation time in microseconds since 1970. */
 	bool never_expires;
 	bool is_copy;                /* True if the backup was copied from another Region. */
-	char region[REGION_MAX + 1]; /* Empty if the Region is unknown. */
+	char region[REGION_MAX + 1]; /* The backup's Region, or "" if unknown. */
 };
 
 struct listed_cluster {
@@ -191,7 +194,11 @@ struct listed_cluster {
 	size_t n_users;
 	struct listed_key *keys;
 	size_t n_keys;
-	size_t n_refused; /* Number of keys that the simulated HSMs rejected. */
+	/*
+	 * Number of the real cluster's keys that couldn't be added to its local replica, because
+	 * the simulated HSMs rejected them.
+	 */
+	size_t n_refused;
 	/*
 	 * Token keys that the cluster's local replica omits because too little is known about them.
 	 * They are sorted by key reference.
@@ -214,7 +221,7 @@ struct listed_cluster {
 	bool has_key_stores;
 	/* The cluster certificate as PEM with whitespace removed, or NULL if unknown. */
 	const char *certificate;
-	int64_t listed_at; /* When the inventory was collected, or 0 if unknown. */
+	int64_t listed_at; /* When the listing of the real cluster was saved, or 0 if unknown. */
 	/*
 	 * Bit mask (enum shown_fact) of the cluster properties that the inventory contains. It is
 	 * set after all files have been read.
@@ -233,7 +240,7 @@ enum gap_cause {
 	 */
 	GAP_DAMAGED,
 	GAP_UNCOLLECTED, /* No command was run to list a user's keys. */
-	GAP_PRESUMED,    /* A missing value was replaced with an assumed one. */
+	GAP_PRESUMED,    /* A value was missing from the saved files, so localhsm assumed one. */
 };
 
 /*
@@ -241,19 +248,20 @@ enum gap_cause {
  * something that a local replica of the cluster can't reproduce.
  */
 struct lists_note {
-	/* Empty if the note isn't about a specific cluster. */
+	/* The ID of the affected cluster, or "" if the note isn't about one specific cluster. */
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	const char *what;   /* The affected item, such as "key 0x0000000000000107". */
-	const char *reason; /* The explanation, as a sentence with no final period. */
-	bool is_gap;        /* True if the problem makes the inventory incomplete. */
+	const char *reason; /* A sentence that explains the problem. It has no final period. */
+	/* True if the note reports that the saved listing of the cluster is incomplete. */
+	bool is_gap;
 	enum gap_cause cause;
-	bool is_about_backups; /* True if the note concerns only backups. */
+	bool is_about_backups; /* True if the reported problem affects only backups. */
 	/*
-	 * If the note says only that one crypto user's keys weren't listed, this is that user's
-	 * name in lowercase. For other notes, it is empty. It corresponds to the "keys-of" field in
-	 * gaps.json.
+	 * If the note's only purpose is to report that a crypto user's keys weren't listed, this is
+	 * the username in lowercase. Otherwise, it is "". The same value appears in the "keys-of"
+	 * field of gaps.json.
 	 *
-	 * Callers use the name to recognize notes about kmsuser. Those notes are expected, because
+	 * Callers use this field to recognize notes about kmsuser. Such notes are expected, because
 	 * kmsuser's keys can't be listed while a KMS key store is connected.
 	 */
 	char keys_of[USERNAME_MAX + 1];
@@ -266,8 +274,8 @@ struct lists {
 	struct lists_note *notes;
 	size_t n_notes;
 	/*
-	 * True if the dummy keys in the local replicas will never be used for cryptography.
-	 * twin_write() can then skip generating primes, which is slow.
+	 * True if the replica clusters' dummy keys will never be used for cryptography.
+	 * twin_write() can then skip the slow generation of RSA primes.
 	 */
 	bool uses_placeholder_keys;
 	/* True if the inventory shows which backups exist, even if there are none. */
@@ -290,8 +298,9 @@ struct lists {
 	}
 void lists_done(struct lists *lists);
 /*
- * Both functions append a note about the item 'what'. lists_gap() also marks the inventory as
- * incomplete. 'reason' is a format string, and 'cluster' may be NULL.
+ * These functions record a problem with the saved listing of a real cluster. lists_gap() also marks
+ * the listing as incomplete. 'what' names the affected item, and 'reason' is a printf format
+ * string. 'cluster' may be NULL.
  */
 void lists_note(struct lists *lists, const struct listed_cluster *cluster, const char *what,
     const char *reason, ...) PRINTF_LIKE(4, 5);

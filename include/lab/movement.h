@@ -76,16 +76,15 @@ struct rollback {
 	char backup_id[RESOURCE_ID_MAX + 1];
 	int64_t backup_until; /* When backup 'backup_id' expires, or 0 if it never expires. */
 	/*
-	 * The saved listing of a real cluster may lack details about a backup. 'presumes_contents'
-	 * is true if the backup's contents had to be assumed, and 'presumes_retention' is true if
-	 * its retention period had to be assumed.
+	 * The saved listing of a real cluster may omit details of a backup. These fields are true
+	 * if localhsm had to assume the backup's contents or its retention period, respectively.
 	 */
 	bool presumes_contents, presumes_retention;
 };
 
 /*
- * The properties of a real cluster that the migration report assumes if they are missing from the
- * saved listing of the cluster. Each row is X(constant, JSON name, display text).
+ * The cluster properties that the migration report may have to assume, because the saved listing of
+ * a real cluster can omit them. Each row is X(constant, JSON name, display text).
  */
 #define EACH_PRESUMPTION(X)                                                                        \
 	X(PRESUMED_ALL, "facts", "what an earlier localhsm version assumed")                       \
@@ -126,8 +125,8 @@ struct movement_key {
 	enum movement_outcome outcome;
 	const struct movement_site
 	    /*
-	     * The cluster that the key is migrated from. Imported keys and temporary wrapping keys
-	     * have no source cluster, so this is their current location.
+	     * The key's source cluster in the migration. Imported keys and temporary wrapping keys
+	     * have no source cluster, so their current location is used instead.
 	     */
 	    *site;
 	uint64_t reference;
@@ -141,7 +140,8 @@ struct movement_key {
 	 */
 	const char *note;
 	/*
-	 * ID of the newest backup that contains a deleted key, or an empty string if there is none.
+	 * If the key was deleted, this is the ID of the newest backup that still contains it. The
+	 * string is empty if there is no such backup.
 	 */
 	char backup_id[RESOURCE_ID_MAX + 1];
 	bool is_backup_presumed;
@@ -154,14 +154,14 @@ struct movement_copy {
 	const struct movement_site *site;
 	enum movement_route route;
 	uint64_t reference;
-	const char *kms_key_id; /* NULL unless the copy is in KMS. */
+	const char *kms_key_id; /* The KMS key ID, or NULL if the copy isn't in KMS. */
 };
 
 /* A group of keys that have the same source, destination, outcome, and migration method. */
 struct movement_flow {
-	/* NULL if the keys were imported from outside the simulated account. */
+	/* The keys' source, or NULL if they were imported from outside the simulated account. */
 	const struct movement_site *from;
-	/* NULL if the keys aren't known to have been copied anywhere. */
+	/* The keys' destination, or NULL if no copies of the keys are known. */
 	const struct movement_site *to;
 	enum movement_outcome outcome;
 	enum movement_route route; /* The migration method. Valid only if 'to' is not NULL. */
@@ -197,44 +197,45 @@ struct downgrade {
 	/* The cluster or KMS Region in which security was weakened. */
 	const struct movement_site *site;
 	/*
-	 * Number of affected keys if 'kind' is DOWNGRADE_FIPS or DOWNGRADE_KMS. For every other
-	 * kind, the count is 1.
+	 * Number of keys that left FIPS mode (DOWNGRADE_FIPS) or moved to KMS (DOWNGRADE_KMS). For
+	 * all other types of security downgrade, the count is 1.
 	 */
 	size_t count;
-	/* The affected key's label, or NULL if the entry isn't about one specific key. */
+	/* The affected key's label, or NULL if the security downgrade isn't specific to one key. */
 	const char *label;
 	uint64_t reference;
 	/*
-	 * Describes the change, such as "from alice to bob" for a new key owner. If the entry is
-	 * about a user, this is the username.
+	 * A description of the change, such as "from alice to bob" if a key has a new owner. If the
+	 * change affects a user, this is the username.
 	 */
 	const char *detail;
 };
 
 /*
- * A user, key, or setting that is missing from a backup or a new HSM. This happens when the backup
- * or HSM is copied from an HSM that is out of sync. localhsm simulates such losses only in strict
- * mode.
+ * A user, key, or setting that is missing from a backup or a new HSM, because the data was copied
+ * from an HSM that was out of sync with its cluster. localhsm simulates such losses only if the
+ * 'strict' setting is on.
  */
 struct movement_loss {
 	enum copy_kind copy;
 	/* The cluster that the new HSM or backup belongs to. */
 	char cluster_id[RESOURCE_ID_MAX + 1];
-	/* The out-of-sync HSM from which the backup or new HSM was copied. */
+	/* The ID of the out-of-sync HSM that supplied the incomplete data. */
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	struct lack lack;
 	/*
-	 * True if this lost item makes the migration count as failed. That applies to items that
-	 * are lost when a cluster is cloned or its HSM type is changed. A key that is missing from
-	 * a clone is an exception, because it is already reported as not migrated.
+	 * True if this loss causes the migration to be reported as failed. A loss has that effect
+	 * if it happened while a cluster was being cloned or its HSM type was being changed. Keys
+	 * that are missing from a clone don't count, because they are already reported as not
+	 * migrated.
 	 */
 	bool affects_verdict;
 };
 
 enum movement_verdict {
 	/*
-	 * The result is unknown, because an older localhsm version started the command history and
-	 * didn't record the clusters' keys.
+	 * The migration can't be analyzed. An older localhsm release started recording the
+	 * commands, and it didn't save the list of keys that the clusters had at that time.
 	 */
 	VERDICT_UNKNOWN,
 	VERDICT_NO_MIGRATION,
@@ -254,8 +255,8 @@ struct movement {
 	struct pool pool;
 	enum movement_verdict verdict;
 	/*
-	 * Number of items missing from the inventories of the clusters involved. If this is not 0,
-	 * the result is incomplete.
+	 * Number of items that are missing from the saved listings of the real clusters. If it is
+	 * not 0, the analysis of the migration is incomplete.
 	 */
 	size_t gaps;
 	/*
@@ -273,23 +274,32 @@ struct movement {
 	 */
 	size_t n_deleted_from_source;
 	/*
-	 * True if a command signed with a dummy key that stands in for a real user's signing key.
-	 * Set by movement_find_twin_signatures().
+	 * True if a recorded command created a signature with a dummy key instead of a real user's
+	 * signing key. movement_find_twin_signatures() sets this field.
 	 */
 	bool signed_with_twin_keys;
 	struct movement_site *sites;
 	size_t n_sites;
-	struct movement_key *keys; /* Sorted by outcome, location, and label. */
+	/* The keys in the migration, sorted by outcome, location, and label. */
+	struct movement_key *keys;
 	size_t n_keys;
-	struct movement_flow *flows; /* Sorted by source. */
+	/* Groups of keys that were migrated in the same way, sorted by source. */
+	struct movement_flow *flows;
 	size_t n_flows;
-	struct downgrade *downgrades; /* Sorted by type, location, detail, and label. */
+	/*
+	 * The ways in which the migration weakened security, sorted by type, location, detail, and
+	 * label.
+	 */
+	struct downgrade *downgrades;
 	size_t n_downgrades;
-	/* Sorted by the type of copy (backup or HSM), then by cluster, type of loss, and name. */
+	/*
+	 * The users, keys, and settings that are missing from backups or new HSMs. They are sorted
+	 * by where they are missing (backup or HSM), and then by cluster, type, and name.
+	 */
 	struct movement_loss *losses;
 	/*
-	 * 'n_losses' is the number of entries in 'losses'. 'n_lost' is the number of those entries
-	 * that make the migration count as failed.
+	 * 'n_losses' is the length of the 'losses' array. 'n_lost' counts only the losses that
+	 * cause the migration to be reported as failed.
 	 */
 	size_t n_losses, n_lost;
 	struct survey *survey; /* Private working state, which owns the strings in the results. */

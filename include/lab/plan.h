@@ -87,13 +87,14 @@ enum route {
 	ROUTE_UNDECIDED,
 	ROUTES
 };
-const char *route_name(enum route route); /* Returns a name such as "trusted-wrap". */
+/* Returns the name of a migration method, such as "trusted-wrap". */
+const char *route_name(enum route route);
 /* Returns true if 'route' means that the key or user will be migrated. */
 bool route_moves(enum route route);
 
 /*
- * The reasons why a key or user can be left out of a migration without making the migration
- * incomplete.
+ * The accepted reasons for not migrating a key or user. The migration still counts as complete if
+ * such a key or user is left out.
  */
 enum waiver {
 	WAIVER_NONE,
@@ -114,7 +115,7 @@ enum destination_kind {
 	DESTINATION_KMS,
 };
 #define DESTINATION_KINDS (DESTINATION_KMS + 1)
-/* Returns a name such as "new-clone". */
+/* Returns the name of a type of migration destination, such as "new-clone". */
 const char *destination_kind_name(enum destination_kind kind);
 
 /* The input to plan_make(). Most fields correspond to options of 'localhsm plan'. */
@@ -144,8 +145,8 @@ struct plan_request {
 
 	bool to_kms;
 	/*
-	 * The preferred KeyUsage for keys that KMS can import in more than one way, such as for
-	 * signing or for encryption. May be NULL.
+	 * The preferred KeyUsage for keys that are imported into KMS, or NULL. It applies if a key
+	 * could have several usages, such as signing and encryption.
 	 */
 	const char *key_usage;
 	enum hash_function hmac_hash;
@@ -155,7 +156,7 @@ struct plan_request {
 /* A migration method and the reason for choosing it. Many keys can share one decision. */
 struct plan_decision {
 	enum route route;
-	const char *reason; /* One or more complete sentences. */
+	const char *reason; /* Why the method was chosen, in one or more complete sentences. */
 	/*
 	 * The unconfirmed assumption about AWS that this decision relies on, or NULL. The string
 	 * comes from guess_text().
@@ -187,7 +188,8 @@ struct plan_user {
 	 * quorum approvals.
 	 */
 	bool mfa, quorum;
-	size_t decision; /* Index into the plan's 'decisions' array. */
+	/* The user's migration method, as an index into the plan's 'decisions' array. */
+	size_t decision;
 	/*
 	 * 'logs_in' is true if the user must log in to export keys. 'approves' is true if the user
 	 * must approve an export. 'needs_password' is true if the migration needs the user's
@@ -195,12 +197,12 @@ struct plan_user {
 	 */
 	bool logs_in, approves, needs_password;
 	bool is_excluded, is_locked;
-	bool is_unlisted; /* True if the inventory has no complete list of this user's keys. */
+	bool is_unlisted; /* True if no complete listing of this user's keys was saved. */
 };
 
 /*
- * A key's label may already be in use on the destination cluster. This is the maximum number of
- * such conflicts that are recorded for one key.
+ * Maximum number of label conflicts that are recorded for each key to be migrated. A conflict is a
+ * key on the destination cluster that already has the same label.
  */
 #define PLAN_TAKEN_MAX 10
 
@@ -212,14 +214,17 @@ struct plan_key {
 	 */
 	uint64_t copy;
 	/*
-	 * The reference of a key in the other cluster that might be a copy of this key, or 0 if
-	 * there is none. The match is uncertain because the saved inventory is missing data.
+	 * The reference of a key in the migration's other cluster that might be a copy of this key,
+	 * or 0 if there is none. The saved key listings have too little data to confirm the match.
 	 */
 	uint64_t possible_copy;
 	enum waiver waiver; /* Whether --filter or --leave-key excludes the key. */
 
-	/* The remaining fields are set only for keys that match the --filter option. */
-	size_t decision;    /* Index into the plan's 'decisions' array. */
+	/*
+	 * The remaining fields are set only if this key matches --filter. 'decision' is the key's
+	 * migration method, as an index into the plan's 'decisions' array.
+	 */
+	size_t decision;
 	unsigned approvals; /* Number of quorum approvals that are needed to export the key. */
 	/* True if the key has no label, so the migration must choose a label for the key's copy. */
 	bool needs_label;
@@ -245,7 +250,7 @@ struct plan_key {
 	 * label.
 	 */
 	uint64_t *label_taken_by;
-	size_t n_label_taken_by; /* At most PLAN_TAKEN_MAX. */
+	size_t n_label_taken_by; /* The array's length, which is at most PLAN_TAKEN_MAX. */
 };
 
 struct plan_keys {
@@ -267,7 +272,7 @@ enum note_kind {
 	NOTE_DOWNTIME,
 	NOTE_ROLLBACK,
 	NOTE_ASSUMPTION,
-	NOTE_UNKNOWN, /* A value that is missing from the inventory. */
+	NOTE_UNKNOWN, /* A value that is missing from the saved listing of a real cluster. */
 	NOTE_GUESS,
 	NOTE_UNCHECKED,
 	NOTE_CUTOVER, /* A step to perform after the migration. */
@@ -286,10 +291,7 @@ struct plan_note {
 struct plan_finding {
 	const char *rule, *title;
 	enum severity severity;
-	/*
-	 * True if the findings are about the destination cluster, and false if they are about the
-	 * source cluster.
-	 */
+	/* True if the findings concern the migration's destination cluster, not its source. */
 	bool is_of_destination;
 	size_t count;
 	/*
@@ -297,14 +299,17 @@ struct plan_finding {
 	 * about the whole cluster.
 	 */
 	const char *subjects;
-	/* More information about the findings. Each sentence starts with a space. */
+	/*
+	 * Additional sentences about the findings. Each sentence is preceded by a space, so that
+	 * the string can be appended to other text.
+	 */
 	const char *details;
 	/*
-	 * The user may be able to avoid the problem by migrating to a different type of
-	 * destination. This is a bit mask of the types that avoid it (enum destination_kind).
+	 * Bit mask (enum destination_kind) of the types of migration destination that wouldn't have
+	 * this problem.
 	 */
 	unsigned resolved_by;
-	/* Explains how to avoid the problem. The string is either empty or starts with a space. */
+	/* Advice on how to avoid the problem, preceded by a space. It is "" if there is none. */
 	const char *advice;
 };
 
@@ -322,7 +327,7 @@ struct plan_field {
 
 /* Describes the source or the destination of a migration. */
 struct plan_endpoint {
-	/* Empty for KMS, and for a cluster that doesn't exist yet. */
+	/* The cluster's ID. It is "" for KMS, and for a cluster that doesn't exist yet. */
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	char region[REGION_MAX + 1];
 	enum hsm_type type;
@@ -337,7 +342,7 @@ struct plan_endpoint {
 	/* The quorum value of each service. Valid only if the cluster already exists. */
 	unsigned quorum[QUORUM_VALUES];
 	bool is_twin;
-	int64_t listed_at; /* The time when the inventory was collected, or 0 if unknown. */
+	int64_t listed_at; /* When the listing of the real cluster was saved, or 0 if unknown. */
 	/*
 	 * Bit mask (enum shown_fact) of the cluster settings that are missing from the saved
 	 * listing of the real cluster. The plan assumes default values for them.
@@ -361,12 +366,13 @@ struct plan {
 	char subnets[PLAN_SUBNETS_MAX][32];
 	size_t n_subnets;
 	/* A new cluster inherits its backup retention period and tags from the source cluster. */
-	unsigned retention_days; /* 0 if the retention period is unknown. */
+	unsigned retention_days; /* The backup retention period, or 0 if unknown. */
 	struct tag *tags;
 	size_t n_tags;
 	/*
-	 * A migration can trigger a backup by adding a temporary HSM to the source cluster. This is
-	 * that HSM's Availability Zone, or an empty string if no backup is needed.
+	 * If the migration needs a new backup, it triggers one by adding a temporary HSM to the
+	 * source cluster. This field is the Availability Zone for that HSM, or "" if no backup is
+	 * needed.
 	 */
 	char extra_hsm_zone[32];
 
@@ -376,18 +382,22 @@ struct plan {
 	 */
 	size_t gaps;
 	/*
-	 * Number of keys on the source cluster, including keys that don't match --filter. The count
-	 * omits keys that couldn't be simulated because too little is known about them.
+	 * Number of keys on the migration's source cluster, whether or not they match --filter. A
+	 * real cluster's key isn't counted if too little is known about the key to simulate it.
 	 */
 	size_t total_keys;
 	size_t by_route[ROUTES], n_moving, n_excluded;
 	/*
-	 * The number of keys with each outcome, and the number that will exist only on the source
-	 * cluster after the migration. Both include the keys that don't match --filter.
+	 * 'by_outcome' counts the keys with each migration outcome. 'n_source_only' counts the keys
+	 * that will exist only on the source cluster after the migration. Both counts include keys
+	 * that don't match --filter.
 	 */
 	size_t by_outcome[OUTCOMES], n_source_only;
 	size_t n_labels_taken;
-	/* True if the cluster can't be migrated in place until its HSMs are consistent. */
+	/*
+	 * True if the cluster's HSMs are out of sync, and must be repaired before the cluster can
+	 * be migrated in place.
+	 */
 	bool needs_repair;
 
 	struct plan_key *keys; /* The keys that match the filter, sorted by reference. */
@@ -395,8 +405,8 @@ struct plan {
 	struct plan_user *users; /* The source's users, sorted by name. */
 	size_t n_users;
 	/*
-	 * The source cluster's remaining keys. Either they don't match --filter, or too little is
-	 * known about them to plan their migration.
+	 * The source cluster's keys that the migration plan doesn't cover. Each of them either
+	 * doesn't match --filter or has too many unknown attributes.
 	 */
 	struct plan_keys other_keys;
 	/* The keys and users that exist only on the destination cluster. */
@@ -407,7 +417,10 @@ struct plan {
 	size_t n_decisions;
 	struct plan_note *notes;
 	size_t n_notes;
-	/* Sorted by cluster (source first), and then by descending severity. */
+	/*
+	 * The problems that will remain after the migration. They are sorted by cluster (source
+	 * first), and then by descending severity.
+	 */
 	struct plan_finding *findings;
 	size_t n_findings;
 	struct plan_field *fields;
@@ -418,9 +431,9 @@ struct plan {
 	const char *risks;
 	const char *summary; /* The 'headline' string followed by the 'risks' string. */
 	/*
-	 * 'is_from_lists' is true if the plan is based on a saved listing (inventory) of real
-	 * clusters. In that case, 'inventory_notes' describes the data that was missing or assumed.
-	 * The strings in the notes belong to plan_request.lists.
+	 * 'is_from_lists' is true if the plan is based on a saved listing of real clusters. In that
+	 * case, 'inventory_notes' reports the data that was missing from the listing or had to be
+	 * assumed. The notes borrow their strings from plan_request.lists.
 	 */
 	bool is_from_lists;
 	struct lists_note *inventory_notes;
@@ -433,20 +446,23 @@ bool plan_creates_cluster(const struct plan *plan);
 bool plan_uses_existing_cluster(const struct plan *plan);
 bool plan_changes_region(const struct plan *plan);
 /*
- * Returns true if the plan migrates every key that the user didn't exclude. Always returns false if
- * the saved inventory is incomplete, or if the source cluster must be repaired before the
- * migration.
+ * Returns true if the plan migrates all keys, apart from those that the user excluded. Returns
+ * false if the saved listing of the clusters is incomplete, or if the source cluster must be
+ * repaired first.
  */
 bool plan_moves_all(const struct plan *plan);
 /*
- * Returns true in any of these cases:
- * - The saved inventory of the clusters is incomplete.
+ * Returns true if the migration plan needs a warning for one of these reasons:
+ * - The saved listing of the real clusters is incomplete.
  * - The source cluster must be repaired before the migration.
  * - No key matches --filter, which probably means that the filter has a typo.
- * - A user has no migration method yet.
+ * - No migration method could be chosen yet for one of the HSM users.
  */
 bool plan_needs_warning(const struct plan *plan);
-/* Returns true if 'localhsm plan --check' should succeed. */
+/*
+ * Returns true if plan_moves_all() is true and --filter, if specified, matches at least one key.
+ * This determines whether 'localhsm plan --check' succeeds.
+ */
 bool plan_passes(const struct plan *plan);
 
 /*
@@ -464,8 +480,9 @@ MUST_CHECK int plan_make(struct estate *estate, const struct plan_request *reque
 MUST_CHECK int plan_write_file(
     const struct plan *plan, struct file_draft *draft, struct error *err);
 /*
- * Returns true if localhsm generated 'script' and the user hasn't edited it. The function
- * recognizes migrate.sh, its Python modules, and earlier releases of the 'collect' script.
+ * Returns true if 'script' is an unmodified copy of a script that localhsm generated. The function
+ * recognizes the migration script (migrate.sh), its Python modules, and the 'collect' script from
+ * earlier localhsm releases.
  */
 bool plan_is_unedited_script(const struct bytes *script);
 

@@ -24,7 +24,10 @@ struct json_writer;
 struct leniency;
 
 struct rehearsal_options {
-	/* Assumed rate of cloudhsm-cli commands on AWS. Must be at least 1. */
+	/*
+	 * Number of cloudhsm-cli commands that are assumed to run per second on a real cluster.
+	 * Must be at least 1.
+	 */
 	uint64_t calls_per_second;
 	double price; /* Price of one HSM per hour. */
 	bool has_price;
@@ -32,16 +35,16 @@ struct rehearsal_options {
 };
 
 /*
- * Counts the commands that depended on one behavior in which localhsm might differ from AWS. The
- * behavior is either an unconfirmed assumption about AWS, or the acceptance of a request that AWS
- * may reject.
+ * Describes one way in which localhsm might differ from AWS, and counts the commands that were
+ * affected. Either localhsm relied on an unconfirmed assumption about AWS, or it accepted a request
+ * that AWS may reject.
  */
 struct guess_usage {
 	const char *text;
 	/*
-	 * Describes the request that localhsm accepted but AWS may reject. NULL if the entry is
-	 * about an assumption instead, or if this version of localhsm doesn't recognize the
-	 * request.
+	 * If localhsm accepted a request that AWS may reject, this field describes that type of
+	 * request. Otherwise, it is NULL. It is also NULL if the recorded type is unknown to this
+	 * version of localhsm.
 	 */
 	const struct leniency *leniency;
 	bool is_error_message; /* True if 'text' is an error message that AWS may word differently.
@@ -50,7 +53,8 @@ struct guess_usage {
 };
 
 struct guess_usages {
-	struct guess_usage *at; /* The entries, in the order in which they first occurred. */
+	/* The possible differences from AWS, in order of first occurrence. */
+	struct guess_usage *at;
 	size_t count;
 };
 
@@ -60,8 +64,8 @@ struct rehearsal {
 	struct rehearsal_options options;
 	struct journal_report full_journal;
 	/*
-	 * A shallow copy of the command history in 'full_journal', without the read-only localhsm
-	 * commands.
+	 * The command history without localhsm's read-only commands. This is a shallow copy of
+	 * 'full_journal'.
 	 */
 	struct journal_report journal;
 	struct movement movement;
@@ -76,8 +80,8 @@ struct rehearsal {
 	double cost; /* Estimated cost of the HSM-hours on AWS. */
 };
 /*
- * Collects the data for the report. Returns the same errors as estate_journal_read(). The caller
- * must call rehearsal_done(), even after a failure.
+ * Collects the data for 'localhsm report', which summarizes a practice migration. Returns the same
+ * errors as estate_journal_read(). The caller must call rehearsal_done(), even after a failure.
  */
 MUST_CHECK int rehearsal_read(struct estate *estate, const struct rehearsal_options *options,
     struct rehearsal *rehearsal, struct error *err);

@@ -18,9 +18,9 @@ struct lab;
 
 struct renewal {
 	/*
-	 * True if this host's client configuration is used only for the current simulated account.
-	 * In that case, a configured cluster that isn't in the account is assumed to have been
-	 * deleted.
+	 * True if this host's client configuration belongs to a single simulated AWS account. If
+	 * the configuration lists a cluster that the account doesn't have, localhsm then assumes
+	 * that the cluster was deleted.
 	 */
 	bool is_own_host;
 	/*
@@ -36,22 +36,23 @@ struct renewal {
 };
 
 /*
- * Prepares to replace client configurations that list only clusters that no longer exist.
+ * Prepares to replace stale client configurations. A configuration is stale if none of its clusters
+ * exist anymore.
  *
- * If lab->config is such a configuration, this function may empty it, without saving the file. If
- * lab->config then lists no clusters, the function finds the host's other outdated configurations,
- * and records them in 'renewal'. It also renames customerCA.crt if localhsm generated that file and
- * no cluster uses it.
+ * If lab->config is stale, this function may clear it in memory. If lab->config is then empty, the
+ * function does two more things:
+ * - It records the host's other stale configurations in 'renewal'.
+ * - It renames customerCA.crt, if localhsm generated that file and no cluster uses it.
  *
- * lab->estate may be NULL. Fails with ERR_CONFIG_WRITE if customerCA.crt can't be renamed.
+ * lab->estate may be NULL. Returns ERR_CONFIG_WRITE if customerCA.crt can't be renamed.
  */
 MUST_CHECK int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err);
 
 /*
- * Updates the outdated client configurations that renewal_begin() found, so that each one refers to
- * a cluster in the saved cloudhsm-cli configuration. Call this while lab->config still holds the
- * configuration lock. If an update fails, the remaining configurations are still updated, and the
- * last error is returned.
+ * Updates the client configurations in which renewal_begin() found only deleted clusters. The
+ * replacement clusters are copied from cloudhsm-cli's configuration file. Call this while
+ * lab->config still holds the configuration lock. If an update fails, the function continues with
+ * the other configurations, and returns the last error.
  */
 MUST_CHECK int renewal_finish(
     const struct lab *lab, const struct renewal *renewal, struct error *err);

@@ -12,11 +12,11 @@ struct run_variables;
 struct scratch;
 
 /*
- * Creates the file to which the CloudHSM libraries write their errors and warnings, and stores its
- * path in an environment variable. Fails with ERR_RUN or ERR_MEMORY.
+ * Creates a file in which the CloudHSM libraries record their errors and warnings, and stores the
+ * file's path in an environment variable. Returns ERR_RUN or ERR_MEMORY on failure.
  *
- * Call this before run_hide_user_directories(), which saves a copy of the variable. The copy lets a
- * subprocess find the file even if its environment was cleared.
+ * Call this before run_hide_user_directories(). That function saves the variable's value, so that a
+ * subprocess can find the file even if its environment has been cleared.
  */
 MUST_CHECK int run_collect_diagnostics(
     const struct run_variables *variables, const struct scratch *scratch, struct error *err);

@@ -45,7 +45,8 @@ bool run_has_real_sdk(void);
 struct run_redirection {
 	uint16_t port; /* The TCP port of the local API endpoint. */
 	/*
-	 * If true, services that localhsm doesn't simulate keep using the user's AWS_ENDPOINT_URL.
+	 * True if the command has network access. Requests to AWS services that localhsm doesn't
+	 * simulate are then sent to the user's original AWS_ENDPOINT_URL.
 	 */
 	bool has_network;
 	/* The Region and output format of the selected AWS profile. 'output' may be NULL. */

@@ -33,17 +33,18 @@ struct estate;
 struct status_page_session {
 	const char *token;   /* The access token to include in links. */
 	const char *nonce;   /* The nonce from the server's Content-Security-Policy header. */
-	const char *version; /* The value from status_page_version(). */
+	const char *version; /* The page's HTTP entity tag, from status_page_version(). */
 	const char *search;  /* The search text, or NULL. */
-	/* Zero-based page numbers for the inconsistencies, the users, and the keys. */
+	/* The page to show, starting at 0, for each list: inconsistent items, users, and keys. */
 	size_t inconsistent_page, user_page, key_page;
 };
 
 struct status_page_options {
-	const char *location;                      /* The directory of the simulated account. */
-	const struct config *config;               /* This host's client configuration, or NULL. */
-	const struct status_page_session *session; /* NULL if the page is saved to a file. */
-	bool shows_all; /* True to include all list entries in a saved file. */
+	const char *location;        /* The directory of the simulated account. */
+	const struct config *config; /* This host's client configuration, or NULL. */
+	/* The settings for serving the page over HTTP, or NULL if the page is saved to a file. */
+	const struct status_page_session *session;
+	bool shows_all; /* If true, the lists aren't truncated when the page is saved to a file. */
 };
 
 /* Appends the HTML document to 'out'. Fails with the same errors as status_read(). */

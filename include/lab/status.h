@@ -39,9 +39,12 @@ struct status_hsm {
 	 * milliseconds or the number of requests that will still be affected.
 	 */
 	uint32_t fault_amount[FAULT_KINDS];
-	/* False while the HSM is being created, in which case the counts are 0. */
+	/* False while the HSM is being created. Its user and key counts are then 0. */
 	bool has_contents;
-	/* These counts exclude the built-in appliance user and session keys. */
+	/*
+	 * The numbers of users and keys on the HSM, excluding session keys and the built-in
+	 * appliance user.
+	 */
 	uint64_t users, keys;
 	/*
 	 * The numbers of users and keys that are missing from this HSM but exist on another active
@@ -92,7 +95,8 @@ struct status_cluster {
 	char source_backup_id[RESOURCE_ID_MAX + 1], source_cluster_id[RESOURCE_ID_MAX + 1];
 	struct status_hsm *hsms;
 	size_t n_hsms;
-	bool has_contents;    /* False if there is no active HSM, in which case the counts are 0. */
+	/* False if the cluster has no active HSM. Its user and key counts are then 0. */
+	bool has_contents;
 	uint64_t users, keys; /* The numbers of distinct users and keys across all active HSMs. */
 	uint64_t inconsistent_users, inconsistent_keys, locked_users;
 	char first_locked_user[USERNAME_MAX + 1];
@@ -116,10 +120,13 @@ struct status_item {
 	 * has a signing key on all HSMs. 'has_mfa' is true if the user has MFA on all HSMs.
 	 */
 	bool is_locked, is_registered, has_mfa;
-	/* Masks of the active HSMs that do and don't have this item. */
+	/*
+	 * Bit masks of the cluster's active HSMs. 'held_by' marks the HSMs that have this user or
+	 * key, and 'missing_on' marks those that don't.
+	 */
 	uint64_t held_by, missing_on;
-	bool differs; /* True if the item's copies differ between HSMs. */
-	/* A command that repairs an inconsistent item, or NULL if there is none. */
+	bool differs; /* True if the user or key isn't the same on every HSM that has it. */
+	/* A command that makes the user or key consistent across HSMs, or NULL if there is none. */
 	const char *command;
 	bool needs_session; /* True if 'command' must be entered in 'cloudhsm-cli interactive'. */
 	/*
@@ -180,8 +187,8 @@ struct status_event {
 	/* The user who performed the action, and the current label of the affected key. */
 	char actor[64], label[KEY_LABEL_SIZE];
 	/*
-	 * 'hsms' is the number of HSMs that logged the change. 'missed' is the number of HSMs that
-	 * existed at the time but didn't log it.
+	 * 'hsms' is the number of HSMs that recorded this event in their audit logs. 'missed' is
+	 * the number of HSMs that existed at the time but didn't record it.
 	 */
 	unsigned hsms, missed;
 	char failure[96]; /* The error, or "" if the action succeeded. */
@@ -240,7 +247,8 @@ struct status {
 };
 
 struct status_range {
-	uint64_t offset, limit; /* If 'limit' is 0, items are counted but not returned. */
+	/* The part of a list to return. If 'limit' is 0, the items are only counted. */
+	uint64_t offset, limit;
 };
 
 struct status_query {
@@ -252,9 +260,8 @@ struct status_query {
 	const char *search;
 	struct status_range inconsistent, users, keys;
 	/*
-	 * Selects the sort order. If true, users are sorted by name, and are followed by keys
-	 * sorted by label. If false, items are grouped by cluster, and keys are sorted by
-	 * reference.
+	 * If true, users are listed first, sorted by name, and keys follow, sorted by label. If
+	 * false, users and keys are grouped by cluster, and keys are sorted by key reference.
 	 */
 	bool sorts_by_label;
 	size_t events;               /* The maximum number of events to return. */
@@ -263,8 +270,9 @@ struct status_query {
 };
 
 /*
- * Reads the status in one transaction. The only side effect is that simulated operations which are
- * due are completed. Free the result with status_done(), even after a failure.
+ * Reads the status of the simulated AWS account in one transaction. Background operations that are
+ * due, such as the creation of an HSM, are completed, but nothing else is changed. Free the result
+ * with status_done(), even after a failure.
  */
 MUST_CHECK int status_read(struct estate *estate, const struct status_query *query,
     struct status *status, struct error *err);

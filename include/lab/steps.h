@@ -21,9 +21,9 @@ struct repair_prerequisites {
 };
 
 /*
- * Appends a repair command to 'text' for JSON or CSV output. 'needs_session' is true if the command
- * must be entered in 'cloudhsm-cli interactive'. Such a command gets the prefix "cloudhsm-cli",
- * because earlier releases printed it that way.
+ * Appends the suggested command in 'line' to 'text', for use in JSON or CSV output. Set
+ * 'needs_session' if the command must be entered in 'cloudhsm-cli interactive'. The command is then
+ * prefixed with "cloudhsm-cli", for compatibility with the output of earlier releases.
  */
 void steps_append_with_program(struct bytes *text, const char *line, bool needs_session);
 
@@ -32,9 +32,15 @@ void steps_append_with_program(struct bytes *text, const char *line, bool needs_
  * arguments to that command, call quoted_append_words().
  */
 #define steps_add(line, ...) quoted_append_words(steps_next(line), __VA_ARGS__)
-/* Starts a new, empty step, and returns 'line'. */
+/*
+ * Prepares a shell command line for another command, by appending "&&" unless the line is empty.
+ * Returns 'line'.
+ */
 struct bytes *steps_next(struct bytes *line);
-/* Appends the cleanup commands in 'undo', which run whether or not the earlier steps succeed. */
+/*
+ * Appends the cleanup commands in 'undo' to a shell command line. They run whether or not the
+ * preceding commands succeed.
+ */
 void steps_finally(struct bytes *line, const char *undo);
 /*
  * Steps through a shell command line, one command at a time. Returns the length of the command at

@@ -26,7 +26,7 @@ struct old_command {
 	 * are declared.
 	 */
 	struct old_option {
-		const char *name; /* NULL for a positional argument. */
+		const char *name; /* The option's name, or NULL for a positional argument. */
 		/* The value as it was typed, or NULL if the option was omitted. */
 		const char *word;
 		/*
@@ -70,8 +70,8 @@ struct translation {
 	struct bytes text;  /* The translated text, which may contain passwords. */
 	struct bytes notes; /* Warnings for the user, one per line. */
 	/*
-	 * The number of the input line that is being translated. Warnings start with this number,
-	 * unless it is 0.
+	 * The current line number in the script that is being translated. If it is not 0, warnings
+	 * are prefixed with it.
 	 */
 	size_t line;
 	size_t n_open; /* Number of problems that the user must resolve by hand. */

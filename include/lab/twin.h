@@ -32,7 +32,7 @@ struct twin_passwords {
 		struct secret password;
 	} * items;
 	size_t count;
-	/* Default password for users who are not in 'items'. It may be empty. */
+	/* The password for users who aren't listed in the 'items' array. It may be empty. */
 	struct secret common;
 };
 #define TWIN_PASSWORDS_INIT                                                                        \
@@ -83,7 +83,8 @@ void twin_write_page(struct bytes *out, const struct lists *twin, const char *us
  */
 struct twin_gaps {
 	bool is_twin;
-	size_t count; /* Number of items that were missing from the saved inventory. */
+	/* Number of items that were missing from the saved listing of the real cluster. */
+	size_t count;
 	/* The remaining fields are private. Use the twin_gaps functions to query them. */
 	uint64_t *keys;
 	size_t n_keys;
@@ -128,13 +129,16 @@ bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 /* The values of a real cluster, saved when its local replica was built. */
 struct twin_record {
 	char cluster_id[RESOURCE_ID_MAX + 1];
-	size_t gaps; /* Number of items that were missing from the saved inventory. */
+	/* Number of items that were missing from the saved listing of the real cluster. */
+	size_t gaps;
 	/*
 	 * False if the replica was built by an older localhsm release, which didn't save the real
 	 * cluster's properties. The remaining fields are then zero.
 	 */
 	bool has_facts;
-	/* Bit mask (enum shown_fact) of the cluster properties that the inventory contained. */
+	/*
+	 * Bit mask (enum shown_fact) of the real cluster's properties that are known, not assumed.
+	 */
 	unsigned shown;
 	/* When the inventory was collected, in microseconds since 1970, or 0 if unknown. */
 	int64_t listed_at;
@@ -159,13 +163,13 @@ struct twin_record {
 };
 
 /*
- * The saved values of every real cluster that is replicated in the simulated account. If there are
- * none, the struct is all zeros.
+ * The saved properties and keys of all real clusters that have a local replica in the simulator.
+ * The struct is all zeros if there are no replicas.
  */
 struct twin_facts {
 	struct twin_record *records;
 	size_t count;
-	/* Private index of the keys, which twin_find_origin() searches. */
+	/* The keys, indexed by fingerprint. This private field is for twin_find_origin(). */
 	const struct key_record **by_fingerprint;
 	size_t n_fingerprints;
 };

@@ -49,20 +49,24 @@ struct lab_cluster_request {
 	/* If NULL, the cluster uses the backup's mode, or FIPS if there is no backup. */
 	const char *mode;
 	const char *source_backup_id; /* The ID or ARN of the backup to restore, or NULL. */
-	uint64_t hsms;                /* Must be at least 1. */
+	uint64_t hsms;                /* Number of HSMs to create. Must be at least 1. */
 	/* The first admin's password. Ignored when restoring a backup. */
 	const struct secret *password;
 	const char *name; /* The value of the Name tag, or NULL for no tag. */
 	/* The crypto users to create. Ignored when restoring a backup. */
 	const struct lab_user *crypto_users;
 	size_t n_crypto_users;
-	const char *vpc_id; /* Selects the VPC. See network_choose_subnets(). */
+	/*
+	 * The VPC in which to create the cluster, or NULL to let network_choose_subnets() choose.
+	 */
+	const char *vpc_id;
 	/*
 	 * Number of admins to create, each with a saved signing key. If 0, a single admin is
 	 * created without a signing key.
 	 */
 	unsigned admins;
-	unsigned quorum; /* The quorum value for all services, or 0 for no quorum. */
+	/* Number of approvals that every quorum service requires, or 0 if none are required. */
+	unsigned quorum;
 };
 
 /* Generates the username of the nth admin: "admin", "admin2", "admin3", and so on. */

@@ -41,7 +41,8 @@ struct verify_request {
  */
 MUST_CHECK int verify_migration(
     const struct verify_request *request, struct verification **verification, struct error *err);
-void verify_free(struct verification *verification); /* 'verification' may be NULL. */
+/* Frees the result of verify_migration(). Does nothing if 'verification' is NULL. */
+void verify_free(struct verification *verification);
 
 bool verify_is_complete(const struct verification *verification);
 /*

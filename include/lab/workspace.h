@@ -35,7 +35,10 @@ MUST_CHECK int workspace_add_directory(
  */
 MUST_CHECK int workspace_write(const struct scratch *scratch, const char *name, struct bytes *text,
     mode_t mode, struct error *err);
-/* Raises ERR_RUN to report that the file 'name' couldn't be created, with errno as the reason. */
+/*
+ * Sets 'err' to say that the file 'name' couldn't be created, and returns ERR_RUN. The reason is
+ * taken from errno.
+ */
 int workspace_raise_write_error(const struct scratch *scratch, const char *name, struct error *err);
 
 #endif

@@ -49,7 +49,10 @@ static const char *java_class_name(const struct api_shape *shape)
 	return "String";
 }
 
-/* Raises a SerializationException for a value of the wrong type, in the style of AWS's messages. */
+/*
+ * Sets 'err' to a SerializationException that reports a value of the wrong type, and returns the
+ * error code. The message imitates AWS's wording.
+ */
 static int wrong_type(const struct json *value, const struct api_shape *shape, struct error *err)
 {
 	if (json_type_of(value) == JSON_ARRAY)

@@ -22,8 +22,8 @@ size_t api_fields(const struct api_shape *structure, struct json_field fields[AP
 		    .place = JSON_NOWHERE,
 		};
 		/*
-		 * Set 'min' and 'max' only for numbers. The length limits of strings and lists are
-		 * checked elsewhere.
+		 * Copy the 'min' and 'max' limits only for numbers. For strings and lists, these
+		 * limits apply to the length, which is validated separately.
 		 */
 		if (member->shape->flags & API_TIME) {
 			fields[i].flags |= JSON_ANY_TYPE;

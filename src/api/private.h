@@ -65,8 +65,8 @@ struct trail_call {
 	const struct json *answer; /* The response, or NULL if the call failed. */
 	const struct error *error;
 	/*
-	 * Number of database transactions that had run before the call. It is used to detect
-	 * whether the call accessed the database.
+	 * The database's transaction count before the API call. If the count is unchanged
+	 * afterward, the call didn't access the database.
 	 */
 	uint64_t transactions;
 };

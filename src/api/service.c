@@ -28,9 +28,9 @@
 #define REASON_MAX 160
 
 /*
- * AWS doesn't document the order of KMS list results. If the user has chosen to test a different
- * order (GUESS_LIST_ORDER), this function reverses the list. It reverses each page separately, so
- * that pagination markers remain valid.
+ * AWS doesn't document the order of KMS list results, so users can test their code against a
+ * different order (GUESS_LIST_ORDER). In that case, this function reverses the list in the
+ * response. Each page is reversed separately, so that pagination markers remain valid.
  */
 static void order_kms_list(struct json *answer)
 {
@@ -85,9 +85,9 @@ static void move_advice_to_hint(
 }
 
 /*
- * Returns true if AWS's exact message for this API error isn't known. Validation messages are known
- * only for KMS. Returns false for CloudHSM Classic errors, because errors.def already marks all of
- * their messages as unconfirmed.
+ * Returns true if localhsm's message for this API error may differ from AWS's message. AWS's
+ * validation messages are known only for KMS. CloudHSM Classic errors are an exception: the
+ * function returns false for them, because errors.def already marks their wording as unconfirmed.
  */
 static bool is_guessed(const struct api_service *service, const struct error *err)
 {
@@ -167,9 +167,8 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	if (rc != 0)
 		error_fill(err, PLACEHOLDER_OPERATION, operation->name);
 	/*
-	 * If the user has asked for it, reword the error message. This lets users test whether
-	 * their scripts depend on the exact text. Errors from internal calls aren't reworded,
-	 * because users never see them.
+	 * Users can ask localhsm to reword its error messages, to test whether their scripts depend
+	 * on the exact text. Don't reword errors from internal calls, because users never see them.
 	 */
 	if (rc != 0 && !caller->is_internal && is_guessed(record.service, err))
 		reword_exception(err);
@@ -243,15 +242,15 @@ static void add_entry(struct estate *estate, const struct trail_call *record)
 	int rc = 0;
 
 	/*
-	 * Don't add the call to the command history if the database was replaced, because the call
-	 * will be retried. Also skip it if the database is busy, to avoid waiting for the lock
-	 * again.
+	 * Don't add the API call to the command history in two cases. If localhsm's database was
+	 * replaced during the call, the call will be retried. If the database is locked, writing
+	 * the history would mean waiting for the lock a second time.
 	 */
 	if (code == ERR_ESTATE_REPLACED || code == ERR_ESTATE_BUSY)
 		return;
 	/*
-	 * Reload the settings, to find out whether the command history is enabled. A call that
-	 * fails with one of these two errors hasn't read the settings from the database yet.
+	 * These two errors occur before the API call loads the settings from the database. Load the
+	 * settings now, because they determine whether the call is added to the command history.
 	 */
 	if (code == ERR_API_UNKNOWN_OPERATION || code == ERR_API_ENDPOINT)
 		rc = estate_settle(estate, &failure);

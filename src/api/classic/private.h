@@ -95,8 +95,8 @@ MUST_CHECK int classic_list(struct classic_call *call, enum luna_kind kind, cons
 extern const struct api_member classic_list_members[1];
 
 /*
- * These functions get and set fields of the current resource. A missing field reads as "" or 0.
- * Setting a field to NULL has no effect.
+ * These functions get and set the fields of call->resource. The getters return "" or 0 if the field
+ * is missing. Setting a field to NULL has no effect.
  */
 const char *classic_text(const struct classic_call *call, const char *member);
 int64_t classic_number(const struct classic_call *call, const char *member);

@@ -61,7 +61,10 @@ struct input_filter {
 MUST_CHECK int input_filters(
     const struct json *input, const struct input_filter *filters, size_t n, struct error *err);
 
-/* Response output (output.c). Fields are written in the order in which the AWS CLI prints them. */
+/*
+ * The following helpers write API responses (see output.c). They write the fields in the same order
+ * as the AWS CLI prints them.
+ */
 
 /* Declares an operation's response, given a table of its fields. */
 #define ANSWER(table)                                                                              \

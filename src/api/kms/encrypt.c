@@ -207,7 +207,10 @@ static bool ignores_ciphertext(const struct json *input)
 	return input_flag(input, "DryRun") && json_first(input_value(input, "DryRunModifiers"));
 }
 
-/* Runs the decryption checks that don't need the ciphertext. */
+/*
+ * Validates the key and the encryption context of a decryption request. This is used for a dry run
+ * that ignores the ciphertext.
+ */
 static int check_decrypting_key(struct estate *estate, const struct json *input,
     const struct step_fields *fields, struct kms_key *key, struct error *err)
 {
@@ -224,8 +227,8 @@ static int check_decrypting_key(struct estate *estate, const struct json *input,
 }
 
 /*
- * Decrypts the request's CiphertextBlob into 'plain', which stays empty if a dry run ignores the
- * ciphertext. The caller must free *key, even on failure.
+ * Decrypts the request's CiphertextBlob into 'plain'. If the request is a dry run with the
+ * IGNORE_CIPHERTEXT modifier, 'plain' is left empty. The caller must free *key, even on failure.
  */
 static int decrypt_for(struct estate *estate, const struct json *input,
     const struct step_fields *fields, struct kms_key *key, struct secret *plain, struct error *err)

@@ -21,7 +21,7 @@ void kms_put_grant_token(struct json_writer *answer, const char *grant_id)
 
 	(void)snprintf(token, sizeof(token), START "%s", grant_id);
 	bytes_append_base64(&text, token, strlen(token));
-	/* AWS's API model defines GrantToken as a string rather than a blob. */
+	/* Write the token as text, because AWS's API model defines it as a string, not a blob. */
 	json_write_text(answer, "GrantToken", bytes_text(&text));
 	answer->failed = answer->failed || bytes_failed(&text);
 	bytes_done(&text);

@@ -42,14 +42,14 @@ struct import_token {
 MUST_CHECK int import_token_seal(
     struct store *store, const struct import_token *token, struct bytes *sealed, struct error *err);
 /*
- * Decrypts the request's ImportToken, and checks that it was issued for 'key'. Raises
+ * Decrypts the request's ImportToken, and checks that it was issued for 'key'. Fails with
  * InvalidImportTokenException or ExpiredImportTokenException if the token can't be used.
  */
 MUST_CHECK int import_token_open(struct store *store, const struct json *input,
     const struct kms_key *key, struct import_token *token, struct error *err);
 /*
- * Decrypts the request's EncryptedKeyMaterial with the token's private key. Raises
- * InvalidCiphertextException if decryption fails.
+ * Decrypts the request's EncryptedKeyMaterial with the private key in the import token. Fails with
+ * InvalidCiphertextException if the material can't be decrypted.
  */
 MUST_CHECK int import_token_unwrap(const struct json *input, const struct import_token *token,
     struct secret *material, struct error *err);

@@ -302,9 +302,9 @@ int key_store_connect(
 	if (link)
 		link_free(link);
 	/*
-	 * Return 0 if the cluster rejected the request or no connection could be made, because
-	 * 'error' already reports that. If a later step failed inside localhsm, such as a database
-	 * write, return its error code. The caller then rolls back the kmsuser password change.
+	 * A failed connection or a rejected request is already reported in 'error', so return 0 for
+	 * those. Return an error code only if localhsm itself failed after connecting, for example
+	 * in a database write. The caller then rolls back the kmsuser password change.
 	 */
 	if (rc == 0 || !is_connected || !error_is_fault((enum error_code)rc))
 		return 0;

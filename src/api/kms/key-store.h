@@ -78,25 +78,26 @@ void key_store_disconnect(struct estate *estate, const char *id);
 MUST_CHECK int key_store_end_logins(
     struct estate *estate, const struct key_store *row, struct error *err);
 /*
- * Logs in to a custom key store's cluster, unless this process is already logged in. For CreateKey,
- * 'key' is the new KMS key. For GenerateRandom, 'key' is NULL.
+ * Logs in to a custom key store's cluster, unless this process is already logged in. 'key' is the
+ * new KMS key for CreateKey, and NULL for GenerateRandom.
  *
- * Raises CustomKeyStoreInvalidStateException if the key store is disconnected. A failed login
- * raises KMSInvalidStateException for CreateKey, and CustomKeyStoreInvalidStateException for
- * GenerateRandom.
+ * Fails with CustomKeyStoreInvalidStateException if the key store is disconnected. If the login
+ * fails, the error is KMSInvalidStateException for CreateKey, and
+ * CustomKeyStoreInvalidStateException for GenerateRandom.
  */
 MUST_CHECK int key_store_login(
     struct estate *estate, const char *id, const struct kms_key *key, struct error *err);
 /*
- * Generates a non-extractable AES key in the cluster, and records its handle in 'key'. Raises
- * CustomKeyStoreInvalidStateException if the key store is disconnected, and
+ * Generates a non-extractable AES key in a custom key store's cluster, and records its handle in
+ * 'key'. Fails with CustomKeyStoreInvalidStateException if the key store is disconnected, and with
  * KMSInvalidStateException if the cluster can't generate the key.
  */
 MUST_CHECK int key_store_make_key(
     struct estate *estate, const struct key_store *row, struct kms_key *key, struct error *err);
 /*
- * Encrypts or decrypts with AES-GCM in the cluster. The encrypted data consists of the IV, the
- * ciphertext, and the tag. Raises KMSInvalidStateException if the cluster can't use the key.
+ * Encrypts or decrypts data with AES-GCM in a custom key store's cluster. The encrypted data
+ * consists of the IV, the ciphertext, and the tag. Fails with KMSInvalidStateException if the
+ * cluster can't use the key.
  */
 MUST_CHECK int key_store_crypt(struct estate *estate, const struct kms_key *key, bool encrypts,
     const struct bytes *aad, const void *data, size_t len, struct bytes *out, struct error *err);

@@ -64,7 +64,10 @@ static int read_usage(const struct json *input, struct kms_key *key, struct erro
 			  : KMS_ENCRYPT_DECRYPT;
 	if (key->usage != KMS_USAGES && kms_algorithms(key->spec, key->usage))
 		return 0;
-	/* In recorded AWS responses, the message for KEY_AGREEMENT has no final period. */
+	/*
+	 * AWS omits the final period from this message if the key usage is KEY_AGREEMENT. This was
+	 * observed in recorded responses.
+	 */
 	return error_raise_known(err, ERR_API_INVALID_REQUEST,
 	    "KeyUsage %s is not compatible with KeySpec %s%s", name, kms_spec_names[key->spec],
 	    key->usage == KMS_KEY_AGREEMENT ? "" : ".");
@@ -207,8 +210,8 @@ static const struct api_member describe_members[] = {
 
 /*
  * Creates the AWS managed key for an alias such as alias/aws/s3, unless the key already exists.
- * Then looks up 'name', which is the request's KeyId. If the lookup fails (for example, because
- * 'name' is an ARN in another account), the key's creation is rolled back.
+ * 'name' is the request's KeyId. If 'name' still doesn't resolve to a key, the creation is rolled
+ * back. This happens, for example, if 'name' is an ARN in another account.
  */
 static int create_managed_key(
     struct estate *estate, const char *name, const char *alias, struct error *err)

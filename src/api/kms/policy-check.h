@@ -44,8 +44,8 @@ MUST_CHECK int policy_check_form(
 
 /*
  * Returns true if a key policy allows the caller to call PutKeyPolicy. The policy must have passed
- * policy_check_form(). If localhsm can't evaluate one of the policy's conditions, it decides in the
- * caller's favor by default.
+ * policy_check_form(). By default, a condition that localhsm can't evaluate is treated as true in
+ * an Allow statement and as false in a Deny statement.
  */
 bool policy_allows_change(const struct json *policy, const struct policy_request *request);
 

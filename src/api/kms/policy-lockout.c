@@ -59,9 +59,9 @@ static bool covers_principal(const struct json *statement, const struct policy_r
 }
 
 /*
- * Returns true if a policy statement applies to the action or resource in 'text'. If the statement
- * has a NotAction or NotResource element ('negation'), 'text' must not match that element.
- * Otherwise, 'text' must match the Action or Resource element ('element').
+ * Returns true if a policy statement applies to the action or resource in 'text'. 'element' is the
+ * statement's Action or Resource, and 'negation' is its NotAction or NotResource. If 'negation' is
+ * present, the statement applies to everything that 'negation' doesn't match.
  */
 static bool covers(
     const struct json *element, const struct json *negation, const char *text, bool ignores_case)

@@ -64,7 +64,7 @@ static bool is_latin1(const char *text)
 
 /*
  * Validates a key policy as AWS does. For compatibility with earlier localhsm releases,
- * kms_check_policy() ignores these errors unless strict mode is on.
+ * kms_check_policy() ignores errors from this function unless the 'strict' setting is on.
  */
 static int check_as_aws(struct estate *estate, const struct json *input, const struct json *policy,
     const struct kms_key *key, struct error *err)

@@ -33,16 +33,16 @@ extern const struct api_group kms_key_operations, kms_change_operations, kms_imp
     kms_alias_operations, kms_key_store_operations, kms_grant_operations, kms_tag_operations,
     kms_policy_operations, kms_rotation_operations, kms_multi_region_operations;
 
-/* Errors for unsupported features (service.c). */
+/* The following functions report unsupported features. They are defined in service.c. */
 
 /*
- * Raises UnsupportedOperationException for a feature that localhsm doesn't simulate. 'feature'
- * names the feature, and is inserted into the message.
+ * Sets 'err' to an UnsupportedOperationException, and returns the error code. The message says that
+ * localhsm doesn't simulate the named feature.
  */
 int kms_refuse_unsimulated(const char *feature, struct error *err);
 /*
- * If 'rc' is ERR_LIBRARY (OpenSSL doesn't support the algorithm), raises
- * UnsupportedOperationException instead. Otherwise, returns 'rc' unchanged.
+ * Converts ERR_LIBRARY, which means that OpenSSL doesn't support an algorithm, into an
+ * UnsupportedOperationException. Any other value of 'rc' is returned unchanged.
  */
 int kms_map_library_error(int rc, struct error *err);
 
@@ -81,7 +81,7 @@ MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secr
 
 /* Key lookup and transactions (find.c). */
 
-/* Calls kms_key_find() in the request's Region. */
+/* Looks up a KMS key in the request's Region. See kms_key_find() for details. */
 MUST_CHECK int kms_find_key(struct estate *estate, const char *name, enum kms_names names,
     struct kms_key *key, struct error *err);
 /* Describes the intended use of a key. 'algorithm' can be NULL to skip the algorithm check. */
@@ -97,7 +97,10 @@ struct kms_use {
  */
 MUST_CHECK int kms_open_key(struct estate *estate, const char *name, const struct kms_use *use,
     struct kms_key *key, struct secret *material, struct error *err);
-/* Raises DryRunOperationException if the request sets DryRun. Call this after all other checks. */
+/*
+ * Fails with DryRunOperationException if the request sets DryRun. Call this after all other
+ * validation.
+ */
 MUST_CHECK int kms_check_dry_run(const struct json *input, struct error *err);
 
 /*
@@ -121,7 +124,7 @@ MUST_CHECK int kms_begin(struct estate *estate, const struct json *input, enum k
  */
 MUST_CHECK int kms_end(struct estate *estate, int rc, struct kms_key *key, struct error *err);
 
-/* Response output (metadata.c). */
+/* The following functions write parts of a KMS response. They are defined in metadata.c. */
 
 /* Converts a monotonic timestamp to a date, and writes the date to the response. */
 void kms_put_time(
@@ -170,18 +173,25 @@ MUST_CHECK int kms_encrypt_blob(struct estate *estate, const struct kms_key *key
 bool kms_is_blob(const struct secret *blob);
 /* Appends the hexadecimal ID of the key material that encrypted the blob. */
 void kms_blob_material(const struct secret *blob, struct bytes *id);
-/* Decrypts a KMS ciphertext blob. Raises InvalidCiphertextException if authentication fails. */
+/*
+ * Decrypts a KMS ciphertext blob. Fails with InvalidCiphertextException if the blob can't be
+ * authenticated.
+ */
 MUST_CHECK int kms_decrypt_blob(struct estate *estate, const struct kms_key *key,
     const struct secret *material, const struct json *context, const struct secret *blob,
     struct secret *plain, struct error *err);
-/* Raises InvalidCiphertextException. As on AWS, the exception has no message. */
+/*
+ * Sets 'err' to an InvalidCiphertextException, and returns the error code. As on AWS, the exception
+ * has no message.
+ */
 int kms_refuse_ciphertext(struct error *err);
 
 /* Writes the GrantToken response field for a grant. */
 
 void kms_put_grant_token(struct json_writer *answer, const char *grant_id);
 /*
- * Extracts the grant ID from a token. Raises InvalidGrantTokenException if the token is malformed.
+ * Extracts the grant ID from a grant token. Fails with InvalidGrantTokenException if the token is
+ * malformed.
  */
 MUST_CHECK int kms_read_grant_token(
     const char *token, char grant_id[KMS_GRANT_ID_LEN + 1], struct error *err);
@@ -196,13 +206,13 @@ MUST_CHECK int kms_check_grant(const struct json *input, struct error *err);
 MUST_CHECK int kms_check_grant_for_key(
     const struct json *input, const struct kms_key *key, struct error *err);
 /*
- * Raises InvalidArnException if a grant's principal is malformed and the 'strict' setting is on.
- * Does nothing if 'principal' is NULL.
+ * Fails with InvalidArnException if a grant's principal is malformed and the 'strict' setting is
+ * on. Does nothing if 'principal' is NULL.
  */
 MUST_CHECK int kms_check_principal(const char *principal, struct error *err);
 /*
- * Raises ValidationException if the request has both of the fields 'first' and 'second'. If
- * 'is_required' is true, the request must have exactly one of them.
+ * Fails with ValidationException if the request contains both of the fields that 'first' and
+ * 'second' name. If 'is_required' is true, the request must contain exactly one of them.
  */
 MUST_CHECK int kms_check_either(const struct json *input, const char *first, const char *second,
     bool is_required, struct error *err);

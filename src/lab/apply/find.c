@@ -337,9 +337,9 @@ static void add_quota_usage(const struct declared_cluster *cluster, struct estat
 }
 
 /*
- * Checks that creating a declared cluster and its HSMs wouldn't exceed the service quotas. 'used'
- * counts this cluster and those declared before it. 'needed' counts all declared clusters, and is
- * used only to suggest a new quota in the error message.
+ * Checks that creating a cluster and its HSMs wouldn't exceed the service quotas. 'used' is the
+ * quota usage after this cluster and all earlier clusters in the input file are created. 'needed'
+ * is the usage after all clusters are created. The error message suggests it as the new quota.
  */
 static int check_quota(const struct declared_cluster *cluster, const char *region,
     const struct estate_quotas *used, const struct estate_quotas *needed, struct error *err)

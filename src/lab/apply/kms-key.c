@@ -167,10 +167,9 @@ static int create_key(struct key_job *job, struct error *err)
 	if (!job->is_dry_run)
 		return create(job, "AWS_CLOUDHSM", store->id, err);
 	/*
-	 * During the dry run, the custom key store may not exist yet. Call CreateKey with a dummy
-	 * key store ID, so that KMS validates the other parameters, and ignore the resulting "not
-	 * found" error. Then create an ordinary KMS key, so that the rest of the dry run has a key
-	 * to work on.
+	 * This is a dry run, so the custom key store may not exist yet. To validate the other
+	 * parameters, call CreateKey with a dummy key store ID and ignore the "not found" error.
+	 * Then create an ordinary KMS key for the remaining steps of the dry run.
 	 */
 	store->has_new_keys = true;
 	rc = create(job, "AWS_CLOUDHSM", "cks-none", err);
@@ -410,8 +409,8 @@ static int ensure_state(struct key_job *job, struct error *err)
 	if (!metadata_is(job, "KeyState", "Unavailable"))
 		return set_enabled(job, key->enabled == FLAG_TRUE, "enabled", err);
 	/*
-	 * KMS doesn't report whether a key is enabled while its key store is disconnected, so
-	 * report the key as unchecked instead of unchanged.
+	 * While a key's custom key store is disconnected, KMS doesn't show whether the key is
+	 * enabled. Report that the key's state couldn't be verified.
 	 */
 	if (key->action == LAB_UNCHANGED)
 		key->action = LAB_UNTRIED;

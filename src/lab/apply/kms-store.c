@@ -20,9 +20,9 @@ static int record_store(struct declared_store *store, const struct json *found, 
 }
 
 /*
- * Searches the existing key stores ('all') for a declared key store. If there is no match, the key
- * store will be created. In that case, increments *count, and checks the Region's quota and the
- * cluster's number of HSMs.
+ * Looks up a custom key store by name in 'all', the list of existing key stores. If the key store
+ * doesn't exist, checks that it can be created: the Region's quota must allow it, and its cluster
+ * must have enough HSMs. *count is incremented for each new key store.
  */
 static int find_store(
     struct declared_store *store, const struct json *all, size_t *count, struct error *err)
@@ -129,8 +129,8 @@ static int dry_run_new_store(struct estate *estate, const struct lab_plan *plan,
 	int rc = apply_call_kms(estate, &check_name, NULL, err);
 
 	/*
-	 * If the key store's cluster is a clone that hasn't been created yet, use the clone's
-	 * source cluster for the dry run.
+	 * The key store's cluster may be a clone that doesn't exist yet. In that case, test the
+	 * CreateCustomKeyStore call against the cluster from which it will be cloned.
 	 */
 	while (!cluster->is_there && cluster->source != PLAN_NONE)
 		cluster = &plan->clusters[cluster->source];
@@ -158,8 +158,8 @@ int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
 			rc = apply_disconnect_store(estate, store, err);
 	}
 	/*
-	 * Don't test or reset the kmsuser password, because KMS manages it. The exception is a key
-	 * store that failed to connect: 'localhsm apply' then resets the password later.
+	 * KMS manages the kmsuser password, so 'localhsm apply' normally doesn't test or reset it.
+	 * However, if the key store failed to connect, the password must be reset later.
 	 */
 	store->user->is_left_to_kms = failure[0] == '\0';
 	return rc;

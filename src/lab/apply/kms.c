@@ -30,9 +30,9 @@ static int check_distinct(
 }
 
 /*
- * The dry run of a multi-Region replica key needs its primary key. This function creates the
- * primary key again, because the primary key's own dry run was rolled back. Among the declared keys
- * that share a key ID, the first is the primary key.
+ * Creates the primary key of a multi-Region replica key, so that the replica can be tested in a dry
+ * run. The primary key had its own dry run earlier, but that transaction was rolled back. If
+ * several keys in the input file have the same ID, the first is the primary key.
  */
 static int dry_run_primary(const struct lab *lab, const struct declared_kms *kms,
     const struct declared_kms_key *key, struct error *err)
@@ -124,9 +124,9 @@ static int ensure_key(const struct apply_job *job, struct declared_kms_key *key,
 }
 
 /*
- * Disconnects each key store that has been set up but is declared with "connected": false. This
- * function also runs after a failure. In that case, 'rc' is the earlier error, and is returned
- * unchanged.
+ * Disconnects the custom key stores that have "connected": false in the input file. Key stores that
+ * haven't been set up yet are skipped. This function runs even if an earlier step failed. In that
+ * case, 'rc' is that step's error code, and is returned unchanged.
  */
 static int close_stores(const struct apply_job *job, int rc, struct error *err)
 {

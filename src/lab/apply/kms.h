@@ -17,7 +17,7 @@ struct declared_store {
 	struct place place;
 	const char *name;
 	struct declared_cluster *cluster;
-	struct declared_user *user; /* The kmsuser entry in the cluster's array of users. */
+	struct declared_user *user; /* The kmsuser crypto user of the key store's cluster. */
 	bool connected;
 	/* The remaining fields are set when the key store is found or created. */
 	char id[PLAN_KMS_NAME_SIZE]; /* Empty if the key store doesn't exist yet. */
@@ -76,8 +76,9 @@ MUST_CHECK int apply_make_kms(const struct apply_job *job, struct error *err);
 MUST_CHECK int apply_find_stores(
     struct estate *estate, struct declared_kms *kms, struct error *err);
 /*
- * Checks that a key store can be created or connected. Call this in a transaction that will be
- * rolled back. The dry run of the KMS keys must come first, because it sets store->has_new_keys.
+ * Checks that a custom key store can be created or connected. Call this in a transaction that will
+ * be rolled back. Check the declared KMS keys first, because that step sets store->has_new_keys,
+ * which this function reads.
  */
 MUST_CHECK int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err);
@@ -104,12 +105,12 @@ struct kms_request {
 	const char *operation;
 	/* The location in the 'localhsm apply' file to report if the request fails. */
 	const struct place *place;
-	const char *member; /* The name of the field to report if the request fails, or NULL. */
+	const char *member; /* The field of the input file to name in an error message, or NULL. */
 	struct {
 		/* A string parameter, which is omitted if its value is NULL. */
 		const char *name, *value;
 	} texts[4];
-	/* The name of one additional parameter, or NULL. Use it for a non-string value. */
+	/* The name of an additional request parameter whose value isn't a string, or NULL. */
 	const char *extra_name;
 	/* The value of the parameter named by 'extra_name'. apply_call_kms() frees it. */
 	struct json *extra;

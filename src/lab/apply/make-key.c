@@ -96,8 +96,8 @@ int apply_copy_keys(const struct target *target, struct error *err)
 			return place_blame(&key->place, NULL, err);
 		key->is_copied = true;
 		/*
-		 * Count the copied key now. If a later step fails, the error message must say how
-		 * many resources were already created.
+		 * If a later step fails, the error message says how many resources were already
+		 * created. Count the copied key now, so that it is included.
 		 */
 		target->job->report->created++;
 		has_copied = true;
@@ -108,8 +108,8 @@ int apply_copy_keys(const struct target *target, struct error *err)
 /* The following functions generate or import new keys. */
 
 /*
- * The attribute templates for a new key or key pair. 'sharees' contains the names of the users to
- * share the key with. templates[0] points to that array.
+ * The attribute templates for a new key or key pair. 'sharees' is the array of users to share the
+ * key with, which templates[0].share_with points to.
  */
 struct key_request {
 	struct key_template templates[2];

@@ -68,8 +68,9 @@ static int create_cluster(
 }
 
 /*
- * Saves the client configuration if apply_find() added existing clusters to it. Also counts those
- * clusters as changed, so that the summary of changes includes them even if a later step fails.
+ * Saves the client configuration if apply_find() added existing clusters to it. These clusters are
+ * counted as changed immediately, so that the final report includes them even if a later step
+ * fails.
  */
 static int save_added_clusters(const struct apply_job *job, struct error *err)
 {
@@ -125,8 +126,8 @@ static int ensure_cluster(
 	rc = apply_set_certificate_storage(job->lab, cluster, &is_reconfigured, err);
 	if (rc != 0) {
 		/*
-		 * The error message says how many resources were changed before the failure.
-		 * Include this cluster in that count if it was just created or received more HSMs.
+		 * The error message will say how many resources were created or changed before the
+		 * failure. Count this cluster if it was just created or if HSMs were added to it.
 		 */
 		job->report->created += !cluster->is_there;
 		job->report->changed += action == LAB_CHANGED && !cluster->ca_file;
@@ -290,8 +291,9 @@ static int run_admin_steps(const struct target *target, struct error *err)
 	int rc = login_admin(target->job, target->connection, target->cluster, err);
 
 	/*
-	 * If the "admin-mfa" field is set, update and report the built-in admin like any other
-	 * user. Otherwise, only register the admin's signing key, if quorum approval will need it.
+	 * If the input file sets "admin-mfa", treat the built-in admin like any other declared
+	 * user. Otherwise, the only change is to register a signing key if the admin needs one for
+	 * quorum approvals.
 	 */
 	if (rc == 0 && admin->mfa)
 		rc = ensure_user(target, admin, err);

@@ -235,9 +235,9 @@ static int check_settings(const struct declared_kms_key *key, struct error *err)
 		return place_refuse_member(&key->place, "rotation-period-in-days", err,
 		    "to use this field, you must also set 'rotation' to true");
 	/*
-	 * KMS can't rotate a key in a custom key store. Check this here instead of relying on the
-	 * later dry run of the KMS calls. The key store may not exist yet, so the dry run uses an
-	 * ordinary key, which can be rotated.
+	 * KMS can't rotate a key in a custom key store. The later dry run of the KMS calls wouldn't
+	 * detect this error, because the key store may not exist yet and the dry run therefore uses
+	 * an ordinary key.
 	 */
 	if (key->store && key->rotation == FLAG_TRUE)
 		return place_refuse_member(

@@ -38,8 +38,8 @@ struct approval_job {
 	 */
 	struct key_object key;
 	/*
-	 * The possible signers. For a quorum token, these are the users on the HSM that stores the
-	 * token. For other tokens, they are the users on all HSMs.
+	 * The users who might sign the token. For a quorum token, these are the users on the HSM
+	 * that stores it. For an MFA or key registration token, they are the users on all HSMs.
 	 */
 	struct user_row *users;
 	size_t n_users;
@@ -48,7 +48,7 @@ struct approval_job {
 	 * localhsm saved for its users.
 	 */
 	struct secret material;
-	struct bytes spki; /* The public key that corresponds to --key. */
+	struct bytes spki; /* The public half of the private key specified with --key. */
 };
 
 static int add_users(struct approval_job *job, const struct partition *hsm)

@@ -22,8 +22,10 @@ struct file_draft;
 /* The state of a cluster that is being created, changed, or deleted. */
 struct cluster_job {
 	const struct lab *lab;
-	const struct lab_cluster_request *request; /* NULL unless the cluster is being created. */
-	char cluster_id[RESOURCE_ID_MAX + 1];      /* Empty until the cluster has been created. */
+	/* The parameters for a new cluster, or NULL if the cluster isn't being created. */
+	const struct lab_cluster_request *request;
+	/* The cluster's ID, or "" if the cluster hasn't been created yet. */
+	char cluster_id[RESOURCE_ID_MAX + 1];
 	struct bytes config_text;
 	/* The temporary file with the new client configuration, or NULL. */
 	struct file_draft *config;

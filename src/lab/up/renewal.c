@@ -41,9 +41,9 @@ static bool is_cluster_stale(const struct lab *lab, const struct renewal *renewa
 	if (!config_has_standard_ca_file(config, cluster))
 		return false;
 	/*
-	 * A client configuration may identify a cluster only by the IP address of one HSM. If that
-	 * HSM was deleted, the cluster might still exist. In that case, treat the cluster as
-	 * deleted only if no cluster uses the configured CA certificate.
+	 * A client configuration may identify a cluster only by the IP address of one HSM. A
+	 * missing HSM doesn't prove that the cluster was deleted. For such a configuration, also
+	 * require that no cluster uses the configured CA certificate.
 	 */
 	if (is_gone(lab, config, cluster))
 		return lab_is_ca_stale(has_id ? NULL : lab->estate, ca_file);
@@ -111,8 +111,9 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 	 */
 	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
 	/*
-	 * If a cluster was deleted through the API, keep it in the client configuration. On AWS,
-	 * the entry would remain too, so the user's script may expect to remove it.
+	 * If the user deleted a cluster through the API, keep the cluster's entry in the client
+	 * configuration. AWS doesn't remove the entry either, so the user's script may try to
+	 * remove it and expect to find it.
 	 */
 	bool may_drop = has_unknown_cluster(lab) ? drops_unknown : !is_gone(lab, lab->config, 0);
 	int rc = 0;
@@ -140,9 +141,9 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
  */
 
 /*
- * Finds one of a client's configured clusters in the cloudhsm-cli configuration. 'cluster' is the
- * cluster's index in 'config', and *index receives its index in 'cli'. If there is no match, sets
- * *index to 0 and returns false.
+ * Finds the entry in cloudhsm-cli's configuration ('cli') that matches entry number 'cluster' in
+ * another client configuration ('config'). If there is a match, stores its position in *index and
+ * returns true. Otherwise, sets *index to 0 and returns false.
  */
 static bool find_replacement(const struct lab *lab, const struct config *config, size_t cluster,
     const struct config *cli, size_t *index)
