@@ -1,7 +1,9 @@
 /*
- * This file detects whether a log might be missing entries because the user reduced logging with
- * the 'logs' setting. Only the time when reduced logging last ended is stored. That is enough,
- * because every log query runs from a start time to the present.
+ * This file detects whether a log might be missing entries. That can happen if the user set 'logs'
+ * to "changes", which stops localhsm from logging session key operations and read-only API calls.
+ *
+ * We store only the time when full logging was last turned back on. That is enough, because every
+ * log query covers the period from a start time to the present.
  */
 #include "localhsm/logs.h"
 

@@ -56,8 +56,8 @@ enum backup_scope {
 struct frozen {
 	int64_t partition, copy;
 	/*
-	 * The ID of the partition (one HSM's users and keys) that the backup was copied from. If
-	 * the backup combines data from several HSMs, this is the ID of the first HSM's partition.
+	 * ID of the HSM partition that the backup was copied from. If the backup merges several
+	 * HSMs, this field identifies the first of them.
 	 */
 	int64_t source;
 	enum backup_scope scope;
@@ -67,34 +67,34 @@ struct estate {
 	struct store *store;
 	char region[REGION_MAX + 1];
 	/*
-	 * There is one struct estate (simulated AWS account) for each Region. The field 'whole'
-	 * points to the primary struct, which estate_open() returned. That struct stores the state
-	 * that all Regions share.
+	 * A struct estate represents the simulated AWS account in one Region. This field points to
+	 * the primary struct estate, which estate_open() returned. The primary struct stores the
+	 * state that all Regions share.
 	 */
 	struct estate *whole;
 	/*
-	 * The next Region's struct in a linked list. The field 'whole' points to the head of the
-	 * list.
+	 * The next entry in a linked list that has one struct estate for each Region. The head of
+	 * the list is 'whole'.
 	 */
 	struct estate *next;
 	/*
-	 * The remaining fields are shared by all Regions, and are valid only in the primary struct.
-	 * Access them as estate->whole->field.
+	 * The remaining fields apply to all Regions, so they are stored only once, in the struct
+	 * that 'whole' points to. Access them as estate->whole->field.
 	 */
 	bool skips_lag;
 	/*
-	 * Whether commands were being recorded as of the last transaction. See
-	 * estate_journal_look().
+	 * Caches whether the command history is enabled. estate_journal_look() refreshes this value
+	 * at the start of a transaction.
 	 */
 	enum journal_state { JOURNAL_UNKNOWN, JOURNAL_OFF, JOURNAL_ON } journal;
 	/*
-	 * True if logging was reduced (the 'logs' setting was "changes") as of the last
-	 * transaction.
+	 * True if session key operations and read-only API calls are not being logged. This field
+	 * caches the 'logs' setting as of the last transaction.
 	 */
 	bool logs_only_changes;
 	/*
-	 * The monotonic time at which the current round of scheduled tasks started. The round runs
-	 * all tasks that are due by this time.
+	 * The monotonic time when we last started running scheduled tasks. That run includes every
+	 * task that is due by this time.
 	 */
 	int64_t settles_by;
 	struct frozen frozen;
@@ -105,8 +105,9 @@ struct estate {
 /* estate.c */
 
 /*
- * Commits the transaction if 'rc' is 0, and otherwise rolls it back. Also clears the backup cache.
- * Returns 'rc' or the error from the commit.
+ * Commits the transaction if 'rc' is 0, and otherwise rolls it back. Also discards any HSM data
+ * that was cached for backups. Returns 'rc' if it is nonzero, and otherwise the result of the
+ * commit.
  */
 MUST_CHECK int estate_finish(struct estate *estate, int rc, struct error *err);
 
@@ -132,8 +133,8 @@ enum change {
 	/* A KMS or CloudHSM Classic API call. change_note.name is "<operation> <resource>". */
 	CHANGE_CALL,
 	/*
-	 * The next two values are used only to estimate how long a CloudHSM Classic operation
-	 * takes. The API call itself is recorded as CHANGE_CALL.
+	 * The next two values let 'localhsm report' estimate how long a CloudHSM Classic operation
+	 * takes on AWS. The operation's API call is recorded separately, as CHANGE_CALL.
 	 */
 	CHANGE_CLASSIC_SETUP,
 	CHANGE_CLASSIC_DELETION,
@@ -145,8 +146,8 @@ struct change_note {
 	const char *cluster_id; /* NULL if the change isn't specific to a cluster. */
 	const char *name;       /* ID of the resource that was changed. */
 	/*
-	 * A number of HSMs. For a migration, this is the number of HSMs replaced. For the creation
-	 * of a local replica of a real cluster, it is the number of HSMs created.
+	 * Number of HSMs that an HSM type migration replaced, or that localhsm created for a local
+	 * replica of a real cluster.
 	 */
 	size_t hsms;
 };
@@ -205,7 +206,10 @@ int64_t estate_lag_realistic(enum lag lag);
  * the 'lag' setting is "realistic".
  */
 MUST_CHECK int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, struct error *err);
-/* Schedules a task to run when the simulated duration of the operation 'lag' has passed. */
+/*
+ * Schedules a task to run after a simulated delay. 'lag' identifies the AWS operation whose
+ * duration is being simulated.
+ */
 MUST_CHECK int estate_after(struct estate *estate, enum lag lag, enum task_kind kind,
     const char *resource_id, struct error *err);
 
@@ -389,7 +393,10 @@ MUST_CHECK int estate_view_hsm(struct estate *estate, const struct hsm_row *row,
 bool estate_is_serving(const struct cluster_row *cluster);
 /* Returns true if the cluster is ACTIVE or DEGRADED, so that no state change is in progress. */
 bool estate_is_settled(const struct cluster_row *cluster);
-/* Raises ERR_API_INVALID_REQUEST because the cluster's state doesn't allow the operation. */
+/*
+ * Sets 'err' to report that the cluster's state doesn't allow the operation, and returns
+ * ERR_API_INVALID_REQUEST.
+ */
 int estate_refuse_state(const struct cluster_row *cluster, struct error *err);
 /* Changes the cluster's state to 'to' if it is currently 'from'. Sets *moved if it did. */
 MUST_CHECK int estate_move_cluster(struct estate *estate, const char *cluster_id,
@@ -440,8 +447,9 @@ bool estate_holds_data(const struct cluster_row *cluster);
 MUST_CHECK int estate_find_active_hsm(struct estate *estate, const char *cluster_id,
     struct hsm_row *hsm, bool *found, struct error *err);
 /*
- * Creates the partition of a new HSM from an active HSM, or from the latest backup if there is
- * none. Returns ERR_API_INVALID_REQUEST if there is no backup either.
+ * Creates the partition for a new HSM by copying the users and keys of an active HSM. If no HSM is
+ * active, copies the latest backup instead. Returns ERR_API_INVALID_REQUEST if there is no backup
+ * either.
  */
 MUST_CHECK int estate_fill(struct estate *estate, const struct cluster_row *cluster,
     enum hsm_type type, const char *hsm_id, int64_t *partition, struct error *err);
@@ -491,8 +499,8 @@ MUST_CHECK int estate_limit_writes(
 MUST_CHECK int estate_find_obstacle(struct estate *estate, const char *cluster_id, int64_t began,
     const char **message, struct error *err);
 /*
- * These two functions start an in-place migration to another HSM type, or its rollback. The
- * scheduled task TASK_CLUSTER_MODIFIED does the remaining work. A rollback fails with
+ * The next two functions start and roll back an in-place migration to another HSM type. Both leave
+ * the remaining work to the scheduled task TASK_CLUSTER_MODIFIED. A rollback fails with
  * ERR_API_INVALID_REQUEST if the pre-migration backup was deleted.
  */
 
@@ -538,17 +546,19 @@ MUST_CHECK int estate_inherit(
 MUST_CHECK int estate_hsm_tampered(struct estate *estate, const char *hsm_id, struct error *err);
 
 /*
- * Copies the cluster's data into a new partition for a backup, and sets *copy to that partition's
- * ID. The result is cached in estate->whole->frozen.
+ * Copies the cluster's users and keys into a new partition for a backup, and sets *copy to the new
+ * partition's ID. The result is cached in estate->whole->frozen.
  *
- * By default, inconsistent HSMs are merged. In strict mode, which follows AWS more closely, only
- * one HSM is copied. If 'partition' doesn't belong to an active HSM, only that partition is copied.
+ * If the HSMs are inconsistent, their data is merged by default. In strict mode, which follows AWS
+ * more closely, only one HSM is copied.
+ *
+ * 'partition' identifies the HSM to back up. If that HSM isn't active, the other HSMs are ignored.
  */
 MUST_CHECK int estate_freeze(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, enum backup_scope scope, int64_t *copy, struct error *err);
 /*
- * Appends the names of the users whose changes would be lost if the cluster's HSMs were merged.
- * Nothing is written to the database.
+ * Finds the users whose changes would be lost if a backup merged the data of the cluster's HSMs,
+ * and appends their names to 'names'. This function doesn't modify the database.
  */
 MUST_CHECK int estate_find_left_out(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, struct bytes *names, struct error *err);

@@ -32,8 +32,8 @@ int kms_refuse_access(
 }
 
 /*
- * Raises AccessDeniedException unless 'account' is the caller's own account. As on AWS, a malformed
- * account ID causes the same exception, because authorization is checked first.
+ * Fails with AccessDeniedException unless 'account' is the caller's own account. As on AWS, a
+ * malformed account ID causes the same exception, because authorization is checked first.
  */
 static int check_account(
     struct store *store, const char *region, const char *account, struct error *err)

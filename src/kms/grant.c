@@ -60,9 +60,9 @@ static int add_to_index(
 	    store, key, grant->record.data + TERMS_AT, grant->record.len - TERMS_AT, &entry, err);
 
 	/*
-	 * Two unnamed grants can be identical, so the index entry that was found may belong to
-	 * another grant. In that case, create a separate entry that is named after this grant's ID.
-	 * Without an entry, every later lookup would try to index this grant again.
+	 * Two unnamed grants can be identical, so the index entry that we found might belong to
+	 * another grant. In that case, add a separate entry under this grant's ID. If this grant
+	 * had no entry of its own, every later lookup would try to index it again.
 	 */
 	if (entry.owner != 0) {
 		entry.number = 0;

@@ -208,13 +208,13 @@ bool kms_is_primary(const struct kms_key *key);
  */
 const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME_SIZE]);
 /*
- * For some multi-Region key errors, AWS doesn't document the exception type. Call this function
- * after raising such an error. If the user has chosen the alternative behavior for
- * GUESS_KMS_MULTI_REGION_REFUSALS, the error becomes a ValidationException. Returns the final error
+ * Call this after setting 'err' to a multi-Region key error whose exception type AWS doesn't
+ * document. The user can tell localhsm to assume that AWS returns ValidationException for such
+ * errors. In that case, this function changes 'err' to that exception. Returns the resulting error
  * code.
  */
 int kms_apply_exception_guess(struct error *err);
-/* Raises UnsupportedOperationException unless the key is a multi-Region primary key. */
+/* Fails with UnsupportedOperationException unless the key is a multi-Region primary key. */
 MUST_CHECK int kms_check_primary(const struct kms_key *key, struct error *err);
 /*
  * Stores a new replica key, which stays in the Creating state for 'duration' microseconds. The
@@ -252,11 +252,11 @@ bool kms_predefined_at(size_t index, char alias[KMS_ALIAS_MAX + 1]);
 MUST_CHECK int kms_managed_create(
     struct store *store, const char *region, const char *alias, struct error *err);
 /*
- * Raises AccessDeniedException for an attempt to use an AWS managed key. 'arn' is the ARN of the
- * key or of its alias.
+ * Rejects an attempt to use an AWS managed key. Sets 'err' to AccessDeniedException, and returns
+ * the error code. 'arn' is the ARN of the key or of its alias.
  */
 int kms_refuse_managed(const char *arn, struct error *err);
-/* Raises AccessDeniedException if the key is an AWS managed key. */
+/* Fails with AccessDeniedException if the key is an AWS managed key. */
 MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *err);
 
 /* Key lookup (find.c). */
@@ -264,9 +264,9 @@ MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *e
 /* Returns true if 'name' has the format of a single-Region or multi-Region key ID. */
 bool kms_is_key_id(const char *name);
 /*
- * Raises AccessDeniedException without revealing whether the resource exists. 'denied' is inserted
- * into the message, and has the form "<action> on <resource>". If 'denied' is NULL, the message
- * names the current operation.
+ * Sets 'err' to AccessDeniedException, and returns the error code. The error message doesn't reveal
+ * whether the resource exists. 'denied' is the part of the message that reads "<action> on
+ * <resource>". Pass NULL to use the current API operation as the action.
  */
 MUST_CHECK int kms_refuse_access(
     struct store *store, const char *region, const char *denied, struct error *err);
@@ -321,20 +321,20 @@ enum kms_action {
 	KMS_ACTIONS
 };
 /*
- * Raises DisabledException or KMSInvalidStateException if the key's state doesn't allow 'action'.
- * Raises AccessDeniedException for an AWS managed key.
+ * Fails with DisabledException or KMSInvalidStateException if the key's state doesn't allow
+ * 'action'. Fails with AccessDeniedException for an AWS managed key.
  */
 MUST_CHECK int kms_check_state(
     const struct kms_key *key, enum kms_action action, struct error *err);
 /*
- * Raises InvalidKeyUsageException unless the key has this usage. 'operation' is the name to use in
- * the message, such as "Sign".
+ * Fails with InvalidKeyUsageException unless the key has the specified usage. 'operation' is the
+ * API operation to name in the error message, such as "Sign".
  */
 MUST_CHECK int kms_check_usage(
     const struct kms_key *key, enum kms_usage usage, const char *operation, struct error *err);
 /*
- * Raises UnsupportedOperationException unless the key has this origin. Raises AccessDeniedException
- * for an AWS managed key.
+ * Fails with UnsupportedOperationException unless the key has the specified origin. Fails with
+ * AccessDeniedException for an AWS managed key.
  */
 MUST_CHECK int kms_check_origin(
     const struct kms_key *key, enum kms_origin origin, struct error *err);
@@ -409,7 +409,7 @@ MUST_CHECK int kms_material_promote(
 /* Adds or replaces a tag. Call kms_tag_check_count() after storing all the tags in a request. */
 MUST_CHECK int kms_tag_put(struct store *store, const struct kms_key *key, const char *name,
     const char *value, struct error *err);
-/* Raises TagException if the key has too many tags. */
+/* Fails with TagException if the key has too many tags. */
 MUST_CHECK int kms_tag_check_count(
     struct store *store, const struct kms_key *key, struct error *err);
 int kms_refuse_tag_count(struct error *err);
@@ -456,9 +456,9 @@ MUST_CHECK int kms_alias_delete(
 MUST_CHECK int kms_alias_get(struct store *store, const char *region, const char *name,
     struct kms_alias *alias, struct error *err);
 /*
- * Loads the key that an alias refers to. On success, the caller must call kms_key_done(). Raises
- * AccessDeniedException for an alias such as alias/aws/s3 if its AWS managed key hasn't been
- * created yet.
+ * Loads the key that an alias refers to. On success, the caller must call kms_key_done(). If the
+ * alias is for an AWS managed key that hasn't been created yet, such as alias/aws/s3, the call
+ * fails with AccessDeniedException.
  */
 MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const char *name,
     struct kms_key *key, struct error *err);
@@ -467,8 +467,8 @@ MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const 
 struct kms_range {
 	const char *region;
 	/*
-	 * 'key' limits the list to one KMS key, and 'after' is the last item on the previous page.
-	 * Both are database row IDs, and are ignored if 0.
+	 * 'key' selects one KMS key's aliases or grants. 'after' is the last item on the previous
+	 * page of results. Both are database row IDs, and 0 means no restriction.
 	 */
 	int64_t key, after;
 	uint64_t limit;
@@ -537,8 +537,8 @@ MUST_CHECK int key_store_remove(
 MUST_CHECK int key_store_get(struct store *store, const char *region, const char *id,
     struct key_store *row, bool *found, struct error *err);
 /*
- * Loads a custom key store, or raises CustomKeyStoreNotFoundException. The caller must call
- * key_store_done().
+ * Loads a custom key store. Fails with CustomKeyStoreNotFoundException if it doesn't exist. The
+ * caller must call key_store_done().
  */
 MUST_CHECK int key_store_find(struct store *store, const char *region, const char *id,
     struct key_store *row, struct error *err);

@@ -47,8 +47,8 @@ const char *kms_state_name(enum kms_state state)
 }
 
 /*
- * Endings of AWS's error messages about key states. The table below lists one for each combination
- * of action and key state, or NULL if the action is allowed.
+ * Suffixes of the AWS error messages for a KMS key that is in the wrong state. The table below maps
+ * each action and key state to a suffix, or to NULL if the action is allowed.
  */
 #define DELETION "is pending deletion."
 #define IMPORT "is pending import."

@@ -131,8 +131,8 @@ static void complete_partition(struct partition_record *partition)
 
 	view->is_locked = partition->officer.is_locked;
 	/*
-	 * A partition that isn't locked always has at least one login attempt left. The failure
-	 * count can exceed the limit if the security officer lowered the limit after the failures.
+	 * The failure count can exceed the limit if the security officer has lowered the limit.
+	 * Report one remaining login attempt in that case, unless the partition is already locked.
 	 */
 	view->attempts_left = allowed > failures ? allowed - failures : 1;
 	if (view->is_locked)

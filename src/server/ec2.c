@@ -60,8 +60,9 @@ static const char *describe(const struct ec2_lookup *lookup, const char *region,
 }
 
 /*
- * Registers the subnet described in a DescribeSubnets response. Responses that aren't in EC2's
- * format are ignored, because the configured EC2 endpoint might be another service or this server.
+ * Registers the subnet that a DescribeSubnets response describes. The configured EC2 endpoint might
+ * point to a different service, or even to this server. We therefore ignore any response that isn't
+ * in EC2's format.
  */
 static int apply_response(struct estate *estate, const char *region, const char *subnet_id,
     const char *xml, struct error *err)

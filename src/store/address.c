@@ -53,8 +53,8 @@ bool address_exists(const char *home)
 }
 
 /*
- * Parses the file's header lines. Returns a pointer to the connection string, or NULL if the header
- * is malformed.
+ * Parses the header lines of the connection file, estate.shared. Returns a pointer to the
+ * connection string that follows them, or NULL if the header is malformed.
  */
 static const char *parse(const char *text, struct store_address *address, int64_t *generation)
 {

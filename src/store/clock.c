@@ -108,8 +108,8 @@ static void read_system_clock(struct store *store)
  * Reads the system clock, and corrects the reading if the clock was set back. Stores the
  * uncorrected time in *real.
  *
- * 'mark' is the last reading that was saved. The corrected time is the saved time plus the uptime
- * that has elapsed since then. After a reboot, the elapsed uptime is unknown, so nothing is added.
+ * The corrected time is the last saved reading ('mark') plus the increase in system uptime since
+ * that reading. If the machine has rebooted since then, the saved reading is used as is.
  */
 static struct clock_mark current_mark(
     struct store *store, const struct clock_mark *mark, bool found, int64_t *real)

@@ -60,10 +60,12 @@ int date_freeze_default(struct store *store, struct error *err)
 }
 
 /*
- * Changes *monotonic to a nearby timestamp, and records that the new timestamp must be displayed as
- * 'date'. Each timestamp can represent only one date, so we search in increments of 'step'
- * microseconds for one that is available. The original timestamp is never chosen, because another
- * client might be using it.
+ * Finds a timestamp near *monotonic that can represent 'date', saves that mapping, and stores the
+ * timestamp in *monotonic.
+ *
+ * Each timestamp maps to only one displayed date, so we search in increments of 'step' microseconds
+ * until we find one that isn't mapped to another date. We skip the original timestamp, because
+ * another client might be using it.
  */
 static int assign_timestamp(
     struct store *store, int64_t date, int step, int64_t *monotonic, struct error *err)

@@ -18,8 +18,8 @@ const struct bytes *db_envelope(struct db *handle);
  * Begins a transaction, and creates empty tables. Call this instead of db_open(). 'generation' is a
  * random ID for the new set of tables.
  *
- * Returns ERR_SHARE if the schema already contains tables. To replace the tables that an
- * interrupted call left behind, pass their ID as 'abandoned'.
+ * Returns ERR_SHARE if the schema already contains tables. An interrupted attempt can leave tables
+ * behind. To replace those tables, pass that attempt's 'generation' value as 'abandoned'.
  */
 MUST_CHECK int db_server_create(
     struct db *handle, int64_t generation, int64_t abandoned, struct error *err);

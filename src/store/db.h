@@ -134,9 +134,12 @@ struct db_changes {
 struct db_changes db_changes(struct db *db);
 int64_t db_own_changes(struct db *db);
 /*
- * Gets the database's current revision without locking. Sets revision->is_known to false if the
- * driver can't read the revision. Set 'resumes' to true for a repeated check within one operation.
- * The driver may then reuse a revision that it read in the last millisecond.
+ * Gets the database's revision, a number that tells callers whether their cached rows are still
+ * valid. This call takes no lock. Sets revision->is_known to false if the driver can't read the
+ * revision.
+ *
+ * If 'resumes' is true, the driver may reuse a revision that it read in the last millisecond. Pass
+ * true only when repeating the check within one operation.
  */
 void db_revision(struct db *db, bool resumes, struct revision *revision);
 /*
@@ -177,8 +180,8 @@ MUST_CHECK int db_query_cached(struct db *db, struct error *err, struct db_rows 
  */
 void db_expect(struct db *db, const char *text, const char *format, ...);
 /*
- * Lets the database server prepare for a login while the caller hashes the password. Call this
- * outside a transaction.
+ * Lets the database server warm up its caches for an HSM login while the caller hashes the user's
+ * password. Call this outside a transaction.
  */
 void db_warm_up(struct db *db);
 /*

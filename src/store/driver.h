@@ -29,7 +29,10 @@ struct db_query {
  */
 struct db {
 	const struct db_driver *driver;
-	/* Number of the lock that shows that this process is running. See db_slot_take(). */
+	/*
+	 * ID of the lock that this process holds so that other processes can tell that it is still
+	 * running. See db_slot_take().
+	 */
 	int64_t slot;
 	bool is_cached_read; /* True if queries may return cached results outside a transaction */
 	char **texts;        /* SQL strings that db_keep_text() has interned */

@@ -75,9 +75,8 @@ static bool is_due(struct store *store)
 	uint64_t boot_id = 0;
 
 	/*
-	 * Return early if a very recent call found that no task was due, because reading the uptime
-	 * is slow. If the time has not advanced at all, the clock might be frozen, so do the full
-	 * check.
+	 * Reading the uptime is slow, so skip it if a very recent call found that no task was due.
+	 * Don't skip it if the time hasn't advanced at all, because the clock might be frozen.
 	 */
 	if (now > checked && now - checked < UPTIME_PERIOD)
 		return false;
@@ -113,8 +112,9 @@ bool store_is_unchanged(struct store *store, struct store_mark *mark)
 	if (mark_is_valid(store, mark))
 		return true;
 	/*
-	 * Save the current change counters in 'mark'. In a write transaction, leave the mark
-	 * unusable, because the caller might cache data that is later rolled back.
+	 * Save the current change counters in 'mark', for the next call to compare against. In a
+	 * write transaction, flag the counters as invalid, because the caller might cache data that
+	 * is later rolled back.
 	 */
 	*mark =
 	    (struct store_mark){.is_filled = store->state == STORE_READING && !store->is_bundling,

@@ -16,7 +16,10 @@ static int create_locked(struct store *store, struct error *err)
 	bool exists = false, is_fresh = false;
 	int rc = db_prepare(store->db, &exists, err);
 
-	/* Another process moved the database to a server while we were waiting for the lock. */
+	/*
+	 * Fail if another process moved the database to a PostgreSQL server while we were waiting
+	 * for the write lock.
+	 */
 	if (!rc && !exists && address_exists(store->home))
 		return error_raise(err, ERR_ESTATE_REPLACED, store->home);
 	if (!rc)

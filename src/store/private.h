@@ -121,21 +121,23 @@ struct store {
 	int64_t now;            /* Simulated wall-clock time of the current transaction */
 	int64_t clock_skew;     /* How far the monotonic clock is ahead of the wall clock */
 	int64_t entry;          /* ID of the current command in the command history */
-	bool is_journaled;      /* True if commands are being recorded in the journal */
+	bool is_journaled;      /* True if the command history is enabled */
 	/*
-	 * Number of rows that this connection has changed, for each category that was reported with
-	 * mark_skip()
+	 * Number of rows that this connection has changed in each category, such as keys or logs.
+	 * mark_skip() updates these counts.
 	 */
 	int64_t own_changes[MARK_SCOPES];
 	int64_t undos; /* Number of rollbacks, including rollbacks to a savepoint */
 	/*
-	 * 'logs_only_changes' caches the "logs" setting. 'logs_version' is the value of
-	 * mark_version() when the setting was read, or 0 if nothing is cached.
+	 * A cache of the "logs" setting. 'logs_only_changes' is true if the setting is "changes".
+	 * 'logs_version' is the result of mark_version() when the setting was read, or 0 if nothing
+	 * is cached.
 	 */
 	int64_t logs_version;
 	bool logs_only_changes;
 	uint64_t transactions; /* Number of transactions that have been started */
-	int64_t own_at_begin;  /* This connection's change count when the write transaction began */
+	/* Number of row changes that this connection had made when the write transaction began */
+	int64_t own_at_begin;
 	struct log_ends log_ends;
 	struct key_batch key_batch;
 	struct key_tallies *key_tallies; /* Cached key counts (see rows/key-count.c), or NULL */
@@ -176,14 +178,15 @@ int64_t mark_version(struct store *store, enum mark_scope scope);
 void clock_invalidate(struct store *store);
 /*
  * Returns the total amount by which the simulated clock has been set back, in microseconds. Earlier
- * releases of localhsm included this amount in stored timestamps, so it must be subtracted before
- * they are displayed.
+ * localhsm releases added this amount to each stored timestamp. Subtract it from those timestamps
+ * before displaying them.
  */
 int64_t clock_total_setback(struct store *store);
 
 /*
- * Saves the default offset for converting stored timestamps to displayed dates, so that those dates
- * don't change if the clock is set back. Does nothing if the offset is already saved.
+ * Saves the default offset between stored timestamps and the dates that users see. Saving it keeps
+ * those dates from changing if the clock is later set back. Does nothing if the offset is already
+ * saved.
  */
 MUST_CHECK int date_freeze_default(struct store *store, struct error *err);
 

@@ -64,8 +64,8 @@ struct move {
 
 /*
  * Creates the tables on the PostgreSQL server, and tags them with a random ID (the generation). The
- * ID is also saved locally, so that a retry after an interruption can recognize and replace the
- * leftover tables.
+ * ID is also saved locally. If the move to the server is interrupted, the next attempt uses the ID
+ * to recognize the leftover tables and replace them.
  */
 static int begin_on_server(struct move *move, struct error *err)
 {
@@ -125,8 +125,9 @@ static int move_locked(struct move *move, struct error *err)
 	if (rc == 0)
 		rc = db_remove_keeping_key(local, err);
 	/*
-	 * The database is now on the server, so clear the locally saved ID that marks its tables as
-	 * an unfinished upload. Otherwise, a later store_share() call would replace them.
+	 * The upload to the server is complete, so clear the locally saved ID that marks it as
+	 * unfinished. Otherwise, a later store_share() call would treat the server's tables as
+	 * leftovers and replace them.
 	 */
 	if (rc == 0 && write_address(move, 0, NULL) != 0)
 		ports_log(move->store->ports, LOG_LEVEL_WARN, "store",

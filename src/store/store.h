@@ -76,8 +76,9 @@ enum store_durability {
 	STORE_FLUSH,
 	STORE_NO_FLUSH,
 	/*
-	 * Like STORE_NO_FLUSH, but the transaction may only append to the API call log. It reuses
-	 * cached rows, so begin it immediately after the transaction that read them.
+	 * Like STORE_NO_FLUSH, but the transaction may only append to the API call log. The
+	 * transaction reuses cached rows that might become stale, so begin it immediately after the
+	 * transaction that read those rows.
 	 */
 	STORE_APPEND,
 };
@@ -139,8 +140,8 @@ bool store_is_current(struct store *store, const struct store_mark *mark);
  * before reading the rows. The cached rows remain valid while the revision is unchanged and
  * store_is_settled() returns true.
  *
- * With PostgreSQL, this call needs a round trip to the server. Pass true for 'resumes' when
- * repeating the check within one operation, which allows a very recent result to be reused.
+ * With PostgreSQL, this call needs a round trip to the server. If 'resumes' is true, a very recent
+ * result can be reused instead. Pass true only when repeating the check within one operation.
  */
 void store_revision(struct store *store, bool resumes, struct revision *revision);
 /*
@@ -178,12 +179,12 @@ bool store_is_bundling(const struct store *store);
  */
 MUST_CHECK int store_begin_read(struct store *store, struct error *err);
 /*
- * Like store_begin_read(), but doesn't start a database transaction if the caller's cached data is
- * still valid according to 'mark'. 'mark' may be NULL. In either case, the caller must not write,
- * and must call store_end_read().
+ * Like store_begin_read(), but skips the database transaction if 'mark' shows that the caller's
+ * cached data is still valid. 'mark' may be NULL. Whether or not a transaction was started, the
+ * caller must not write, and must call store_end_read().
  *
- * Without a transaction, reads might be inconsistent with each other. Cached rows date from the
- * last store_revision() call, but rows that are read from the database can be newer.
+ * Without a transaction, reads might be inconsistent with each other. Cached rows reflect the
+ * database at the last store_revision() call, but uncached rows can be newer.
  */
 MUST_CHECK int store_begin_cached_read(
     struct store *store, const struct store_mark *mark, struct error *err);

@@ -30,8 +30,9 @@ static bool is_due(struct store *store)
 }
 
 /*
- * Runs the scheduled tasks that are due. Unflushed transactions, such as audit log writes, are
- * frequent. To keep them fast, we return early if the cached due time has not been reached.
+ * Runs the scheduled tasks that are due. Transactions that skip the disk flush, such as audit log
+ * writes, are frequent and must be fast. For those, we first check the cached time of the next
+ * task, and return early if nothing is due.
  */
 static int settle(struct store *store, enum store_durability durability, struct error *err)
 {

@@ -14,9 +14,11 @@
 #include <string.h>
 
 /*
- * Opens the HSMs whose data goes into a backup, and stores their partitions in 'members'. Normally,
- * all active HSMs are opened, starting with the one that estate_find_active_hsm() chooses. If the
- * 'partition' argument doesn't belong to an active HSM, only that partition is opened.
+ * Opens the HSM partitions whose data goes into a backup, and stores them in 'members'.
+ *
+ * If 'partition' belongs to an active HSM, this function opens the partitions of all active HSMs,
+ * starting with the HSM that estate_find_active_hsm() chooses. Otherwise, it opens only
+ * 'partition'.
  */
 static int open_members(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
     struct partition *members, size_t *count, struct error *err)
@@ -122,8 +124,8 @@ static int copy_one(struct estate *estate, const struct partition *source,
  * Creates the contents of a backup. If the HSMs are inconsistent, their data is merged by default.
  * In strict mode, which follows AWS more closely, only one HSM is copied.
  *
- * Strict mode is read from the database setting, not from the current program's configuration,
- * because a background backup can run inside any program.
+ * A background backup can run inside any localhsm program. We therefore check for strict mode in
+ * the database's settings, and ignore the current program's own configuration.
  */
 static int copy_members(struct estate *estate, const char *cluster_id, struct partition *members,
     size_t count, struct frozen *frozen, struct error *err)
@@ -142,8 +144,9 @@ static int copy_members(struct estate *estate, const char *cluster_id, struct pa
 			    &(struct backup_origin){.hsm_id = ""}, err);
 	} else if (disagree && !is_for_hsm && !guess_holds_for_service(GUESS_BACKUP_OF_ONE)) {
 		/*
-		 * The user is testing the possibility that AWS merges the data of inconsistent HSMs
-		 * in a backup. Merge the data, but don't report that as a difference from AWS.
+		 * It is unknown whether AWS merges inconsistent HSMs in a backup, and the user has
+		 * told localhsm to assume that it does. Merge the data without warning that AWS
+		 * might behave differently.
 		 */
 		rc = merge(estate, cluster_id, members, count, frozen, err);
 	} else if (rc == 0) {

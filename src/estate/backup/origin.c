@@ -160,7 +160,7 @@ int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen, e
 	return rc != 0 ? rc : record_copy(estate, kind, cluster_id, origin, err);
 }
 
-/* Reporting HSMs that were restored from a backup of inconsistent HSMs */
+/* Reporting that a new HSM was restored from a backup of an inconsistent cluster */
 
 static enum copy_kind kind_of(const struct cluster_row *cluster, const struct backup_row *backup)
 {
@@ -171,8 +171,8 @@ static enum copy_kind kind_of(const struct cluster_row *cluster, const struct ba
 }
 
 /*
- * 'lacks' lists the items that the HSM 'to' is missing. Removes from that list the keys that
- * background synchronization will copy from the HSM 'from'.
+ * Filters 'lacks', which lists the items that the HSM 'to' is missing. A key is removed from the
+ * list if background synchronization will copy it from the HSM 'from'.
  */
 static int remove_keys_synced_from(const struct partition *from, const struct partition *to,
     struct lacks *lacks, struct error *err)
@@ -201,9 +201,9 @@ static int remove_keys_synced_from(const struct partition *from, const struct pa
 }
 
 /*
- * 'lacks' lists the items that a new HSM is missing. Removes from that list the keys that
- * background synchronization will copy from the other HSMs. During the rollback of a migration,
- * only HSMs of the same type as the new HSM are considered.
+ * Filters 'lacks', which lists the items that a new HSM is missing. A key is removed from the list
+ * if background synchronization will copy it from another HSM. While an HSM type migration is being
+ * rolled back, we consider only HSMs that have the same type as the new one.
  */
 static int remove_keys_synced_later(struct estate *estate, const char *cluster_id,
     enum copy_kind kind, const struct partition *made, struct lacks *lacks, struct error *err)

@@ -29,8 +29,8 @@ void census_done(struct census *census)
 }
 
 /*
- * Counts one resource of the given kind. 'number' identifies the resource, and contributes to the
- * checksum.
+ * Adds one resource, such as a key or a user, to the resource counts in 'census'. 'number'
+ * identifies the resource, and is added to a checksum that detects changes.
  */
 static int add(struct census *census, const char *cluster_id, const char *username,
     const char *kind, uint64_t number, struct error *err)
@@ -61,7 +61,7 @@ static int compare_items(const void *a, const void *b)
 	return order != 0 ? order : strcmp(x->kind, y->kind);
 }
 
-/* Sorts the items, and combines those that have the same cluster, user, and kind. */
+/* Sorts the resource counts, and adds up those for the same cluster, user, and resource type. */
 static void join(struct census *census)
 {
 	size_t n = 0;

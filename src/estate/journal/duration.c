@@ -72,9 +72,10 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		const struct journal_event *event = &events[i];
 
 		/*
-		 * Get the current number of HSMs from the event's running total. We can't add up
-		 * the HSMs that each command created, because a killed command can create an HSM
-		 * without being recorded.
+		 * Each control plane event stores the net number of HSMs added so far, so use that
+		 * to get the current number of HSMs. Adding up the HSMs that each command created
+		 * could give the wrong total, because a killed command might be missing from the
+		 * command history.
 		 */
 		if (event->group == JOURNAL_GROUP_NOTE && event->order >= meter->order) {
 			meter->order = event->order;

@@ -224,8 +224,9 @@ static int by_order(const void *a, const void *b)
 }
 
 /*
- * Gives consecutive numbers to identical events in the same HSM's audit log. Otherwise, a change
- * that was made twice on one HSM would look like a single change on two HSMs.
+ * Assigns consecutive numbers to identical events in one HSM's audit log. Identical events are
+ * later combined across HSMs. Without these numbers, a change that was made twice on one HSM would
+ * be mistaken for a single change on two HSMs.
  */
 static void number_repeats(struct journal_events *events)
 {

@@ -22,8 +22,8 @@ struct note_row;
 
 struct census_item {
 	/*
-	 * The cluster, the user, and the kind of resource. The count is in 'tally.after', and
-	 * 'tally.before' is unused.
+	 * Identifies the cluster, the user, and the type of resource being counted. The count
+	 * itself is in 'tally.after'. 'tally.before' is unused.
 	 */
 	struct journal_difference tally;
 	/* A checksum of the resources, which detects changes that don't affect their count. */
@@ -39,7 +39,7 @@ struct census {
  */
 MUST_CHECK int census_take(struct estate *estate, struct census *census, struct error *err);
 void census_done(struct census *census);
-/* These two functions convert a census to and from text. */
+/* These two functions convert a set of resource counts (a census) to and from text. */
 void census_print(const struct census *census, struct bytes *out);
 MUST_CHECK int census_parse(const char *text, struct census *census, struct error *err);
 MUST_CHECK int census_compare(const struct census *before, const struct census *after,
@@ -77,8 +77,8 @@ struct journal_event {
 	int64_t duration;
 	int hsms; /* Number of HSMs added. Negative if HSMs were deleted. */
 	/*
-	 * For a control plane event, the net number of HSMs added from the start of the command
-	 * history through this event.
+	 * Net number of HSMs added since localhsm started recording commands, including any that
+	 * this event added. It is set only for control plane events, such as CreateHsm.
 	 */
 	int64_t hsms_since;
 };
@@ -100,11 +100,13 @@ void journal_change_done(struct journal_change *change);
 struct journal_meter {
 	int64_t call_duration;
 	int64_t initial_hsms, hsms;
-	size_t order; /* The 'order' field of the newest control plane event processed so far. */
+	/* Position (journal_event.order) of the newest control plane event processed so far. */
+	size_t order;
 };
 /*
- * Adds the estimated duration and HSM hours of the next command to the report. 'events' are that
- * command's events.
+ * Estimates how long a recorded command would take on AWS and how many HSM hours it would use, and
+ * adds both to the report. 'events' lists the changes that the command made. Call this for each
+ * command in order.
  */
 void journal_add_duration(struct journal_report *report, struct journal_command *command,
     const struct journal_event *events, size_t count, struct journal_meter *meter);

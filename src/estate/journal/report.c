@@ -96,11 +96,11 @@ static bool has_only_standing_guesses(const char *lines)
 }
 
 /*
- * Removes the rows of the command history that don't represent a command. Libraries write such rows
- * only to record which assumptions about AWS they relied on.
+ * Removes the command history rows that aren't commands. localhsm's client libraries write such
+ * rows only to list the unconfirmed assumptions about AWS that they relied on.
  *
- * The assumptions are saved in report->other_guesses. The removed rows are moved to the end of the
- * array, and *count is set to the number of remaining rows.
+ * This function saves those assumptions in report->other_guesses. It moves the removed rows to the
+ * end of the array, and sets *count to the number of remaining rows.
  */
 static int remove_guess_only_rows(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)

@@ -67,9 +67,9 @@ static enum share_change change_to(const char *home, const struct store_address 
 }
 
 /*
- * Rewords errors for a user who is trying to join a shared database, so that they suggest asking
- * for a new invitation (connection file). The usual messages assume that this machine has already
- * joined.
+ * Rewords the errors from an attempt to join a shared database. The default messages assume that
+ * this machine has already joined. The new messages tell the user to ask for a new connection file
+ * (an invitation).
  */
 static int explain_join_error(const struct share_view *view, struct error *err)
 {

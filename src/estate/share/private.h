@@ -17,8 +17,8 @@ struct share_view;
 /* invitation.c */
 
 /*
- * The contents of an invitation file. Zero-initialize the struct, and call invitation_done() even
- * after a failure.
+ * The contents of an invitation, which is the file that lets a machine connect to a shared
+ * database. Zero-initialize the struct, and call invitation_done() even after a failure.
  */
 struct invitation {
 	struct store_address address;
@@ -27,14 +27,17 @@ struct invitation {
 void invitation_done(struct invitation *invitation);
 
 /*
- * Reads an invitation from 'path', or from standard input if 'path' is "-". Returns ERR_FILE_READ
- * if the file is unreadable, and ERR_JOIN if it is invalid. Error messages never quote the file,
- * because it contains secrets.
+ * Reads an invitation (the connection file for a shared database) from 'path', or from standard
+ * input if 'path' is "-". Returns ERR_FILE_READ if the file is unreadable, and ERR_JOIN if it is
+ * invalid. Error messages never quote the file, because it contains secrets.
  */
 MUST_CHECK int invitation_read(const char *path, struct invitation *invitation, struct error *err);
 /* Returns true if 'path' is a regular file that contains this invitation. */
 bool invitation_is_at(const struct invitation *invitation, const char *path);
-/* Appends the invitation as JSON. The text contains secrets, so the caller must wipe it. */
+/*
+ * Serializes the invitation (connection file) as JSON, and appends it to 'text'. The JSON contains
+ * secrets, so the caller must wipe it.
+ */
 MUST_CHECK int invitation_print(
     const struct invitation *invitation, struct bytes *text, struct error *err);
 

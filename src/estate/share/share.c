@@ -86,8 +86,9 @@ static int find_address(struct sharing *sharing, struct share_view *view, struct
 /* Opening the local database, and moving it to the server */
 
 /*
- * Returns true if the newly created local database is still empty. The first call only records the
- * database's version, and later calls check that it hasn't changed.
+ * Returns true if the newly created local database is still empty. Call this once right after
+ * creating the database, to save its change counters. Later calls compare the counters with the
+ * saved values.
  */
 static bool is_still_empty(struct sharing *sharing)
 {

@@ -50,12 +50,12 @@ static int send_commit(struct pg_db *db)
 }
 
 /*
- * Finds out whether a commit succeeded after the connection was lost. Reconnects, and looks for the
- * row that the commit added to the 'receipt' table.
+ * Finds out whether a commit succeeded, if the connection was lost before the server responded. We
+ * reconnect, and look for the row that the commit added to the 'receipt' table.
  *
- * Acquiring the write lock first guarantees that the old session has ended. If the row exists, it
- * might not be replicated yet, so we commit another transaction to wait for any synchronous
- * replicas.
+ * We acquire the write lock first, which guarantees that our old session has ended. If the row
+ * exists, it might not be replicated yet. We therefore commit another transaction, which waits for
+ * any synchronous replicas.
  */
 static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 {
@@ -117,9 +117,9 @@ static void resolve_lost_commit(struct pg_db *db, int64_t mark, int64_t sent_at)
 }
 
 /*
- * Commits a transaction that appended a row to the API call log. If another host has replaced the
- * database in the meantime, the row's MAC was computed with the old key. The query below detects
- * that case, and aborts the transaction by dividing by zero.
+ * Commits a transaction that appended a row to the API call log. The row is invalid if another host
+ * has replaced the database in the meantime, because the row's MAC was computed with the old
+ * database's key. In that case, the query below divides by zero to abort the transaction.
  */
 static void commit_append(struct pg_db *db)
 {

@@ -85,8 +85,9 @@ void pg_fail_read_only(struct pg_db *db, const char *reason)
 }
 
 /*
- * Reports that a pooler accepted our connection but provided no session. A pooler queues its
- * clients until a server connection is free.
+ * Reports that a connection pooler, such as PgBouncer, accepted our connection but never assigned
+ * it a server session. This can happen because a pooler makes clients wait until a server
+ * connection is free.
  */
 void pg_fail_no_session(struct pg_db *db, const char *message)
 {

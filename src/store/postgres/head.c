@@ -20,7 +20,7 @@
 /*
  * After checking the server for changes, a reader can trust its cache for this many microseconds. A
  * writer sleeps for the same time after a commit, so that no reader is still using stale data when
- * the commit returns. All releases that share a database must use the same value.
+ * the commit returns. All localhsm releases that share a database must use the same value.
  */
 #define LEASE 500
 
@@ -65,9 +65,9 @@ void pg_head_wait_for_leases(void)
 }
 
 /*
- * Returns a bit mask of the tables that have changed since the last call. 'row' contains the ID of
- * the last commit that modified each table. If an ID is missing, for example after a manual edit,
- * we assume that every commit modifies that table.
+ * Returns a bit mask of the tables that have changed since the last call. For each table, 'row'
+ * contains the ID of the last commit that modified the table. An ID can be missing, for example if
+ * someone edited the row by hand. In that case, we assume that every commit modifies the table.
  */
 static uint64_t read_table_marks(struct pg_head *head, const PGresult *row)
 {

@@ -198,9 +198,9 @@ static const char *apply_service(struct completion *c)
 }
 
 /*
- * Returns true if we must pass 'service' to libpq to override the PGSERVICE environment variable.
- * Otherwise, libpq would look up the service that PGSERVICE names, and would fail if that service
- * is undefined.
+ * Returns true if the connection string must include 'service' in order to override the PGSERVICE
+ * environment variable. Without the override, libpq would look up the service in PGSERVICE, and
+ * would fail if that service is undefined.
  */
 static bool must_override_pgservice(struct completion *c, const char *service)
 {
@@ -225,9 +225,9 @@ static const char *default_value(
 	if (has_service && name && getenv(name))
 		return NULL;
 	/*
-	 * This PGPASSFILE value was saved at startup, and the process might have switched to
-	 * another user since then. If the file is no longer readable, fall back to the default
-	 * password file.
+	 * If PGPASSFILE is no longer set, 'value' is the copy that we saved at startup. The process
+	 * might have switched to another user since then. If it can no longer read that file, use
+	 * the default password file.
 	 */
 	if (value && strcmp(name, "PGPASSFILE") == 0 && !getenv(name) && access(value, R_OK) != 0)
 		value = NULL;

@@ -6,9 +6,10 @@
 #include <string.h>
 
 /*
- * A writer waits at most this many milliseconds for the write lock, and then requests the lock
- * again. A suspended process can't repeat its request, so it drops out of the server's queue.
- * Otherwise, it would eventually get the lock and block all other writers for WRITER_IDLE_MS.
+ * How long each request for the write lock waits, in milliseconds. A writer repeats its request
+ * after each timeout. The short timeout removes a suspended process from the server's lock queue.
+ * If that process stayed in the queue, it would eventually get the lock and block all other writers
+ * for WRITER_IDLE_MS.
  */
 #define QUEUE_MS 2000
 /*
@@ -78,9 +79,9 @@ static int64_t lock_number(const struct pg_db *db)
 }
 
 /*
- * These numbers are the first of the two keys that identify a PostgreSQL advisory lock.
- * WRITERS_CLASS is used for the write lock. BUNDLE_CLASS is used for a second lock, which tells
- * other clients that the writer's transaction is long-running.
+ * A PostgreSQL advisory lock is identified by two integers, and these are our values for the first
+ * one. WRITERS_CLASS identifies the write lock. BUNDLE_CLASS identifies an additional lock, which a
+ * writer holds to tell other clients that its transaction is long-running.
  */
 #define WRITERS_CLASS "1818784621"
 #define BUNDLE_CLASS "1818784622"

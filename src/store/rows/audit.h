@@ -40,9 +40,9 @@ void store_audit_expect(struct store *store, int64_t partition);
  */
 void store_audit_keep(struct store *store, const struct audit_row *row);
 /*
- * Limits consecutive audit events that have the same opcode and response code. Once a log ends with
- * this many, store_audit_write_kept() drops further repeats, so that failing requests can't fill
- * the disk.
+ * Maximum number of consecutive audit events that have the same opcode and response code.
+ * store_audit_write_kept() drops any further repeats, so that a stream of failing requests can't
+ * fill the disk.
  */
 #define AUDIT_ALIKE_MAX 16
 /*

@@ -113,7 +113,10 @@ MUST_CHECK int store_backup_list(
 struct backup_cursor {
 	bool ascends;
 	int64_t created; /* Creation time of the backup at which the listing resumes */
-	/* Number of backups with the creation time 'created' that were already listed */
+	/*
+	 * Number of backups to skip because they were already listed. Only backups whose creation
+	 * time equals 'created' are counted.
+	 */
 	int64_t skipped;
 };
 /* Lists up to 'most' backups, and advances the cursor past them. */
@@ -167,12 +170,12 @@ struct fault_row {
 	 */
 	uint32_t amount;
 };
-/* Lists the faults that were injected into an HSM. The caller must free *rows. */
+/* Lists the failures that were injected into an HSM. The caller must free *rows. */
 MUST_CHECK int store_fault_list(struct store *store, const char *hsm_id, struct fault_row **rows,
     size_t *count, struct error *err);
 /* Prefetches the query for store_fault_list(). See db_expect(). */
 void store_fault_expect(struct store *store, const char *hsm_id);
-/* Adds an injected fault to an HSM, replacing any existing fault of the same type. */
+/* Saves an injected failure for an HSM, replacing any existing failure of the same type. */
 MUST_CHECK int store_fault_put(
     struct store *store, const char *hsm_id, const char *kind, uint32_t amount, struct error *err);
 MUST_CHECK int store_fault_remove(

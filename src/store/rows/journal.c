@@ -151,7 +151,7 @@ int store_audit_last(struct store *store, int64_t *number, struct error *err)
 	return rc;
 }
 
-/* Serializes a note's fields as the input for its MAC. */
+/* Serializes a change record from the command history, so that its MAC can be computed. */
 
 static void note_fields(struct bytes *data, const struct note_row *row, const char *name)
 {

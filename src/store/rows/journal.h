@@ -13,8 +13,9 @@
 #include <stdint.h>
 
 /*
- * Sets the ID of the current command in the command history, or 0 for none. Later audit events and
- * change notes are tagged with this ID. Returns the previous ID.
+ * Sets the ID that identifies the current command in the command history, and returns the previous
+ * ID. Pass 0 if no command is running. Subsequent audit events and control plane changes are tagged
+ * with this ID.
  */
 int64_t store_set_entry(struct store *store, int64_t entry);
 /* Returns the ID of the current command in the command history, or 0 if there is none. */
@@ -42,7 +43,7 @@ struct journal_row {
 MUST_CHECK int store_journal_list(
     struct store *store, struct journal_row **rows, size_t *count, struct error *err);
 void journal_rows_free(struct journal_row *rows, size_t count);
-/* Deletes all recorded commands and their notes. */
+/* Deletes all recorded commands, and the records of what they changed. */
 MUST_CHECK int store_journal_clear(struct store *store, struct error *err);
 /* Gets the number of the most recent audit event, or 0 if there are no events. */
 MUST_CHECK int store_audit_last(struct store *store, int64_t *number, struct error *err);
@@ -72,12 +73,12 @@ MUST_CHECK int store_note_add(struct store *store, int kind, const char *cluster
  */
 MUST_CHECK int store_note_label(struct store *store, const char *label, struct error *err);
 /*
- * Types of command history record for a backup that was taken while the cluster's HSMs were out of
- * sync:
+ * These record types mark a backup that was taken while the cluster's HSMs were out of sync:
  * - NOTE_MERGE: The backup combined the contents of all HSMs.
  * - NOTE_LACKS: The backup copied one HSM, which was missing some objects.
  *
- * In both types, 'name' is a serialized struct backup_origin, and 'count' is an enum copy_kind.
+ * The records are stored in the command history. Their 'name' field is a serialized struct
+ * backup_origin, and their 'count' field is an enum copy_kind.
  */
 #define NOTE_MERGE 1001
 #define NOTE_LACKS 1002

@@ -60,9 +60,11 @@ static struct needle needle_of(const char *name)
 }
 
 /*
- * Runs the SQL query for a key search. The caller provides 'needles' as storage for the username
- * search patterns, and must keep it valid while reading the results. The format string is chosen so
- * that it binds only as many parameters as the SQL has.
+ * Runs the SQL query for a key search. 'needles' is storage for the username search patterns, and
+ * must remain valid while the caller reads the results.
+ *
+ * The number of SQL parameters depends on the search conditions, so we choose a db_query_cached()
+ * format string that binds exactly that many.
  */
 static int find_open(struct store *store, int64_t partition, const struct key_query *query,
     int64_t version, struct needle needles[2], struct db_rows **statement, struct error *err)

@@ -1,6 +1,6 @@
 /*
- * Stores key versions. A version is an immutable, encrypted copy of a key that is shared by all
- * partitions that contain the key.
+ * Stores key versions. A key version is an immutable, encrypted copy of a key. It is stored once,
+ * and is shared by all HSMs and backups that contain the key.
  */
 #include "base/bytes.h"
 #include "base/secret.h"

@@ -125,8 +125,8 @@ static bool is_expected(const struct key_batch *batch, int64_t partition, uint64
 }
 
 /*
- * The LEFT JOIN returns a key even if its version is missing, so that decryption reports the
- * corruption.
+ * The LEFT JOIN returns a key's row even if its encrypted contents are missing from the key_version
+ * table. Decrypting the key then fails, which reports the corruption.
  */
 #define LOAD_WHERE_HANDLE                                                                          \
 	"SELECT handle, version, type, class, label, key_id, owner, sharees, digest, sealed"       \

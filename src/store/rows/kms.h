@@ -42,9 +42,9 @@ MUST_CHECK int store_kms_at(
 struct kms_query {
 	enum kms_kind kind;
 	/*
-	 * The Region to search. It is ignored if 'owner' is set and 'name' is not. If 'name' is
-	 * set, the Region may be NULL to search all Regions. Such a search ignores 'owner',
-	 * 'after', and 'limit'.
+	 * The Region to search. To search all Regions for 'name', set this field to NULL. A search
+	 * of all Regions ignores 'owner', 'after', and 'limit'. A search by 'owner' without a name
+	 * ignores this field.
 	 */
 	const char *region;
 	const char *name; /* NULL matches any name. */
@@ -65,8 +65,8 @@ MUST_CHECK int store_kms_next(
     struct store *store, int64_t after, struct kms_row *row, bool *found, struct error *err);
 
 /*
- * Gets the newest child row of 'owner' that has the specified type and has children of its own. If
- * a row is found, the caller must call kms_row_done().
+ * Among the children of the row 'owner' that have type 'kind', gets the newest one that has
+ * children of its own. If a row is found, the caller must call kms_row_done().
  */
 MUST_CHECK int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner,
     struct kms_row *row, bool *found, struct error *err);

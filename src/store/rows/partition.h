@@ -26,7 +26,7 @@ struct partition_row {
 	unsigned quorum[QUORUM_VALUES];
 	enum mtls_level mtls_level; /* MTLS_NONE or MTLS_CLUSTER */
 	uint64_t tokens_made;       /* Total number of quorum tokens ever generated */
-	/* True while the cluster is being migrated, which makes the HSM reject changes. */
+	/* True if the HSM rejects changes because its cluster is migrating to another HSM type. */
 	bool limited_write;
 };
 /* Inserts a partition, and stores its new ID in row->id. */

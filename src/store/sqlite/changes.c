@@ -22,8 +22,9 @@
 struct saved_epoch {
 	uint64_t epoch;
 	/*
-	 * A checksum of 'epoch' and the WAL index header. It doesn't match if this struct was only
-	 * partially written to the lock file, or if there has been another commit since.
+	 * A checksum of 'epoch' and the WAL index header. This struct is saved in the lock file. A
+	 * checksum mismatch means that the struct was only partially written, or that there has
+	 * been a commit since it was saved.
 	 */
 	uint64_t check;
 };
@@ -66,8 +67,9 @@ static uint64_t epoch_of(struct sqlite_db *db, const struct wal_header *header)
 {
 	/*
 	 * If the application closes our file descriptors, it is logged out of all HSMs. In that
-	 * case, don't read the saved cache version (the epoch) from the lock file. Returning a
-	 * different version invalidates the caches, which makes the caller detect the logout.
+	 * case, we ignore the cache version (epoch) that is saved in the lock file, and return a
+	 * different one. The new version makes the caller reload its cached rows, so that it
+	 * detects the logout.
 	 */
 	bool is_open = db->is_locked || (descriptor_verify(db->lock) && vfs_verify(&db->vfs));
 	struct saved_epoch saved;
@@ -101,10 +103,12 @@ void changes_observe(struct sqlite_db *db, const struct wal_header *before)
 }
 
 /*
- * Saves the new WAL index header after this connection has written, so that we don't mistake the
- * write for another connection's change. 'commits' is the number of commits that we made. If the
- * header shows a different number, another program has committed too, and nothing is saved. The
- * sqlite3 shell can cause this, because it doesn't take our write lock.
+ * Saves the new WAL index header after this connection has written, so that we don't mistake our
+ * own write for another connection's change.
+ *
+ * 'commits' is the number of commits that we made. If the header shows a different number, another
+ * program has committed too, so we don't save the header. For example, the sqlite3 shell can commit
+ * without taking our write lock.
  */
 static void adopt_header(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 {
@@ -128,9 +132,9 @@ void changes_begin_write(struct sqlite_db *db)
 {
 	changes_observe(db, NULL);
 	/*
-	 * Recompute the cache version ('epoch'), which depends on the contents of the lock file.
-	 * Those contents might have changed, or the file might not have been open when we last
-	 * computed the version.
+	 * Recompute the cache version ('epoch'), because it depends on a value in the lock file.
+	 * Since we last computed the version, that value might have changed, or we might have
+	 * opened the lock file for the first time.
 	 */
 	db->start_epoch = db->epoch = epoch_of(db, &db->header);
 }
@@ -147,8 +151,9 @@ void changes_checkpointed(struct sqlite_db *db)
 }
 
 /*
- * This check runs many times per operation, so a repeated call ('resumes') reuses a successful
- * result for 20 microseconds. That adds little risk, because truncating a file takes about as long.
+ * This function is called many times per operation. If 'resumes' is true and the file was intact
+ * less than 20 microseconds ago, we skip the check. That adds little risk, because truncating a
+ * file takes about as long.
  */
 bool wal_index_is_truncated(struct sqlite_db *db, bool resumes)
 {

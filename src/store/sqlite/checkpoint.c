@@ -14,9 +14,9 @@
  */
 #define FRAMES_MAX 256
 /*
- * A process that has made COMMITS_FEW commits is probably long-running, so it runs checkpoints less
- * often. It lets the WAL grow to BYTES_MAX_LATER, and truncates the WAL when it exits. The size
- * limit keeps recovery fast if the process is killed.
+ * After COMMITS_FEW commits, we assume that the process is long-running, and run checkpoints less
+ * often. The WAL can then grow to BYTES_MAX_LATER bytes, and is truncated when the process exits.
+ * The size limit keeps recovery fast if the process is killed.
  */
 #define COMMITS_FEW 16
 #define BYTES_MAX_LATER (INT64_C(8) << 20)

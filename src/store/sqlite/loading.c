@@ -15,8 +15,8 @@
 
 struct db_loading {
 	/*
-	 * A handle for the database that the snapshot will replace. It only holds the write lock,
-	 * and is never opened.
+	 * A handle for the database that the snapshot will replace. We use the handle only to hold
+	 * the write lock, and never open that database.
 	 */
 	struct sqlite_db *outer;
 	char *dir;

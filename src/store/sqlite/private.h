@@ -88,7 +88,10 @@ struct sqlite_db {
 	struct db_rows *snapshot; /* The open cursor that keeps a read transaction active */
 	/* The remaining fields track commits by other connections. See changes.c. */
 	struct wal_header header; /* The most recently observed WAL index header */
-	/* A number derived from 'header'. Cached rows are valid while it is unchanged. */
+	/*
+	 * The cache version, derived from 'header'. Cached rows are valid until this version
+	 * changes.
+	 */
 	uint64_t epoch;
 	/* The cache version ('epoch') at the start of the current write or checkpoint */
 	uint64_t start_epoch;
@@ -163,9 +166,10 @@ void wal_header_read(const struct sqlite_db *db, struct wal_header *header);
  */
 bool wal_index_is_truncated(struct sqlite_db *db, bool resumes);
 /*
- * Checks whether another connection has committed, and updates the change counters if so. 'before'
- * is normally NULL. To begin a read transaction, read the WAL index header first, start the
- * transaction, and then pass that header as 'before'.
+ * Checks whether another connection has committed, and updates the change counters if so.
+ *
+ * 'before' is normally NULL. When starting a read transaction, pass the WAL index header as it was
+ * just before the transaction began, so that a concurrent commit is detected.
  */
 void changes_observe(struct sqlite_db *db, const struct wal_header *before);
 /*
@@ -233,11 +237,15 @@ MUST_CHECK int replacement_recover(struct sqlite_db *db, struct error *err);
 /* The staging directory for a snapshot that is still being written or validated. */
 #define LOADING_NAME "estate.loading"
 /*
- * The directory of a fully loaded snapshot. The next process that opens the database installs it.
+ * The directory that contains a complete snapshot. The next process that opens the database
+ * replaces the database with this snapshot.
  */
 #define PENDING_NAME "estate.new"
 
-/* Raises ERR_ESTATE_WRITE for the database directory, with the current errno as the reason. */
+/*
+ * Sets 'err' to report a failed write in the database directory, with errno as the reason. Returns
+ * ERR_ESTATE_WRITE.
+ */
 int home_write_error(const struct sqlite_db *db, struct error *err);
 /*
  * Returns the allocated path of a file in the database directory, or NULL if memory runs out. 'dir'
@@ -257,7 +265,10 @@ int home_sync(const struct sqlite_db *db);
 bool lock_try(struct sqlite_db *db, int wait_ms);
 /* SQLite's busy handler. Returns nonzero to retry, until the deadline passes. */
 int lock_wait_for_sqlite(void *context, int attempts);
-/* Raises ERR_ESTATE_BUSY with a message that identifies the process that holds the lock. */
+/*
+ * Sets 'err' to a message that identifies the process that holds the lock, and returns
+ * ERR_ESTATE_BUSY.
+ */
 int lock_timeout(struct sqlite_db *db, struct lock_holder holder, struct error *err);
 /* Forgets a recent lock timeout, so that the next wait uses the full time limit. */
 void lock_end_timeout(struct sqlite_db *db);

@@ -13,7 +13,8 @@ struct vfs_file {
 	sqlite3_file base;
 	struct vfs *vfs;
 	struct descriptor **descriptor; /* Points to this file's descriptor field in struct vfs */
-	bool may_be_new;                /* True until the file's directory has been flushed */
+	/* True if the file might be newly created, so its directory still needs to be flushed */
+	bool may_be_new;
 };
 
 static inline struct vfs *vfs_of(sqlite3_file *file)
@@ -39,7 +40,10 @@ int vfs_lock(sqlite3_file *file, int level);
 int vfs_unlock(sqlite3_file *file, int level);
 int vfs_check_reserved(sqlite3_file *file, int *is_reserved);
 
-/* Returns true if another connection holds the lock that vfs_guard() acquires. */
+/*
+ * Returns true if another connection is writing and has called vfs_guard() to keep the WAL index
+ * from being rebuilt.
+ */
 bool vfs_is_guarded_by_other(const struct vfs *vfs);
 /*
  * Returns true if another connection is using a different WAL file that still contains committed

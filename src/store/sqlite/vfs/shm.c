@@ -99,9 +99,9 @@ static int attach(struct vfs *vfs)
 	if (other < 0)
 		return SQLITE_IOERR_LOCK;
 	/*
-	 * A read lock by another connection shows that the WAL index is initialized. If there is no
-	 * such lock, reset the index. We can't rely on another connection's write lock, because
-	 * that connection could crash before it finishes initializing the index.
+	 * If another connection holds a read lock, the WAL index is already initialized. Otherwise,
+	 * reset the index. A write lock isn't enough, because the connection that holds it is still
+	 * initializing the index and could crash before it finishes.
 	 */
 	if (other != F_RDLCK)
 		result = reset(vfs);
@@ -198,8 +198,8 @@ int vfs_shm_lock(sqlite3_file *file, int first, int count, int flags)
 
 	if (flags & SQLITE_SHM_LOCK) {
 		/*
-		 * Every transaction and checkpoint takes its first lock here, so check that our
-		 * file descriptors are still valid.
+		 * Check that our file descriptors are still valid. We check here because every
+		 * transaction and checkpoint starts by taking a lock in this function.
 		 */
 		if (vfs->shm.held == 0 && !vfs->is_guarded && !vfs_verify(vfs))
 			return SQLITE_IOERR_SHMLOCK;
