@@ -35,14 +35,16 @@ struct api_shape {
 	enum json_type type;
 	uint64_t min; /* Minimum numeric value, string length, or list size. */
 	/*
-	 * Maximum numeric value, string length, or list size. For a number, 0 means INT32_MAX. For
-	 * a string or list, 0 means that any length check is left to the operation's handler.
+	 * Maximum numeric value, string length, or list size. If this field is 0, numbers are
+	 * limited to INT32_MAX, and each operation must check the lengths of its own strings and
+	 * lists.
 	 */
 	uint64_t max;
 	/* NULL-terminated list of allowed values, or NULL to allow any value. */
 	const char *const *words;
 	unsigned flags;
-	const struct api_shape *elements; /* Shape of the list elements or map values. */
+	/* Type and constraints of a list's elements or a map's values. */
+	const struct api_shape *elements;
 	/* Fields of a structure, in the same order as in AWS's API model. */
 	const struct api_member *members;
 	size_t n_members;
@@ -120,9 +122,9 @@ struct api_operation {
 	/* Help text. If it is NULL, the help refers the user to AWS's API reference. */
 	const struct api_help *help;
 	/*
-	 * Maximum page size of a paginated operation. If this field is 0, the maximum allowed value
-	 * of the request's MaxResults or Limit field applies. The paginated list must be the first
-	 * field in the response.
+	 * Maximum number of results per page, if the operation is paginated. If this field is 0,
+	 * the maximum is the upper bound of the request's MaxResults or Limit field. In a paginated
+	 * response, the list of results must be the first field.
 	 */
 	uint64_t page_max;
 	bool is_void; /* True if AWS's API model defines no output, not even an empty structure. */

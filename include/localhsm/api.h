@@ -128,12 +128,15 @@ struct api_log_filter {
  */
 MUST_CHECK int api_log_read(struct estate *estate, const struct api_log_filter *filter,
     int (*each)(void *to, const char *record, struct error *err), void *to, struct error *err);
-/* Returns the earliest time for which api_log_read() returns records with this filter. */
+/*
+ * Returns the start of the period that api_log_read() searches in the CloudTrail log. This is
+ * filter->since or the start of the log's retention period, whichever is later.
+ */
 int64_t api_log_since(struct estate *estate, const struct api_log_filter *filter);
 /*
- * Checks whether the CloudTrail log may have overflowed and lost records that are newer than
- * 'since'. If so, sets *before to the time of the oldest remaining record. Otherwise, sets *before
- * to 0.
+ * Checks whether the CloudTrail log has reached its size limit and may have dropped records from
+ * after the time 'since'. If so, sets *before to the time of the oldest remaining record.
+ * Otherwise, sets *before to 0.
  */
 MUST_CHECK int api_log_dropped(
     struct estate *estate, int64_t since, int64_t *before, struct error *err);

@@ -23,8 +23,8 @@ struct failed_call {
 	const char *name;
 	const char *result; /* Name of the call's return code, or NULL if there is none. */
 	/*
-	 * True if the error is probably not the root cause, because it usually follows an earlier
-	 * failure or is ignored by applications.
+	 * True if this error is unlikely to be the reason that the application failed. Such an
+	 * error usually results from an earlier error, or is one that applications ignore.
 	 */
 	bool is_secondary;
 };

@@ -113,8 +113,10 @@ bool application_watch_forks(struct application *application);
 
 /*
  * Call application_begin() or application_begin_exclusive() before each request to acquire the
- * read-write lock, and application_end() afterward to release it. While a thread holds this lock,
- * it doesn't need the mutex for strict mode checks such as leniency_check().
+ * read-write lock. Call application_end() afterward to release the lock.
+ *
+ * A thread that holds this lock can call leniency_check() and similar functions without also
+ * locking the mutex. Those functions decide whether to allow a request that AWS would reject.
  */
 void application_begin(struct application *application);
 void application_begin_exclusive(struct application *application);

@@ -17,13 +17,17 @@ struct store;
  */
 struct client_entry {
 	bool is_known;
-	bool is_by_address; /* The entry has no cluster ID, so --cluster-id can't select it. */
 	/*
-	 * True if the entry disables the key availability check, so that keys can be used with a
-	 * single HSM.
+	 * True if the configuration file identifies the cluster only by IP address. The
+	 * --cluster-id option can't select such a cluster.
+	 */
+	bool is_by_address;
+	/*
+	 * True if the key availability check is disabled for the cluster, so that a key can be used
+	 * even if only one HSM has it.
 	 */
 	bool takes_one_hsm;
-	bool has_certificate; /* The entry has a client certificate for mutual TLS. */
+	bool has_certificate; /* True if a client certificate for mutual TLS is configured. */
 	size_t index;         /* Position in the configuration's list of clusters. */
 };
 

@@ -52,10 +52,10 @@ MUST_CHECK int client_connect(struct client *client, const char *cluster_id,
  * Prepares for the next HSM request by applying any simulated failures and delays that the user has
  * configured. Call this function before every HSM operation except login and logout.
  *
- * Returns ERR_THROTTLED if the cluster is still throttled after the last retry.
+ * If throttling is being simulated, returns ERR_THROTTLED once the client has no retries left.
  *
- * After the first call, the connection can also simulate lost responses. Any later request that
- * makes a persistent change can then fail with ERR_ANSWER_LOST.
+ * Calling this function also lets the connection simulate lost responses. From then on, any request
+ * that makes a persistent change can fail with ERR_ANSWER_LOST.
  */
 MUST_CHECK int connection_request(struct connection *connection, struct error *err);
 
@@ -66,9 +66,11 @@ MUST_CHECK int connection_request(struct connection *connection, struct error *e
  */
 void client_revision(struct client *client, struct revision *revision);
 /*
- * Returns true if data that was cached at the database revision 'revision' is still valid. Always
- * returns false if the client uses mutual TLS. Set 'resumes' if you have already made this check
- * earlier in the same operation, because that can save a round trip to the database server.
+ * Returns true if data that was cached at the given database revision is still valid. Always
+ * returns false if the client uses mutual TLS.
+ *
+ * Set 'resumes' to true if the current operation has already called this function. Doing so can
+ * save a round trip to the database server.
  */
 bool client_is_current(struct client *client, bool resumes, const struct revision *revision);
 /*

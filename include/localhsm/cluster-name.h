@@ -64,8 +64,8 @@ MUST_CHECK int estate_check_name_is_free(
     struct estate *estate, const char *name, struct error *err);
 
 /*
- * Raises the standard ERR_LAB error for an unknown cluster, so that all localhsm commands use the
- * same message.
+ * Sets 'err' to ERR_LAB with a message that the cluster doesn't exist, and returns the error code.
+ * All localhsm commands call this function so that they use the same message.
  */
 int cluster_refuse_unknown(const char *cluster_id, struct error *err);
 

@@ -1,4 +1,7 @@
-/* Adapts the advice in error messages when the user has specified a configuration file. */
+/*
+ * Adjusts the commands that error messages suggest, so that they apply to the configuration file
+ * that the user specified.
+ */
 #ifndef LOCALHSM_CONFIG_HINTS_H
 #define LOCALHSM_CONFIG_HINTS_H
 

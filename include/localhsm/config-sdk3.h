@@ -37,8 +37,8 @@ struct sdk3_settings {
 	const char *const *servers; /* HSM addresses for cloudhsm_mgmt_util */
 	size_t n_servers;
 	/*
-	 * Path of the CA certificate. This setting is changed only if it still has its default
-	 * value, so that a path that the user chose is preserved.
+	 * Path of the CA certificate. It is written to the configuration file only if the file
+	 * still has the default path, so that a custom path is never overwritten.
 	 */
 	const char *ca_file;
 	/*

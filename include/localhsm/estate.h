@@ -88,8 +88,8 @@ bool cluster_mode_from_name(const char *name, enum cluster_mode *mode);
 MUST_CHECK int estate_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct estate **estate, struct error *err);
 /*
- * Closes the simulated account. Pass the handle that estate_open() returned. Does nothing if
- * 'estate' is NULL, or if it is a handle that estate_in_region() returned for another Region.
+ * Closes the simulated AWS account. Pass the handle that estate_open() returned. Passing NULL, or
+ * another Region's handle from estate_in_region(), has no effect.
  */
 void estate_close(struct estate *estate);
 /*
@@ -453,8 +453,8 @@ MUST_CHECK int estate_quotas(
 MUST_CHECK int estate_check_cluster_kind(
     struct estate *estate, enum hsm_type type, enum cluster_mode mode, struct error *err);
 /*
- * Checks that an HSM's backup could be restored to a cluster of the given type and mode.
- * 'partition' is the database ID of the HSM's contents.
+ * Checks that a backup of an HSM could be restored to a cluster of the given type and mode.
+ * 'partition' identifies the HSM's users and keys in the database.
  */
 MUST_CHECK int estate_check_restore(struct estate *estate, int64_t partition, enum hsm_type type,
     enum cluster_mode mode, struct error *err);

@@ -1,6 +1,6 @@
 /*
- * Lists the directories that contain the user's localhsm data, so that a sandbox can deny access to
- * them.
+ * Lists the directories that contain the user's localhsm data, so that programs running in a
+ * sandbox can be denied access to those directories.
  */
 #ifndef LOCALHSM_HOST_PLACES_H
 #define LOCALHSM_HOST_PLACES_H

@@ -43,9 +43,9 @@ enum home_use {
 	 */
 	HOME_ADD,
 	/*
-	 * Add a newly created cluster to the configuration. If LOCALHSM_HOME is set, the
-	 * configuration under $LOCALHSM_HOME is used instead of the system-wide one. This keeps
-	 * several simulated accounts on one machine from overwriting each other's configuration.
+	 * Add a newly created cluster to the client configuration. If LOCALHSM_HOME is set, the
+	 * configuration in that directory is used instead of the system-wide one. Otherwise,
+	 * several simulated AWS accounts on one machine would overwrite each other's configuration.
 	 */
 	HOME_MAKE,
 };
@@ -154,8 +154,8 @@ struct host {
 	/* ID of the current command's entry in the command history, or 0 if it has none. */
 	int64_t entry;
 	/*
-	 * localhsm logs a warning when it allows something that AWS would reject. This array, which
-	 * is indexed by enum leniency_id, records which warnings were already logged.
+	 * localhsm logs a warning when it allows something that AWS would reject. This array
+	 * records which of those warnings were already logged. It is indexed by enum leniency_id.
 	 */
 	bool logged_leniencies[128];
 };
@@ -178,9 +178,9 @@ void host_close(struct host *host);
 void host_reset(struct host *host);
 
 /*
- * Makes the calling thread follow the 'strict' setting of the host's simulated account. In strict
- * mode, localhsm rejects requests that might fail on AWS (see base/leniency.h). If 'host' is NULL,
- * the thread ignores the setting.
+ * Applies the simulated AWS account's 'strict' setting to the calling thread. In strict mode,
+ * localhsm rejects requests that might fail on AWS (see base/leniency.h). Pass NULL to make the
+ * thread ignore the setting.
  *
  * Libraries don't need to call this function, because application_begin() has the same effect.
  */

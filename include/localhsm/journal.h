@@ -55,8 +55,9 @@ struct journal_entry {
 	const char *refusal; /* The error message, if the command failed. */
 	const char *answer;
 	/*
-	 * The names of the unconfirmed assumptions about AWS that the command relied on, one per
-	 * line. estate_journal_add() sets this field.
+	 * The assumptions about AWS behavior that localhsm made while it ran the command, listed by
+	 * name, one per line. These assumptions haven't been confirmed on AWS. estate_journal_add()
+	 * sets this field.
 	 */
 	const char *guesses;
 };
@@ -79,9 +80,11 @@ int64_t estate_journal_begin(struct estate *estate, int64_t number);
 MUST_CHECK int estate_journal_note_call(
     struct estate *estate, const char *operation, const char *resource, struct error *err);
 /*
- * Adds an entry to the command history, if recording is on. The entry lists the unconfirmed
- * assumptions about AWS that this thread has relied on since its previous entry. Returns the same
- * errors as store_commit().
+ * Adds a command to the command history, if recording is on. Returns the same errors as
+ * store_commit().
+ *
+ * Where AWS's behavior is unknown, localhsm makes assumptions. The new entry lists the assumptions
+ * that this thread has made since its previous entry.
  */
 MUST_CHECK int estate_journal_add(
     struct estate *estate, const struct journal_entry *entry, struct error *err);
@@ -100,7 +103,8 @@ struct journal_change {
 	char *name;
 	char *label; /* The key's label at the time of the change, or "" if there is no label. */
 	/*
-	 * If 'what' was allocated on the heap, this field owns that string. Otherwise, it is NULL.
+	 * Points to the same string as the 'what' field if that string must be freed, and is NULL
+	 * otherwise.
 	 */
 	char *operation;
 	/*
@@ -150,8 +154,9 @@ struct journal_report {
 	struct journal_change *others;
 	size_t n_others;
 	/*
-	 * The unconfirmed assumptions about AWS that background tasks and client libraries relied
-	 * on. The format is the same as in journal_command.guesses.
+	 * The unconfirmed assumptions about AWS behavior that localhsm made in background tasks and
+	 * client libraries, rather than in a command. The format is the same as in
+	 * journal_command.guesses.
 	 */
 	char *other_guesses;
 	struct journal_difference *differences;

@@ -16,11 +16,11 @@ struct user_row;
 
 /*
  * Logs in as the user, registers a signing key for quorum authentication, and logs out. If 'is_mfa'
- * is true, also enables MFA. If localhsm already has the user's registered key, that key is reused.
- * Otherwise, a new key is generated.
+ * is true, also enables MFA. A new key pair is generated, unless the user has already registered a
+ * key and localhsm has its private key.
  *
- * The private key is saved to a file after it is registered, and saving can fail. To be able to
- * roll back the registration in that case, call estate_bundle_begin() first.
+ * The private key is saved to a file only after the registration. Call estate_bundle_begin() first
+ * if you want to roll back the registration when the file can't be saved.
  */
 MUST_CHECK int kept_key_register(struct connection *connection, const char *home,
     const struct file_owner *owner, const char *username, enum user_role role,

@@ -29,15 +29,16 @@ struct key_test {
 };
 
 /*
- * Explains why a search found no keys. Call this function right after the search, outside a
- * transaction. 'test' can be NULL.
+ * Logs and returns an explanation of why a search found no keys. Call this function right after the
+ * search, outside a transaction. 'test' can be NULL.
  *
- * There are two possible explanations: a matching key exists but the user isn't allowed to see it,
- * or a visible key almost matches. The explanation is logged once and returned. If neither case
- * applies, the result is "". The string is valid until the connection is used again.
+ * The explanation says either that a matching key exists but is hidden from the user, or that a
+ * visible key almost matches. If neither is true, the function returns "". The string is valid
+ * until the connection is used again.
  *
- * Explanations are cached. After the database changes, a repeated search gets a new explanation
- * only if it filters by label, ID, or key reference. Other repeated searches get "".
+ * Explanations are cached, and each is logged only once. If a search is repeated after the database
+ * has changed, its explanation is recomputed only if it searches by label, ID, or key reference.
+ * For other repeated searches, the function then returns "".
  */
 const char *key_explain_absence(
     struct connection *connection, const struct key_filter *filter, const struct key_test *test);

@@ -8,12 +8,14 @@
 struct secret;
 
 /*
- * Waits until the client is logged in to at least 'count' HSMs, for up to 'seconds' seconds. If
- * 'seconds' is 0, the function normally doesn't wait. However, if the user has turned on realistic
- * AWS delays, 0 means no time limit. Errors are ERR_TOO_FEW_HSMS and ERR_INTERRUPTED.
+ * Waits up to 'seconds' seconds for the client to be logged in to at least 'count' HSMs. Errors are
+ * ERR_TOO_FEW_HSMS and ERR_INTERRUPTED.
  *
- * This function also makes 'count' the minimum number of HSMs that must store each new token key.
- * If fewer HSMs accept a key, the key is removed from all of them.
+ * By default, a timeout of 0 returns immediately. If localhsm is set to simulate AWS's delays, a
+ * timeout of 0 waits indefinitely.
+ *
+ * After this call, each new token key must be stored on at least 'count' HSMs. If fewer HSMs accept
+ * a key, the key is removed from all of them.
  */
 MUST_CHECK int key_await_hsms(
     struct connection *connection, uint64_t count, uint64_t seconds, struct error *err);

@@ -1,7 +1,8 @@
 /*
- * Declares the key searches that the PKCS #11 library performs. Unlike key_find() and
- * key_list_each(), these searches succeed even if only one HSM is available. The rule that a key
- * must exist on two HSMs is enforced later, when the key is used.
+ * Declares the key search functions for the PKCS #11 library. CloudHSM normally requires a key to
+ * exist on two HSMs. Unlike key_find() and key_list_each(), these functions don't enforce that
+ * requirement, so they work even if only one HSM is available. The requirement is checked later,
+ * when the key is used.
  */
 #ifndef LOCALHSM_KEY_SEARCH_H
 #define LOCALHSM_KEY_SEARCH_H

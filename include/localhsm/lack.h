@@ -44,8 +44,8 @@ struct lack {
 	/* The key reference, if the missing item is a key or a change to a key. */
 	uint64_t reference;
 	/*
-	 * Identifies the missing item by its username, key label, quorum service, or certificate
-	 * reference. Empty if none of these applies.
+	 * The name of the item that the HSM is missing: a username, a key label, a quorum service,
+	 * or a certificate reference. Empty if the item has no name.
 	 */
 	char *name;
 };
@@ -79,9 +79,15 @@ unsigned lack_kind_rank(enum lack_kind kind);
 bool lack_is_of_key(const struct lack *lack);
 
 enum lack_form {
-	/* Describes what the HSM is missing, such as "the latest password of bob". */
+	/*
+	 * The text names the data that an out-of-sync HSM is missing, such as "the latest password
+	 * of bob".
+	 */
 	LACK_AS_OBJECT,
-	/* Describes the effect of copying the HSM, such as "restored an old password of bob". */
+	/*
+	 * The text states the result of copying an out-of-sync HSM, such as "restored an old
+	 * password of bob".
+	 */
 	LACK_AS_OUTCOME,
 };
 /*
@@ -101,15 +107,17 @@ enum copy_kind { COPY_MIGRATION, COPY_ROLLBACK, COPY_CLONE, COPY_NEW_HSM, COPY_B
  * A callback that logs a warning when a backup or a new HSM is created from HSMs that are out of
  * sync. It is called inside the transaction that copies the data.
  *
- * The ordinary log callback can't be used for this warning. The copy is made by a background task,
- * which may run in a process that hasn't opened the client log.
+ * Backups and HSMs are created by a background task, which may run in a process that hasn't opened
+ * the client log. The warning therefore can't use the ordinary log callback.
  */
 struct copy_logger {
 	void *context;
 	/*
-	 * In strict mode, only one HSM's data is copied, and the callback logs the text in
-	 * 'warning'. Otherwise, localhsm merges the data from all HSMs, and 'warning' is NULL. The
-	 * callback should then warn that AWS might copy only one HSM.
+	 * Logs a warning that a backup or a new HSM was created from out-of-sync HSMs.
+	 *
+	 * In strict mode, localhsm copies the data of only one HSM, and 'warning' is the message to
+	 * log. Otherwise, localhsm merges the data of all HSMs, and 'warning' is NULL. In that
+	 * case, the callback should warn that AWS might copy only one HSM.
 	 */
 	void (*log)(void *context, enum copy_kind kind, const char *warning);
 };

@@ -27,7 +27,7 @@ bool estate_logs_only_changes(const struct estate *estate);
  */
 struct log_gap {
 	bool exists;
-	int64_t until; /* The time at which full logging resumed, or 0 if it is still turned off. */
+	int64_t until; /* The time at which full logging resumed, or 0 if it hasn't resumed yet. */
 };
 /*
  * Checks whether full logging was turned off at any time after 'since', which is in microseconds
@@ -36,8 +36,9 @@ struct log_gap {
 MUST_CHECK int estate_log_gap(
     struct estate *estate, int64_t since, struct log_gap *gap, struct error *err);
 /*
- * Appends a sentence that tells the user which events weren't logged. 'left_out' names those
- * events, for example "Session keys". Call this function only if gap->exists is true.
+ * Appends to 'out' a sentence that explains a gap in the logs to the user. 'left_out' names the
+ * events that weren't logged, for example "Session keys". Call this function only if gap->exists is
+ * true.
  */
 void log_gap_describe(const struct log_gap *gap, const char *left_out, struct bytes *out);
 

@@ -19,7 +19,10 @@ enum luna_code {
 #include "localhsm/luna-returns.def"
 #undef RETURN
 };
-/* Raises ERR_LUNA_REFUSED with a PKCS #11 return code and a printf-style explanation. */
+/*
+ * Sets 'err' to ERR_LUNA_REFUSED, with the PKCS #11 return code 'code' and a printf-style
+ * explanation. Returns ERR_LUNA_REFUSED.
+ */
 int luna_refuse(struct error *err, enum luna_code code, const char *format, ...) PRINTF_LIKE(3, 4);
 
 struct luna_return {

@@ -51,7 +51,7 @@ enum luna_hsm_policy {
 };
 enum luna_partition_policy {
 	LUNA_PRIVATE_CLONING = 0,
-	/* Allows private keys to be wrapped. This policy can't be turned on. */
+	/* The policy for wrapping private keys. It is always off, and can't be turned on. */
 	LUNA_PRIVATE_WRAPPING = 1,
 	LUNA_PRIVATE_UNWRAPPING = 2,
 	LUNA_SECRET_CLONING = 4,
@@ -155,8 +155,8 @@ MUST_CHECK int luna_appliance_fault(
 struct luna_so {
 	uint64_t serial;
 	/*
-	 * The value of the appliance's 'epoch' counter at the time of login, or 0 if the security
-	 * officer isn't logged in. Incrementing the appliance's counter invalidates the login.
+	 * A copy of the appliance's 'epoch' counter from the time of login. The login is valid only
+	 * while the two values match. This field is 0 if the security officer isn't logged in.
 	 */
 	uint64_t epoch;
 };
@@ -220,8 +220,8 @@ struct luna_partition {
 	unsigned attempts_left;
 	bool has_crypto_user;
 	/*
-	 * A keyed hash of the cloning domain, which is the secret that partitions must share to
-	 * clone objects to each other.
+	 * A keyed hash of the partition's cloning domain. The domain is a secret, and objects can
+	 * be cloned only between partitions that have the same domain.
 	 */
 	unsigned char domain[32];
 	unsigned char policies[LUNA_POLICY_CODES];

@@ -30,9 +30,9 @@ char network_last_zone(const char *region);
 MUST_CHECK int network_declare_subnet(struct estate *estate, const char *subnet_id,
     const char *zone, const char *vpc_id, bool *is_new, struct error *err);
 /*
- * Sets the security group that new clusters in a user-defined VPC will use. The ID of the
- * previously configured group is stored in 'before', which is empty if there was none. Returns
- * ERR_LAB if the group belongs to another VPC.
+ * Sets the security group for new clusters in a VPC that the user has added. 'before' receives the
+ * ID of the VPC's previous security group, or "" if there was none. Returns ERR_LAB if the group
+ * belongs to another VPC.
  */
 MUST_CHECK int network_declare_group(struct estate *estate, const char *vpc_id, const char *group,
     char before[32], struct error *err);
@@ -43,7 +43,10 @@ MUST_CHECK int network_declare_group(struct estate *estate, const char *vpc_id, 
  */
 MUST_CHECK int network_knows_subnet(
     struct estate *estate, const char *subnet_id, bool *is_known, struct error *err);
-/* Raises ERR_API_NOT_FOUND with AWS's message for a subnet that doesn't exist. */
+/*
+ * Sets 'err' to ERR_API_NOT_FOUND, with AWS's message for a subnet that doesn't exist. Returns the
+ * error code.
+ */
 int network_refuse_missing(const char *subnet_id, struct error *err);
 
 /*

@@ -17,8 +17,8 @@ struct sdk3_attribute {
 	const char *name; /* The name without the "OBJ_ATTR_" prefix. */
 	uint32_t number;
 	/*
-	 * The equivalent attribute in localhsm. It is ATTR_COUNT (no attribute) for
-	 * SDK3_ATTRIBUTE_ALL, which stands for all attributes.
+	 * localhsm's equivalent of this Client SDK 3 attribute. SDK3_ATTRIBUTE_ALL has no single
+	 * equivalent, so its entry contains the placeholder ATTR_COUNT.
 	 */
 	enum key_attribute attribute;
 	unsigned flags;

@@ -12,10 +12,12 @@ struct host;
 #define SETTING_VALUE_SIZE 32
 
 /*
- * Gets the value of a simulator setting. 'name' can be "journal", "caller", "account-id", or any
- * name that estate_set() accepts. For "caller", the value is only the resource part of the ARN,
- * truncated if necessary. If 'estate' is NULL, gets the default value. Returns ERR_LAB if the name
- * is unknown.
+ * Gets the value of a simulator setting, or its default value if 'estate' is NULL. Returns ERR_LAB
+ * if the setting is unknown.
+ *
+ * 'name' can be "journal", "caller", "account-id", or any name that estate_set() accepts. The
+ * "caller" setting is the ARN of the simulated IAM identity. Only the resource part of that ARN is
+ * returned, and it may be truncated.
  */
 MUST_CHECK int estate_get_setting(
     struct estate *estate, const char *name, char value[SETTING_VALUE_SIZE], struct error *err);

@@ -61,9 +61,9 @@ struct share_request {
 	 */
 	const char *invitation;
 	/*
-	 * The address of the PostgreSQL database, or NULL for the default. For share_join(), the
-	 * default is the address in the invitation file. For share_estate(), it is the database
-	 * that already stores the simulated account.
+	 * The address of the PostgreSQL database. If it is NULL, share_join() uses the address in
+	 * the invitation file, and share_estate() uses the database that already stores the
+	 * simulated AWS account.
 	 */
 	const struct secret *database;
 	/*

@@ -18,8 +18,8 @@ struct key_wanted {
 	uint64_t handle;
 	enum key_purpose purpose;
 	/*
-	 * The cipher mechanism to use. To select the signature algorithm in 'sign' instead, set
-	 * this field to CIPHER_MECHANISMS, which means no cipher.
+	 * The cipher mechanism to use. For a signature operation, set this field to the placeholder
+	 * CIPHER_MECHANISMS, and specify the algorithm in 'sign'.
 	 */
 	enum cipher_mechanism cipher;
 	struct sign_parameters sign;

@@ -18,14 +18,17 @@
 
 #define MTLS_OPTIONS "--client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>"
 /*
- * Part of a printf format for a hint that tells the user to remove a cluster and add it again. Its
- * arguments are the cluster ID, the cluster ID again, and the Region.
+ * Part of a printf format for an error hint. The hint tells the user to remove a cluster from the
+ * configuration file and add it again. The arguments are the cluster ID (twice) and the Region.
  */
 #define REPLACE_CLUSTER                                                                            \
 	"{configure-clusters} remove-cluster --cluster-id %s', then '{configure-clusters} "        \
 	"add-cluster --cluster-id %s --region %s"
 
-/* Whether a cluster exists, and its Region. Error hints use this to suggest a command. */
+/*
+ * The result of looking up a cluster ID: whether the cluster exists, and in which Region. Error
+ * hints use this information to suggest a command.
+ */
 struct known_cluster {
 	bool found;
 	char region[REGION_MAX + 1];
@@ -72,8 +75,9 @@ static const char *configure_tool(const struct client *client)
 }
 
 /*
- * Returns true if the configure tool has the add-cluster and remove-cluster commands. In a tool
- * without these commands, the --cluster-id option replaces all configured clusters.
+ * Returns true if the client's configuration tool, such as configure-cli, has the add-cluster and
+ * remove-cluster commands. In the other tools, the --cluster-id option replaces all configured
+ * clusters.
  */
 static bool supports_several_clusters(const struct client *client)
 {
@@ -132,9 +136,9 @@ static void list_clusters_with_hsms(struct client *client, struct bytes *ids, st
 }
 
 /*
- * Returns true if the error hint for a deleted cluster should suggest running 'localhsm join'. That
- * command is needed when several machines share a database, because this machine might not have the
- * CA certificates of clusters that other machines created.
+ * Returns true if a user whose cluster was deleted should be advised to run 'localhsm join'. When
+ * several machines share a database, this machine might not have the CA certificates of clusters
+ * that the other machines created. 'localhsm join' provides those certificates.
  */
 static bool needs_join(struct client *client, const char *deleted_id)
 {
@@ -372,8 +376,11 @@ void connection_advise(struct connection *connection, struct error *err)
  */
 struct account {
 	/*
-	 * 'holders' marks the HSMs that have the user, and 'locked' marks those where the user is
-	 * locked. 'differs' marks those whose password salt differs from the first salt found.
+	 * Bit masks of HSMs:
+	 * - 'holders': HSMs that have the user.
+	 * - 'locked': HSMs on which the user is locked out.
+	 * - 'differs': HSMs on which the user's password salt differs from the salt on the
+	 *   first HSM that has the user.
 	 */
 	uint32_t holders, locked, differs;
 	/* The actual role of the user with this name, which can differ from the requested role. */
@@ -417,9 +424,10 @@ static void advise_unlock(const struct connection *connection, const char *name,
 {
 	const struct hsm_ids where = connection_name_hsms(connection, locked);
 	/*
-	 * Find the account that can be unlocked by replacing the fewest HSMs. The candidates are
-	 * the locked user and the admins. 'unlocked_user' is the best candidate so far, and
-	 * 'to_replace' is a bit mask of the HSMs to replace.
+	 * A locked account can be recovered by replacing the HSMs on which it is locked, and an
+	 * admin can then unlock other users. Check the locked user and every admin, and choose the
+	 * account that needs the fewest replacements. 'unlocked_user' is the best choice so far,
+	 * and 'to_replace' is a bit mask of the HSMs to replace.
 	 */
 	const char *unlocked_user = name;
 	uint32_t to_replace = locked;

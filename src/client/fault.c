@@ -14,9 +14,9 @@
 	50U /* Milliseconds before the first retry. The delay doubles each time. */
 
 /*
- * Sets *is_triggered to true if an injected failure of this kind affects the current request. If
- * so, decrements the number of times that the failure will still occur. To save time, the database
- * is queried only if an HSM is known to have such a failure.
+ * Sets *is_triggered to true if an injected failure of the given kind affects the current request.
+ * If so, also decrements the failure's remaining count of requests. To save time, this function
+ * skips the database query unless an HSM is known to have such a failure.
  */
 static int trigger_fault(
     struct connection *connection, enum fault_kind kind, bool *is_triggered, struct error *err)
@@ -105,9 +105,9 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 	if (!connection->meets_faults)
 		return 0;
 	/*
-	 * Check for an injected failure that drops the response. If the check itself fails, only
-	 * log its error. The user's change is already committed, and that error would wrongly say
-	 * that nothing was changed.
+	 * Check whether an injected failure should drop the response. If a database error occurs
+	 * during this check, log the error instead of returning it. The user's change is already
+	 * committed, but the error's message would say that nothing was changed.
 	 */
 	if (trigger_fault(connection, FAULT_LOST_ANSWER, &is_lost, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
@@ -145,8 +145,9 @@ void connection_add_trial_fault(
 }
 
 /*
- * Sends one change request, and injects the failure that the test command 'localhsm drill' chose
- * for it. The failure isn't stored in the database, so it affects no other process or request.
+ * Sends a change request to the HSMs, and injects the failure that the fault-injection test
+ * ('localhsm drill') chose for this request. The failure isn't stored in the database, so it
+ * affects no other process or request.
  */
 static int send_with_fault(struct connection *connection, struct fan_out *fan_out,
     const struct trial_change *change, struct error *err)
@@ -179,8 +180,8 @@ int connection_send_in_trial(
 	else
 		rc = send_with_fault(connection, fan_out, &change, err);
 	/*
-	 * Tell the fault-injection test whether a persistent change was committed. If the request
-	 * went to only one HSM ('only' is set), it changed a session key, which isn't persistent.
+	 * Tell the fault-injection test whether a persistent change was committed. A request that
+	 * went to only one HSM doesn't count, because it changed a session key.
 	 */
 	trial->end(&change, fan_out->committed && !fan_out->only);
 	return rc;
@@ -213,9 +214,10 @@ int connection_trial_read(struct connection *connection, const char *kind, struc
 int connection_trial_login(struct connection *connection, const char *username, struct error *err)
 {
 	/*
-	 * Inject login failures only into the program under test. Skip localhsm's own tools, for
-	 * which leniency_has_judge() is false. Also skip the simulated KMS, which is the only
-	 * client that sets 'anchor'.
+	 * 'localhsm drill' should inject login failures only into the user's program that it is
+	 * testing. Two other kinds of client are therefore excluded:
+	 * - localhsm's own tools, for which leniency_has_judge() returns false
+	 * - The simulated KMS, which is the only client that sets the 'anchor' field
 	 */
 	return connection->client->ports->trial && leniency_has_judge() &&
 		       !connection->client->anchor

@@ -73,8 +73,8 @@ static bool is_transient(const char *path)
 }
 
 /*
- * Reads a file that a configure option specifies. An unreadable file is reported as an invalid
- * option (ERR_CONFIG_OPTION).
+ * Reads a file that the user specified in an option of a configuration tool, such as configure-cli.
+ * If the file can't be read, returns ERR_CONFIG_OPTION.
  */
 static int read_file(const char *path, struct secret *data, struct error *err)
 {

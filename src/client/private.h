@@ -33,7 +33,7 @@
 struct hsm_link {
 	struct topology_hsm hsm;
 	struct partition partition;
-	/* session.role is ROLE_NONE if the client isn't logged in to this HSM. */
+	/* The client's session on this HSM. Its role is ROLE_NONE if no user is logged in. */
 	struct partition_session session;
 	/* True if this HSM rejected the credentials. They aren't sent to it again. */
 	bool login_tried;
@@ -91,8 +91,9 @@ struct connection {
 	 */
 	uint64_t minimum_hsms;
 	/*
-	 * A counter for assigning handles to session keys that aren't recorded in the audit log. It
-	 * is 0 until the first such key is created.
+	 * A counter that generates consecutive handles for session keys. It is used only for keys
+	 * whose creation isn't recorded in the audit log, and is 0 until the first such key is
+	 * created.
 	 */
 	uint32_t handles;
 	char username[USERNAME_MAX + 1];
@@ -112,16 +113,16 @@ struct connection {
 	/* True if injected failures can affect this connection. Set by connection_request(). */
 	bool meets_faults;
 	/*
-	 * 'trial_change' is the request that the fault-injection test ('localhsm drill') is
-	 * currently disrupting, or NULL. 'missed_hsm' is true if the injected failure made an HSM
-	 * unreachable.
+	 * These fields are used while 'localhsm drill' tests a user's command by injecting
+	 * failures. 'trial_change' is the request that is receiving a failure, or NULL.
+	 * 'missed_hsm' is true if that failure made an HSM unreachable.
 	 */
 	const struct trial_change *trial_change;
 	bool missed_hsm;
 	char *warning; /* The warning that connection_take_warning() will return next, or NULL. */
 	/*
-	 * True if the pending warning is about a temporary problem: an HSM was unavailable during
-	 * login, but the client will retry that login automatically.
+	 * True if 'warning' describes a problem that will resolve itself. This is the case when an
+	 * HSM was unavailable during login, because the client retries that login automatically.
 	 */
 	bool warning_is_transient;
 	char *last_warning; /* The previous warning, kept to suppress duplicates. Can be NULL. */
@@ -191,7 +192,7 @@ void client_advise_login(
  */
 void client_advise_refusal(const struct error *refusal, const char *hsm_id, struct error *err);
 /*
- * Raises an error that explains why no cluster could be selected:
+ * Sets 'err' to an error that explains why the client couldn't select a cluster:
  * - ERR_MANY_CLUSTERS if 'cluster_id' is NULL.
  * - ERR_CLUSTER_UNKNOWN if the cluster exists but isn't in the configuration file.
  * - ERR_CLUSTER_NOWHERE if the cluster doesn't exist.
@@ -222,8 +223,9 @@ struct hsm_link *connection_first_login(struct connection *connection);
  */
 MUST_CHECK int connection_begin_read(struct connection *connection, struct error *err);
 /*
- * Works like connection_begin_read(). However, if the 'logs' setting is "changes" (reduced
- * logging), it can use cached data instead of opening a transaction.
+ * Like connection_begin_read(), but may use cached data instead of opening a transaction. The cache
+ * is used only if the user has run 'localhsm set logs changes', which trades complete logs for
+ * speed.
  */
 MUST_CHECK int connection_begin_cached_read(struct connection *connection, struct error *err);
 void connection_end_read(struct connection *connection);
@@ -231,8 +233,8 @@ void connection_end_read(struct connection *connection);
 /* The advice to give the user when a request didn't reach every HSM. */
 enum remedy {
 	/*
-	 * The default. For a persistent change, the user is advised to run the command again. For a
-	 * change that lasts only until logout, there is no warning.
+	 * The default. If a persistent change didn't reach every HSM, advise the user to run the
+	 * command again. Don't warn about a change that lasts only until logout.
 	 */
 	REMEDY_BY_DURABILITY,
 	REMEDY_NONE, /* No warning is needed. */
@@ -240,24 +242,26 @@ enum remedy {
 	REMEDY_APPROVE_AGAIN, /* Repeat the command with a new quorum token. */
 	REMEDY_KEYS_FOLLOW,
 	REMEDY_REPLACE, /* The affected HSMs must be replaced. */
-	REMEDY_LOGIN,   /* A login, rather than a change, didn't reach every HSM. */
+	REMEDY_LOGIN,   /* Use the advice for a login that didn't reach every HSM. */
 };
 
 /*
  * A request that is sent to each HSM in turn, in one write transaction.
  *
- * The fields 'absent' and 'standing' specify errors that are ignored if at least one HSM accepts
- * the request. Any other error fails the request, and the changes on the other HSMs are rolled
- * back. However, those changes are kept in these cases:
+ * If one HSM returns an error, the request fails, and its changes on the other HSMs are rolled
+ * back. The changes are kept instead in these cases:
  * - 'keep_partial' is set.
  * - Strict mode is on, which makes localhsm follow AWS more closely.
  * - The error was an injected failure.
+ *
+ * The two error codes in the fields 'absent' and 'standing' are exceptions. They are ignored if at
+ * least one HSM accepts the request.
  */
 struct fan_out {
 	/*
-	 * The fault-injection test ('localhsm drill') uses these fields to identify a persistent
-	 * change. 'kind' is the type of change, such as "key-delete". 'subject' is the affected
-	 * username or key label, or NULL.
+	 * These fields describe a persistent change to 'localhsm drill', which tests a user's
+	 * command by injecting failures into its requests. 'kind' is the type of change, such as
+	 * "key-delete". 'subject' is the affected username or key label, or NULL.
 	 */
 	const char *kind, *subject;
 	/*
@@ -274,9 +278,9 @@ struct fan_out {
 	 */
 	enum error_code absent;
 	/*
-	 * The error that an HSM returns if it already has the requested change. This error is
-	 * ignored if another HSM accepts the request, so that users can repeat a request to update
-	 * the HSMs that missed it.
+	 * The error that an HSM returns if the requested change has already been made there. This
+	 * error is ignored if another HSM accepts the request. Users can therefore repeat a request
+	 * to update the HSMs that missed it.
 	 */
 	enum error_code standing;
 	bool keep_partial;
@@ -299,21 +303,26 @@ struct fan_out {
 	 */
 	enum store_durability durability;
 	/*
-	 * True if the request might not need to write to the database. For example, creating a
-	 * session key may need no write if audit logging is reduced. Such a request is first tried
-	 * without a write transaction, so its callbacks must be safe to run twice.
+	 * True if the request might not need to write to the database, as when it creates a session
+	 * key that isn't recorded in the audit log. Such a request is first tried without a write
+	 * transaction, and is repeated with one if necessary. Its callbacks must therefore be safe
+	 * to run twice.
 	 */
 	bool may_skip_write;
 	/* The 'before' callback can set this to send the request to only one HSM. */
 	struct hsm_link *only;
 	/*
-	 * The quorum approvals for the request. Their tokens are consumed on every HSM, even on
-	 * HSMs that the request doesn't change.
+	 * The quorum approvals for the request. Every HSM consumes the approved quorum tokens, even
+	 * if the request changes nothing on that HSM.
 	 */
 	const struct quorum_approval *approvals[2];
 	/* The advice to give if the request doesn't reach every HSM. See reach.c. */
 	enum remedy remedy;
-	const char *meanwhile; /* An additional sentence for the warning, or NULL. */
+	/*
+	 * A sentence to add to the warning that is shown if the request doesn't reach every HSM.
+	 * Can be NULL.
+	 */
+	const char *meanwhile;
 	/*
 	 * True if the request changes a user, so that a warning can name the HSMs that don't have
 	 * that user.
@@ -346,9 +355,9 @@ struct hsm_ids {
  */
 #define ADMIN_FOR(role) ((role) == ROLE_ADMIN ? "another" : "an")
 /*
- * Returns a comma-separated list of the IDs of the HSMs in 'mask', where bit n selects
- * connection->links[n]. If the mask selects no HSM, returns the ID of the first HSM that is
- * unreachable or still joining the cluster.
+ * Returns the IDs of the selected HSMs as a comma-separated list. Bit n of 'mask' selects the HSM
+ * connection->links[n]. If no HSM is selected, returns the ID of the first unavailable HSM instead.
+ * An HSM is unavailable if it is unreachable or is still joining the cluster.
  */
 struct hsm_ids connection_name_hsms(const struct connection *connection, uint32_t mask);
 /* Warns the user if a change succeeded but didn't reach every HSM. */
@@ -376,14 +385,15 @@ void connection_record_use(const struct connection *connection);
 MUST_CHECK int connection_receive_answer(struct connection *connection, struct error *err);
 
 /*
- * An injected failure can be limited to a number of requests. This function decrements that number
- * after the failure has caused an HSM to reject a change. Must be called outside a transaction.
+ * Call this function after an injected failure has made an HSM reject a change. If the user limited
+ * the failure to a number of requests, the remaining number is decremented. Must be called outside
+ * a transaction.
  */
 void connection_count_refusal(struct connection *connection);
 
 /*
- * If the fault-injection test ('localhsm drill') has chosen a failure for the current request,
- * applies that failure to the newest reachable HSM in 'cluster'.
+ * Applies an injected failure to the newest reachable HSM in 'cluster'. Does nothing unless the
+ * fault-injection test ('localhsm drill') has chosen a failure for the current request.
  */
 void connection_add_trial_fault(
     const struct connection *connection, struct topology_cluster *cluster);
@@ -421,9 +431,9 @@ MUST_CHECK int connection_begin_list(
  */
 bool connection_has_lag(const struct connection *connection);
 /*
- * Returns true if the user has slowed down an HSM with 'localhsm fault' without specifying a delay.
- * A default delay then applies to every request, so callers must not use cached results. If several
- * HSMs are slow, only the slowest one is considered.
+ * Returns true if the user has slowed down an HSM with 'localhsm fault' but hasn't specified the
+ * delay. A default delay then applies to every request, so callers must not bypass the HSM by using
+ * cached results. If several HSMs are slow, only the slowest one is considered.
  */
 bool connection_is_slow(const struct connection *connection);
 /*
@@ -439,15 +449,18 @@ MUST_CHECK int connection_delay(
 /* If any HSMs have been made slow with 'localhsm fault', waits for the longest of their delays. */
 void connection_wait_for_slow(struct connection *connection);
 /*
- * Waits after a transaction to simulate a slow HSM. A request can consist of several transactions
- * but must be delayed only once, so further calls do nothing until the next client_connect().
+ * Sleeps after a transaction to simulate a slow HSM. A request can consist of several transactions,
+ * but must be delayed only once. This function therefore sleeps at most once after each call to
+ * client_connect().
  */
 void connection_answered(struct connection *connection);
 /*
- * Returns true if the caller should retry the operation that returned 'rc'. Only
- * ERR_KEY_AVAILABILITY is retried, for a limited time, and only if realistic delays are enabled.
- * Before returning true, this function waits and clears 'err'. Set *waited to 0 before the first
- * attempt.
+ * Returns true if the caller should retry an operation that failed with the error 'rc'. Before
+ * returning true, this function sleeps and clears 'err'. Set *waited to 0 before the operation's
+ * first attempt.
+ *
+ * Retries happen only when localhsm is set to simulate AWS's delays. Only ERR_KEY_AVAILABILITY is
+ * retried, and only for a limited time.
  */
 bool connection_try_again(
     struct connection *connection, int rc, unsigned *waited, struct error *err);
@@ -455,7 +468,8 @@ bool connection_try_again(
 /* user/login.c */
 
 /*
- * Notifies the fault-injection test ('localhsm drill'), if it is running, that a password was used.
+ * Reports the use of a password to 'localhsm drill', which tests a user's command by injecting
+ * failures. Does nothing if no such test is running.
  */
 void client_tell_trial(const struct client *client, enum password_use use,
     const struct secret *password, const struct password_verifier *verifier);
@@ -520,8 +534,8 @@ MUST_CHECK int connection_adopt_password(struct connection *connection, const ch
 /* key/absence.c */
 
 /*
- * Raises ERR_KEY_NOT_SINGLE for a filter that matches no key, with the likely cause as the hint.
- * Must be called inside a transaction.
+ * Sets 'err' to ERR_KEY_NOT_SINGLE after a search has found no key, and returns the error code. The
+ * error's hint gives the likely reason. Must be called inside a transaction.
  */
 int refuse_absent_key(
     struct connection *connection, const struct key_filter *filter, struct error *err);
@@ -531,15 +545,16 @@ void absences_free(struct absences *absences);
 
 /*
  * Chooses a random key handle that no reachable HSM is using. Must be called inside a transaction.
- * During a fault-injection test ('localhsm drill'), most bits of the handle are derived from the
- * label and class of 'key', unless 'key' is NULL.
+ *
+ * During a fault-injection test ('localhsm drill'), the handle is only partly random. Most of its
+ * bits are then derived from the key's label and class, unless 'key' is NULL.
  */
 MUST_CHECK int make_handle(
     struct connection *connection, const struct key_view *key, uint64_t *handle, struct error *err);
 /*
- * While audit logging is reduced, a session reserves HSM capacity for session keys in advance. If
- * full logging has since been turned on, this function releases the unused capacity. Must be called
- * outside a transaction.
+ * Releases the HSM capacity that the session has reserved for future session keys. Sessions reserve
+ * capacity only while the 'logs' setting is "changes", so this function does nothing until full
+ * logging is turned back on. Must be called outside a transaction.
  */
 void connection_release_room(struct connection *connection);
 /*

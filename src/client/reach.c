@@ -10,7 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Generated migration scripts search for "refused the login", so keep that wording. */
+/*
+ * Messages that say why a request didn't reach an HSM. Don't reword "refused the login", because
+ * the migration scripts that localhsm generates search for that text.
+ */
 static const char *const reasons[] = {
     [MISS_AWAY] = "cannot be reached",
     [MISS_JOINING] = "is still joining the cluster",

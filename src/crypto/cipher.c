@@ -55,8 +55,8 @@ struct cipher {
 	EVP_CIPHER_CTX *context; /* used only for block cipher mechanisms */
 	EVP_MAC_CTX *mac;
 	/*
-	 * Number of message bytes processed so far. For a MAC, it is only a flag that is set after
-	 * the first message.
+	 * Number of message bytes processed so far. MAC mechanisms don't count bytes, and set this
+	 * field to 1 after the first message to show that the context has been used.
 	 */
 	uint64_t input_len;
 };

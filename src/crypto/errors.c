@@ -46,7 +46,12 @@ static void restore_entries(void)
 	is_saved = false;
 }
 
-#else /* In OpenSSL 4, ERR_STATE is opaque, and saving it drops ERR_set_mark() marks. */
+#else
+
+/*
+ * OpenSSL 4 makes ERR_STATE opaque, so the error queue must be saved through OpenSSL's API. That
+ * API doesn't save the marks that ERR_set_mark() creates.
+ */
 
 /*
  * The application's saved OpenSSL error queue. It is split into segments at each ERR_set_mark()

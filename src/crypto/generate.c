@@ -109,7 +109,10 @@ static int generate_secret(const struct key_spec *spec, struct secret *material,
 	return rc;
 }
 
-/* Encodes and frees a key pair. If 'pair' is NULL, raises an error with the message in 'action'. */
+/*
+ * Encodes a generated key pair into 'material' and 'spki', and frees the pair. If 'pair' is NULL,
+ * fails with the error message in 'action'.
+ */
 static int store_pair(EVP_PKEY *pair, const char *action, struct secret *material,
     struct bytes *spki, struct error *err)
 {

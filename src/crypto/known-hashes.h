@@ -1,6 +1,6 @@
 /*
- * Caches password hashes for 'localhsm drill', which runs the same command many times. Every run
- * repeats the same logins, and hashing a password with scrypt is slow.
+ * Caches password hashes to speed up 'localhsm drill', which tests a user's command by running it
+ * many times. Every run repeats the same logins, and hashing a password with scrypt is slow.
  */
 #ifndef LOCALHSM_CRYPTO_KNOWN_HASHES_H
 #define LOCALHSM_CRYPTO_KNOWN_HASHES_H

@@ -26,18 +26,18 @@ void crypto_start(void);
 /* Returns true if we are loaded as a library and use a private OpenSSL context. */
 bool crypto_has_own_context(void);
 /*
- * Raises ERR_CRYPTO with the message 'what', or ERR_MEMORY if OpenSSL ran out of memory. Clears
- * OpenSSL's error queue.
+ * Sets 'err' to ERR_CRYPTO with the message 'what', or to ERR_MEMORY if OpenSSL ran out of memory.
+ * Clears OpenSSL's error queue, and returns the error code.
  */
 int crypto_fail(struct error *err, const char *what);
 /*
- * Raises ERR_UNWRAP_FAILED without revealing the cause, or ERR_MEMORY if OpenSSL ran out of memory.
- * Clears OpenSSL's error queue.
+ * Sets 'err' to ERR_UNWRAP_FAILED, or to ERR_MEMORY if OpenSSL ran out of memory. The message
+ * doesn't reveal why the unwrap failed. Clears OpenSSL's error queue, and returns the error code.
  */
 int crypto_unwrap_fail(struct error *err);
 /*
- * Raises ERR_LIBRARY to say that the feature 'what' requires the given OpenSSL version. Clears
- * OpenSSL's error queue.
+ * Sets 'err' to ERR_LIBRARY, with a message that the feature 'what' requires the given OpenSSL
+ * version. Clears OpenSSL's error queue, and returns the error code.
  */
 int crypto_library_fail(struct error *err, const char *what, const char *version);
 /* Returns OpenSSL's implementation of a hash function, or NULL if 'hash' is invalid. */
@@ -84,7 +84,8 @@ MUST_CHECK bool crypto_gcm_encrypt(
     const struct gcm *gcm, const void *plain, size_t len, unsigned char *out);
 /*
  * Decrypts and authenticates 'data', which contains 'len' bytes of ciphertext followed by the GCM
- * tag. After a failure, '*is_tried' is true if the tag didn't match, and false if memory ran out.
+ * tag. Returns false on failure. In that case, '*is_tried' gives the cause: true if the tag didn't
+ * match, or false if memory ran out.
  */
 MUST_CHECK bool crypto_gcm_open(
     const struct gcm *gcm, const void *data, size_t len, unsigned char *plain, bool *is_tried);
@@ -232,9 +233,9 @@ MUST_CHECK int crypto_sign_digest(const struct sign_parameters *parameters, cons
     size_t len, unsigned char *digest, size_t *digest_len, struct error *err);
 
 /*
- * Ed25519ph with a precomputed digest needs these functions from OpenSSL 3.4. They are weak
- * symbols, so a build with older headers can still use them at run time. They are NULL if the
- * library doesn't have them.
+ * Signing or verifying a precomputed digest with Ed25519ph requires these functions, which were
+ * added in OpenSSL 3.4. They are declared as weak symbols so that a build with older headers can
+ * still use them. They are NULL if the OpenSSL library doesn't provide them at run time.
  */
 int EVP_PKEY_sign_init_ex2(EVP_PKEY_CTX *context, EVP_SIGNATURE *signature,
     const OSSL_PARAM params[]) __attribute__((weak));

@@ -85,15 +85,16 @@ enum audit_log_type audit_opcode_log_type(int opcode);
 /* Writes a short description of an event to 'what', such as "key generated" or "login". */
 void audit_describe(int opcode, int response, char what[AUDIT_WHAT_SIZE]);
 /*
- * Returns true if audit events with this opcode name the user who ran the command. For other
- * opcodes, that user's name is in the session's login event.
+ * Returns true if audit events with this opcode include the name of the user who ran the command.
+ * For other opcodes, the name must be looked up in the session's login event.
  */
 bool audit_names_actor(int opcode);
 
 /*
- * These two functions convert an audit event's quorum details to and from an integer. The integer
- * is stored in the column for the public key handle, which these events don't otherwise use. The
- * value 0 means that there are no details, as in events from earlier localhsm releases.
+ * These two functions convert the quorum service and quorum value of an audit event to and from a
+ * single integer. Quorum events have no public key handle, so the integer is stored in that
+ * database column. The integer 0 means that the details are unknown, as in events from earlier
+ * localhsm releases.
  */
 uint64_t audit_quorum_pack(const struct audit_quorum *quorum);
 struct audit_quorum audit_quorum_unpack(uint64_t packed);

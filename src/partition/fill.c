@@ -11,7 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Adds a user. user->verifier must be the password hash that a client would send. */
+/*
+ * Adds a user to the HSM. user->verifier must contain the password hash as a client would send it
+ * at login.
+ */
 static int add_user(struct partition *partition, const struct user_row *user, struct error *err)
 {
 	struct user_row row = *user;

@@ -50,8 +50,8 @@ struct reservation {
 	/* The maximum number of reserved key slots that the session can leave unused. */
 	struct key_counts block;
 	/*
-	 * The number of database rollbacks, from store_rollback_count(), when this reservation was
-	 * saved. If that number has changed, the reservation might have been rolled back.
+	 * The value of store_rollback_count() when this reservation was saved. If the count has
+	 * changed since then, a database rollback might have undone the reservation.
 	 */
 	int64_t undos;
 };
@@ -126,12 +126,12 @@ MUST_CHECK int partition_audit_restore(const struct partition *partition, struct
  * Merges the contents of a cluster's HSMs into 'into', which must be a copy of the first HSM. Each
  * user and key is copied from the HSM that changed it last, and deleted items are removed.
  *
- * Admins and trust anchors are treated differently if a quorum protects them, because a single
- * admin could have changed them on an HSM where the quorum was never enabled. For these, the merge
- * uses the version that most HSMs have, or the first HSM's version if there is no majority.
+ * Admins and trust anchors are merged by majority instead if changing them requires quorum
+ * approval. Otherwise, a single admin could bypass the quorum by changing an HSM on which it was
+ * never enabled. If there is no majority, the first HSM's version is used.
  *
- * If 'left_out' isn't NULL, it receives the names of the users whose changes were dropped. That
- * happens if a change has no majority, or if the HSM is full.
+ * A change to a user is dropped if it has no majority or if the HSM is full. If 'left_out' isn't
+ * NULL, it receives the names of the affected users.
  */
 MUST_CHECK int partition_gather(const struct partition *members, size_t count,
     struct partition *into, struct bytes *left_out, struct error *err);
@@ -142,8 +142,9 @@ MUST_CHECK int partition_gather(const struct partition *members, size_t count,
 MUST_CHECK int partition_find_left_out(
     const struct partition *members, size_t count, struct bytes *left_out, struct error *err);
 /*
- * Returns the index of the HSM that a merge with partition_gather() should start from. This is the
- * HSM on which the most services require quorum approval. In a tie, the first HSM is chosen.
+ * Returns the index of the HSM that partition_gather() should start from when it merges a cluster's
+ * HSMs. This is the HSM that requires quorum approval for the largest number of services. In a tie,
+ * the first HSM is chosen.
  */
 size_t partition_choose_merge_base(const struct partition *members, size_t count);
 /*
@@ -161,8 +162,8 @@ MUST_CHECK int partition_fill_quorum(
 MUST_CHECK int partition_fill_anchor(
     struct partition *partition, unsigned reference, const char *pem, struct error *err);
 /*
- * Adds a key, keeping its existing key reference. Sets key->lineage so that the key appears to have
- * been created in this cluster. Returns the same errors as partition_key_insert().
+ * Adds a key to the HSM without changing its key reference. Marks the key as having been created in
+ * this cluster, by setting key->lineage. Returns the same errors as partition_key_insert().
  */
 MUST_CHECK int partition_fill_key(
     struct partition *partition, struct key_object *key, struct error *err);
@@ -317,9 +318,9 @@ MUST_CHECK int partition_quorum_set_value(struct partition *partition,
     const struct partition_session *session, enum quorum_service service, unsigned value,
     const struct quorum_approval *approval, struct error *err);
 /*
- * Checks a request to generate a quorum token for an admin service that doesn't require quorum
- * approval. localhsm allows this by default, but returns ERR_QUORUM_OFF in strict mode, which
- * follows AWS more closely.
+ * Handles a request for an unnecessary quorum token, which is a token for an admin service that
+ * doesn't require quorum approval. localhsm allows such a request by default. In strict mode, which
+ * follows AWS more closely, this function returns ERR_QUORUM_OFF.
  */
 MUST_CHECK int partition_check_unneeded_token(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, struct error *err);
@@ -335,7 +336,10 @@ MUST_CHECK int partition_token_generate(struct partition *partition,
 MUST_CHECK int partition_token_list(const struct partition *partition,
     const struct partition_session *session, struct token_row **rows, size_t *count,
     struct error *err);
-/* Gets the number of approvals that the token's service or key requires. */
+/*
+ * Gets the number of approvals that a quorum token needs. The number depends on the service or key
+ * that the token is for.
+ */
 MUST_CHECK int partition_token_required(const struct partition *partition,
     const struct token_row *row, unsigned *required, struct error *err);
 /* Returns the number of microseconds until the token expires. */
@@ -354,20 +358,21 @@ bool partition_record_read(
  */
 MUST_CHECK int partition_may_register(
     const struct partition *partition, const struct partition_session *session, struct error *err);
-/* Deletes a token that this session has just generated. */
+/* Deletes a quorum token that this session has just generated. */
 MUST_CHECK int partition_token_withdraw(struct partition *partition,
     const struct partition_session *session, const unsigned char record[TOKEN_RECORD_LEN],
     struct error *err);
 /*
- * Consumes the session's token that 'approval' refers to, if this HSM has it. The token is consumed
- * even if the request didn't need approval.
+ * Consumes the quorum token that 'approval' refers to, so that it can't be used again. Does nothing
+ * if the session has no such token on this HSM. The token is consumed even if the request didn't
+ * need approval.
  */
 MUST_CHECK int partition_spend(struct partition *partition, const struct partition_session *session,
     const struct quorum_approval *approval, struct error *err);
 
 /*
- * Writes the pending audit events for rejected approvals. Must be called outside a transaction,
- * because the transaction of a rejected request is rolled back.
+ * Writes the queued audit events for quorum approvals that an HSM rejected. Must be called outside
+ * a transaction, so that the events aren't rolled back along with the rejected request.
  */
 MUST_CHECK int partition_write_refusals(struct store *store, struct error *err);
 
@@ -384,9 +389,9 @@ MUST_CHECK int partition_write_refusals(struct store *store, struct error *err);
 MUST_CHECK int partition_admit(
     const struct partition *partition, const char *chain, bool *mtls, struct error *err);
 /*
- * Call this function when partition_admit() rejects the certificate chain of a connection that is
- * already open. Sets *still to true if the connection can stay open anyway. That is the case if the
- * certificate has merely expired and the HSM doesn't enforce mutual TLS.
+ * Checks whether an open connection can continue after partition_admit() has rejected its client
+ * certificate. Sets *still to true if the certificate's only problem is that it has expired, and
+ * the HSM doesn't enforce mutual TLS.
  */
 MUST_CHECK int partition_admits_still(
     const struct partition *partition, const char *chain, bool *still, struct error *err);
@@ -491,9 +496,9 @@ MUST_CHECK int partition_key_load_public(const struct partition *partition,
 void partition_expect_key(
     const struct partition *partition, const struct partition_session *session, uint64_t handle);
 /*
- * Runs the database queries that partition_expect_key() queued, and caches their results. Call this
- * function before inserting the key into any HSM, because a database write invalidates any queries
- * that are still queued.
+ * Runs the database queries that partition_expect_key() queued for a new key, and caches their
+ * results. A database write invalidates queued queries, so call this function before inserting the
+ * key into any HSM.
  */
 MUST_CHECK int partition_read_ahead(const struct partition *partition, struct error *err);
 /*
@@ -512,7 +517,7 @@ struct key_kind {
 	struct key_spec spec;
 	enum key_class class;
 	/*
-	 * If false, the key's parameters aren't all known yet, and the unknown fields in 'spec' are
+	 * True if all of the key's parameters are known. If false, the unknown fields in 'spec' are
 	 * 0.
 	 */
 	bool is_complete;
@@ -537,7 +542,7 @@ MUST_CHECK int partition_check_room(const struct partition *partition,
 /* Returns true if the session has already reserved capacity for the additional session keys. */
 bool partition_has_reserved(const struct partition *partition,
     const struct partition_session *session, const struct key_counts *more);
-/* Releases the capacity that the session has reserved but doesn't use. */
+/* Releases the unused part of the HSM capacity that the session reserved for session keys. */
 MUST_CHECK int partition_release_room(
     const struct partition *partition, struct partition_session *session, struct error *err);
 /* Returns true if creating or deleting this key is recorded in the audit log. */
@@ -560,9 +565,11 @@ MUST_CHECK int partition_check_id(const struct partition *partition,
 /* Tells the audit log whether a key was created on this HSM or copied from another one. */
 enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
 /*
- * Stores a new key as a token key or a session key, according to its 'token' attribute. Rechecks
- * the HSM's policy, the key's size and users, and the HSM's capacity, because the earlier checks
- * ran before the key material was known. Returns ERR_KEY_EXISTS if the handle is in use.
+ * Stores a new key as a token key or a session key, according to its 'token' attribute. Returns
+ * ERR_KEY_EXISTS if the handle is in use.
+ *
+ * partition_key_prepare() checks a key before its material is known. This function therefore checks
+ * the HSM's policy and capacity again, along with the key's size and users.
  */
 MUST_CHECK int partition_key_insert(struct partition *partition, struct partition_session *session,
     const struct key_object *key, enum key_arrival arrival, struct error *err);
@@ -609,9 +616,10 @@ MUST_CHECK int partition_key_unshare(struct partition *partition, struct partiti
 MUST_CHECK int partition_key_delete(struct partition *partition, struct partition_session *session,
     uint64_t handle, struct error *err);
 /*
- * Logs the deletion of the given session keys when their session closes, and releases their
- * capacity. The 'destroyable' attribute is ignored, and unknown handles are skipped. After the
- * commit, the caller must remove the keys from the session.
+ * Prepares to delete session keys when the session that created them closes. Logs the deletions,
+ * and releases the HSM capacity that the keys used. The 'destroyable' attribute is ignored, and
+ * unknown handles are skipped. After committing the transaction, the caller must remove the keys
+ * from 'session'.
  */
 MUST_CHECK int partition_keys_end(struct partition *partition, struct partition_session *session,
     const uint64_t *handles, size_t count, struct error *err);
@@ -744,7 +752,7 @@ MUST_CHECK int partition_check_wrap(const struct partition *partition,
  */
 MUST_CHECK int partition_check_remake(
     const struct partition *partition, const struct key_view *key, struct error *err);
-/* Returns true if the data that was signed for the approval includes this token. */
+/* Returns true if the quorum token is part of the data that the approvers signed. */
 bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token);
 /*
  * Checks that every signature in the approval is valid and comes from a user who can approve the
@@ -759,13 +767,14 @@ bool partition_user_approves_key(const struct user_row *user, const struct key_o
 /* Checks that partition_key_delete() could delete the key. */
 MUST_CHECK int partition_check_deletable(const struct key_object *key, struct error *err);
 /*
- * The expected state of an HSM at the time of a planned key replication.
- * partition_check_insertable() uses this state to predict whether the HSM will accept the key. It
- * doesn't check that the key's owner and shared users exist, because they can be created later.
+ * The state that an HSM is expected to have when a key is replicated to it later.
+ * partition_check_insertable() uses this state to predict whether the HSM will accept the key. That
+ * function doesn't require the key's owner and shared users to exist yet, because they can be
+ * created before the replication.
  */
 struct partition_outlook {
 	struct key_counts keys; /* The number of keys that the HSM will have. */
-	/* True if the key's reference will be unused on the HSM at the time of the replication. */
+	/* True if no other key on the HSM will have the replicated key's reference. */
 	bool is_free;
 };
 MUST_CHECK int partition_check_insertable(const struct partition *partition,

@@ -48,7 +48,11 @@ struct absences {
 	/* Hashes of the messages already logged, so that none is logged twice. */
 	uint64_t logged[LOGGED_MAX];
 	size_t n_logged;
-	size_t keys_examined; /* Total number of keys that near_miss_explain() has examined. */
+	/*
+	 * Number of keys examined so far in searches for similar keys. near_miss_explain() stops
+	 * searching when this number reaches a limit.
+	 */
+	size_t keys_examined;
 };
 
 struct failed_search {
@@ -166,7 +170,8 @@ static const struct hsm_link *link_to(
  * Explains a failed key search by looking for the key on one HSM of the user's cluster. If the key
  * is there but the user can't access it, writes the reason to 'cause'.
  *
- * Returns false if the user can access a matching key after all, and true otherwise.
+ * Returns true if the search should indeed have failed on this HSM. Returns false if the HSM has a
+ * matching key that the user can access.
  */
 static bool search_own_cluster(
     const struct failed_search *query, const struct searched_hsm *hsm, char cause[CAUSE_SIZE])

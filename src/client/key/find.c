@@ -83,8 +83,8 @@ static void show_packed(struct bytes *packed, size_t count,
 }
 
 /*
- * Tells the database layer which keys will be read next, so that it can fetch them in one query.
- * All keys are fetched from a single HSM: one that has the first key in the list.
+ * Tells the database layer which keys will be read next, so that it can prefetch them in one query.
+ * The query reads from only one HSM, which is an HSM that has the first key in the list.
  */
 static void expect_keys(
     struct connection *connection, const struct selected_key *keys, size_t count)
@@ -305,7 +305,8 @@ int key_get(struct connection *connection, const struct key_filter *filter, stru
 {
 	struct selected_key selected;
 	/*
-	 * Session keys are in process memory, so reading one doesn't require a database snapshot.
+	 * A session key is in process memory, so reading it doesn't require a new database
+	 * transaction.
 	 */
 	int rc = names_session_key(connection, filter)
 		     ? connection_begin_cached_read(connection, err)

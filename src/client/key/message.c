@@ -44,9 +44,11 @@ static bool can_hash(const struct sign_parameters *parameters)
 }
 
 /*
- * Called when the data to sign or verify first exceeds SHORT_MAX bytes. Switches to incremental
- * hashing if the mechanism supports it. If the data is too long for the mechanism, sets a flag
- * instead of failing, because errors about the key must be reported first.
+ * Switches to incremental hashing, if the signature mechanism supports it. Called when the data to
+ * sign or verify first exceeds SHORT_MAX bytes.
+ *
+ * Errors about the key must be reported before errors about the data. If the data is too long for
+ * the mechanism, this function therefore sets 'is_too_long' instead of failing.
  */
 static int begin_long(struct message *message, struct error *err)
 {

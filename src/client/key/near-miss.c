@@ -33,13 +33,13 @@ struct closest {
 	char label[KEY_LABEL_SIZE];
 	enum key_class class;
 	/*
-	 * Number of search conditions that the key doesn't meet. The label or ID that was searched
-	 * for isn't counted.
+	 * Number of filter conditions that the key fails, not counting the condition on the label
+	 * or ID that the user searched for.
 	 */
 	size_t n_differences;
 	/*
-	 * The mismatch to show to the user. This is the key class if the class differs, and
-	 * otherwise the first filter condition that the key fails.
+	 * The failed filter condition to show to the user. If the key has the wrong class, this is
+	 * the condition on the class. Otherwise, it is the first condition that the key fails.
 	 */
 	const struct key_condition *difference;
 };

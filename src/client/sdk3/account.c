@@ -11,8 +11,8 @@
 #define FILE_MAX ((size_t)64 * 1024)
 
 /*
- * Unlike cloudhsm-cli, the Client SDK 3 tools report different errors for an unknown user and a
- * wrong password.
+ * Chooses the error for a failed login. Unlike cloudhsm-cli, the Client SDK 3 tools report
+ * different errors for an unknown user and a wrong password.
  */
 static int refuse_login(
     struct connection *connection, const char *name, enum user_role role, struct error *err)

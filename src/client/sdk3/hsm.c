@@ -48,8 +48,9 @@ int hsm_connect(struct client *client, const char *address, const char *ca_file,
 	rc = connection_begin_read(made, err);
 	if (rc != 0) {
 		/*
-		 * If the HSM is unreachable, don't add the usual hint. That hint explains how to
-		 * reconfigure the client daemon, but this connection doesn't use the daemon.
+		 * Add a hint to the error, unless the HSM is unreachable. The hint for an
+		 * unreachable HSM says to reconfigure the client daemon, which this connection
+		 * doesn't use.
 		 */
 		if (rc != ERR_HSM_DISCONNECTED)
 			connection_advise(made, err);
@@ -108,9 +109,9 @@ int hsm_get_status(struct connection *connection, struct hsm_status *status, str
 	if (rc != 0)
 		return rc;
 	/*
-	 * Clear 'has_answered', so that this request is delayed if the HSM is simulated as slow.
-	 * client_connect() does this for cluster connections, but not for a connection to a single
-	 * HSM.
+	 * Start a new request by clearing 'has_answered', so that the delay of a simulated slow HSM
+	 * applies again. client_connect() clears the flag for cluster connections, but it isn't
+	 * called for a connection to a single HSM.
 	 */
 	if (connection->single.address)
 		connection->has_answered = false;

@@ -13,7 +13,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The space in an error message that is available for the advice and the file's path. */
+/*
+ * Number of bytes in an error message that are available for a file's path and the advice on
+ * converting that file.
+ */
 #define MESSAGE_BUDGET (ERROR_TEXT_MAX - 120)
 
 /*
@@ -254,8 +257,8 @@ void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrappin
 
 	append_advice(&out, wanted, piece, wrapping, count, path);
 	/*
-	 * If the message is too long, replace the path with a placeholder, because a truncated
-	 * command could be harmful.
+	 * If the message is too long, shorten it by replacing the file's path with a placeholder.
+	 * Truncating the message could turn the suggested shell command into a harmful one.
 	 */
 	if (out.len >= ADVICE_MAX || out.len + strlen(path) > MESSAGE_BUDGET) {
 		bytes_clear(&out);

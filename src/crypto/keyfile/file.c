@@ -325,8 +325,8 @@ static EVP_PKEY *only_key(
 }
 
 /*
- * Returns 'key' if the file is acceptable. Otherwise, frees 'key', sets 'file->reason', and returns
- * NULL. 'key' may be NULL.
+ * Returns 'key' if it was loaded from the file and the file has no errors. Otherwise, frees 'key',
+ * stores an explanation in 'file->reason', and returns NULL. 'key' may be NULL.
  */
 static EVP_PKEY *accept_or_advise(struct key_file *file, EVP_PKEY *key, enum wanted wanted)
 {

@@ -16,7 +16,8 @@
 struct children {
 	int tags[CHILDREN_MAX];
 	size_t count;
-	int version; /* the first element if it is a one-byte INTEGER, and otherwise -1 */
+	/* The value of the first element if it is a one-byte INTEGER, or -1 otherwise. */
+	int version;
 };
 
 /*

@@ -14,8 +14,8 @@
 #define BASE64_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 #define OTHER '?'
 /*
- * The maximum number of backslashes in an escape sequence. Four allows for three levels of nested
- * string quoting.
+ * The maximum number of backslashes in an escape sequence. Each level of string quoting doubles the
+ * backslashes, so a string that was quoted three times has four.
  */
 #define ESCAPES_MAX 4
 

@@ -13,8 +13,9 @@ struct bytes;
 struct error;
 
 /*
- * Raises ERR_CERTIFICATE_INVALID with a message that consists of 'subject' followed by 'rule'.
- * Clears OpenSSL's error queue.
+ * Sets 'err' to ERR_CERTIFICATE_INVALID, and returns the error code. The message is 'subject'
+ * followed by 'rule', such as "The CA certificate" and "is not a PEM certificate". Also clears
+ * OpenSSL's error queue.
  */
 int certificate_invalid(struct error *err, const char *subject, const char *rule);
 

@@ -174,8 +174,9 @@ int crypto_verify_certificate(
 		rc = certificate_invalid(err, "The CA certificate", "is not a PEM certificate");
 	} else {
 		/*
-		 * Remove the certificate from the trusted list, because X509_V_FLAG_PARTIAL_CHAIN
-		 * would let it act as its own trust anchor.
+		 * Unless the cluster's certificate is self-signed, remove it from the list of
+		 * trusted certificates. Otherwise, X509_V_FLAG_PARTIAL_CHAIN would let the
+		 * certificate act as its own trust anchor.
 		 */
 		if (X509_self_signed(subject, 0) != 1)
 			(void)remove_copies(trusted, subject);

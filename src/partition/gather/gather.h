@@ -48,8 +48,8 @@ struct gathering {
 int64_t gathering_last_event(const struct audit_words *events, const char *username,
     uint64_t handle, int64_t partition, int *opcode);
 /*
- * Returns true if the cluster's last audit event about the user or key is a deletion. The logs of
- * deleted HSMs are included.
+ * Returns true if the most recent audit event about the user or key is a deletion. The audit logs
+ * of all of the cluster's HSMs are searched, including those of deleted HSMs.
  */
 bool gathering_was_deleted(const struct audit_words *events, const char *username, uint64_t handle);
 

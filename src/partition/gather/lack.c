@@ -34,8 +34,9 @@ static int add(const struct survey *survey, size_t member, enum lack_kind kind, 
 }
 
 /*
- * Returns the index of the HSM with the most recent change to the user 'name'. If 'name' is NULL,
- * checks the key 'handle' instead. HSMs for which has[i] is false are skipped.
+ * Returns the index of the HSM that most recently changed a user or a key. The user is identified
+ * by 'name'. To look for a key instead, pass its handle and a NULL name. The HSM at index i is
+ * considered only if has[i] is true.
  */
 static size_t find_last_updated(const struct survey *survey, const struct audit_words *events,
     const bool *has, const char *name, uint64_t handle)
@@ -318,9 +319,9 @@ static bool is_worse(const struct lacks *a, const struct lacks *b)
 }
 
 /*
- * Returns the index of the HSM that is missing the least data, other than the HSM at index 'worst'.
- * 'count' must be at least 2. This simulates the possibility that AWS backs up the most complete
- * HSM.
+ * Returns the index of the most complete HSM, excluding the HSM at index 'worst'. This function is
+ * used when localhsm assumes that AWS backs up a cluster's most complete HSM. 'count' must be at
+ * least 2.
  */
 static size_t best_other(const struct lacks *lacks, size_t count, size_t worst)
 {

@@ -32,8 +32,8 @@ static int gather_values(struct gathering *gathering, struct error *err)
 }
 
 /*
- * Finds the sequence number of the last audit event with one of the given opcodes. Searches the log
- * of 'partition', or all of the cluster's logs if it is 0.
+ * Finds the sequence number of the last audit event with one of the given opcodes. 'partition' is
+ * the ID of the HSM whose log is searched, or 0 to search the logs of all HSMs in the cluster.
  */
 static int find_last_event(const struct gathering *gathering, uint64_t opcodes, int64_t partition,
     int64_t *number, struct error *err)
@@ -68,16 +68,17 @@ static int add_anchor(const struct partition *into, const struct anchor_row *anc
 
 	if (count >= MTLS_ANCHORS_MAX)
 		return 0;
-	/* If the reference number is already in use, take the next one. */
+	/* If another trust anchor already has this reference number, use the next number. */
 	for (size_t i = 0; i < count; i++)
 		row.reference += existing[i].reference == row.reference;
 	return store_anchor_add(into->store, into->row.id, &row, err);
 }
 
 /*
- * Copies missing trust anchors from the HSM 'from' to the merged result. Copies nothing if the
- * cluster's last anchor deregistration is newer than the last registration on 'from'. In that case,
- * 'from' might still have an anchor that was removed.
+ * Adds the trust anchors of the HSM 'from' to the merged result, unless they are already there.
+ *
+ * An HSM that missed a deregistration might still have the removed anchor. To avoid restoring it,
+ * nothing is added if any HSM deregistered an anchor after 'from' last registered one.
  */
 static int add_anchors(
     const struct gathering *gathering, const struct partition *from, struct error *err)
@@ -242,10 +243,11 @@ static int has_same_anchors(
 }
 
 /*
- * Merges the quorum values and mutual TLS settings of a cluster's HSMs. If changing mutual TLS
- * requires quorum approval, the result has the trust anchors that most HSMs have, and the first
- * HSM's enforcement level. The newest changes aren't trusted in that case, because a single admin
- * could have made them on an HSM where the quorum was never enabled.
+ * Merges the quorum values and mutual TLS settings of a cluster's HSMs.
+ *
+ * The newest mutual TLS settings normally win. If changing them requires quorum approval, the merge
+ * instead uses the trust anchors that most HSMs have, and the first HSM's enforcement level. This
+ * stops a single admin from bypassing the quorum by changing an HSM on which it was never enabled.
  */
 int gather_policies(struct gathering *gathering, struct error *err)
 {

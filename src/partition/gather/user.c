@@ -2,10 +2,9 @@
  * This file merges the users of a cluster's HSMs. Each user is copied from the HSM with the most
  * recent change to that user. If that change was a deletion, the user is removed.
  *
- * Admins are treated differently if user management requires quorum approval, because a single
- * admin could create more admins on an HSM where the quorum was never enabled. For each admin, the
- * merge uses the record that most HSMs have. If there is no majority, it uses the first HSM's
- * record.
+ * If user management requires quorum approval, admins are merged by majority instead. Otherwise, a
+ * single admin could bypass the quorum by creating more admins on an HSM where it was never
+ * enabled. If the HSMs have no majority for an admin's record, the first HSM's record is used.
  */
 #include "partition/gather/gather.h"
 
@@ -176,9 +175,9 @@ static int read_events(struct users *users, struct error *err)
 }
 
 /*
- * Merges the conflicting records that the HSMs have for one user. 'member' is the index of an HSM
- * whose record differs from the first HSM's. To avoid merging the user twice, does nothing unless
- * 'member' is the lowest such index.
+ * Merges a user whose record on the HSM at index 'member' differs from the record on the first HSM.
+ * Does nothing if the record also differs on an HSM with a lower index, because the user is merged
+ * when that HSM is processed.
  */
 static int merge_once(struct users *users, size_t member, const char *name, struct error *err)
 {
@@ -200,10 +199,9 @@ static int merge_once(struct users *users, size_t member, const char *name, stru
 }
 
 /*
- * Merges the users that differ between the first HSM and another HSM, whose index is 'member'. The
- * 'missing' flag selects which users to merge:
- * - If true, the users that the other HSM is missing.
- * - If false, the users that are new or different on the other HSM.
+ * Merges the users that differ between the first HSM and the HSM at index 'member'. If 'missing' is
+ * true, merges the users that the latter HSM is missing. If it is false, merges the users that are
+ * new or different on that HSM.
  */
 static int merge_differing(struct users *users, size_t member, bool missing, struct error *err)
 {

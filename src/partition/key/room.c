@@ -12,9 +12,9 @@
 #include <inttypes.h>
 
 /*
- * While logging is reduced, each login reserves slots for session keys in batches, called blocks. A
- * block is 1/16 of the HSM's free key slots, but no more than 64 slots. A login can keep at most
- * one block of unused slots.
+ * To avoid a database write for each session key, a login can reserve key slots on the HSM in
+ * blocks. It does so only if the 'logs' setting is "changes". A block is 1/16 of the HSM's free key
+ * slots, up to 64 slots. A login can keep at most one block of unused slots.
  */
 #define BLOCK_MAX 64
 #define BLOCKS_IN_FREE_CAPACITY 16
@@ -41,8 +41,8 @@ int partition_count_keys(const struct partition *partition, const struct partiti
 }
 
 /*
- * Raises ERR_KEY_LIMIT with a hint that states the limit. 'kind' is "asymmetric " for the limit on
- * asymmetric keys, or "" for the limit on all keys.
+ * Sets 'err' to ERR_KEY_LIMIT with a hint that states the limit, and returns the error code. 'kind'
+ * is "asymmetric " for the limit on asymmetric keys, or "" for the limit on all keys.
  */
 static int raise_key_limit(
     const struct partition *partition, const char *kind, uint64_t limit, struct error *err)
@@ -71,7 +71,10 @@ int partition_check_limits(const struct partition *partition, const struct key_c
 	return 0;
 }
 
-/* Returns true if the session's reservation is still valid and is large enough for 'keys'. */
+/*
+ * Returns true if the key slots that the session reserved on the HSM are still reserved, and are
+ * enough for the counts in 'keys'.
+ */
 static bool reservation_covers(const struct partition *partition,
     const struct partition_session *session, const struct key_counts *keys)
 {
@@ -139,8 +142,9 @@ static int choose_block(const struct partition *partition, const struct partitio
 }
 
 /*
- * Reserves key slots on the HSM for the session's current keys, plus half the number in 'block' as
- * a margin. The session can then create or delete many keys without writing to the database.
+ * Reserves enough key slots on the HSM for the session's current keys, plus some spare slots. The
+ * number of spare slots is half of 'block'. The session can then create or delete many keys without
+ * writing to the database.
  */
 static int reserve(const struct partition *partition, struct partition_session *session,
     const struct key_counts *keys, const struct key_counts *block, struct error *err)

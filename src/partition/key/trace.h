@@ -14,8 +14,8 @@
 /* These values are stored in the database, so don't renumber them. */
 enum trace_event {
 	/*
-	 * The key already existed when localhsm started tracking keys. Also used for the initial
-	 * keys of a local replica of a real cluster.
+	 * The key already existed when localhsm started tracking keys. This value is also used for
+	 * keys that localhsm creates when it builds a local replica of a real cluster.
 	 */
 	TRACE_HELD,
 	TRACE_ADDED,
@@ -39,8 +39,8 @@ struct key_trace {
 	enum key_type type;
 	enum key_class class;
 	/*
-	 * The key's Boolean attributes, as in struct key_view. Two more bits indicate whether the
-	 * key has a wrap template and an unwrap template.
+	 * A bit mask of the key's Boolean attributes, as in struct key_view. Two extra bits are set
+	 * if the key has a wrap template or an unwrap template, respectively.
 	 */
 	uint64_t flags;
 	unsigned manage_quorum, use_quorum;
@@ -76,11 +76,12 @@ MUST_CHECK int key_trace_read(
 char *trace_read_text(struct bytes_reader *reader);
 
 /*
- * These two functions record an event in the life of a key, such as its creation or export. They do
- * nothing for session keys, for keys on a Luna appliance, or when the command history is disabled.
+ * These two functions record an event in the life of a key, such as its creation or export. They
+ * ignore session keys and keys on a Luna appliance, and they do nothing if the command history is
+ * disabled.
  *
- * Record TRACE_ADDED before you save the key. If the key is already stored, the event is recorded
- * as TRACE_CHANGED instead.
+ * Record a TRACE_ADDED event before you save the new key. If the key is already stored, the event
+ * is recorded as TRACE_CHANGED instead.
  */
 MUST_CHECK int partition_trace_key(const struct partition *partition, enum trace_event event,
     const struct key_object *key, struct error *err);

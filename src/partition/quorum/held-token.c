@@ -89,9 +89,8 @@ int partition_held_delete(struct partition *partition, const struct partition_se
 }
 
 /*
- * Finds the logged-in user's quorum token that was signed in 'approval'. Sets *found to false if
- * the approval covers several tokens on this HSM, because one signature must not approve two
- * requests.
+ * Finds the logged-in user's quorum token that 'approval' refers to. One signature must not approve
+ * two requests, so *found is set to false if the approval refers to several tokens on this HSM.
  */
 static int find(const struct partition *partition, const struct partition_session *session,
     const struct quorum_approval *approval, struct held_token_row *row, bool *found,
@@ -223,10 +222,11 @@ int partition_held_spend(struct partition *partition, const struct partition_ses
 }
 
 /*
- * Sets a quorum value for Client SDK 3. While the 'quorum' service has a lower value than the
- * 'user' service, the only allowed change is to raise the 'quorum' value to at least the 'user'
- * value. A lower 'quorum' value lets a smaller group of admins weaken the quorum for user
- * management.
+ * Sets the number of approvals that a service requires, for Client SDK 3.
+ *
+ * If the 'quorum' service requires fewer approvals than the 'user' service, a smaller group of
+ * admins can weaken the quorum for user management. In that state, the only allowed change is to
+ * raise the 'quorum' service's value to at least the 'user' service's value.
  */
 int partition_held_set_value(struct partition *partition, const struct partition_session *session,
     enum quorum_service service, unsigned value, const struct quorum_approval *approval,

@@ -95,8 +95,8 @@ struct permission_rule {
 	 */
 	const char *command;
 	/*
-	 * If a command has several rules, describes what this one covers, such as "the payload
-	 * key". Otherwise, it is NULL.
+	 * Distinguishes the rules of a command that has several, by naming what this rule applies
+	 * to, such as "the payload key". NULL if the command has only one rule.
 	 */
 	const char *what;
 	enum permission_subject about;
@@ -137,8 +137,8 @@ enum error_code permission_check(enum permission permission, enum caller caller)
  */
 enum error_code permission_check_role(enum permission permission, enum caller caller);
 /*
- * Returns true if no user can perform the operation while the cluster is in limited-write mode
- * during a migration. Pass true as 'token_key' if the operation affects a token key.
+ * Returns true if the operation is blocked for all users while the cluster migrates to a new HSM
+ * type (limited-write mode). Set 'token_key' to true if the operation affects a token key.
  */
 bool permission_is_limited(enum permission permission, bool token_key);
 /* Returns true if the caller needs quorum approval for the operation when a quorum is enabled. */

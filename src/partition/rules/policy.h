@@ -26,8 +26,8 @@ enum policy_item {
 	POLICY_ML_DSA,
 	POLICY_DSA,
 	/*
-	 * Generating a 3DES key with Client SDK 3. In FIPS mode, this item also governs 3DES
-	 * encryption.
+	 * Whether Client SDK 3 can generate 3DES keys. In FIPS mode, this entry also determines
+	 * whether 3DES encryption is allowed.
 	 */
 	POLICY_DES3_SDK3,
 	/* Mechanisms for wrapping and unwrapping keys */
@@ -88,8 +88,8 @@ bool policy_allows(const struct partition_row *partition, enum policy_item item,
 MUST_CHECK int policy_check(
     const struct partition_row *partition, enum policy_item item, int64_t now, struct error *err);
 /*
- * Returns the policy item for a key type. Pass CURVE_NONE if the key isn't an EC key, or if its
- * curve isn't known yet.
+ * Returns the entry in the policy table that determines whether a key type is allowed. Pass
+ * CURVE_NONE if the key isn't an EC key, or if its curve isn't known yet.
  */
 enum policy_item policy_of_key(enum key_type type, enum key_curve curve);
 

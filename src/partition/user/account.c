@@ -59,8 +59,8 @@ int partition_account_change(struct partition *partition, struct partition_sessi
 	if (rc != 0)
 		return rc;
 	/*
-	 * An MFA key can be rotated, but a key that is registered only for quorum can't be
-	 * replaced.
+	 * Allow the user's registered public key to be replaced only if it is an MFA key. A key
+	 * that is registered only for quorum authentication can't be replaced.
 	 */
 	with_key.change_quorum = row.mfa;
 	return partition_user_change_mfa(partition, session, name, role, &with_key, used, err);
