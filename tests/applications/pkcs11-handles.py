@@ -87,6 +87,7 @@ class HandleTest(unittest.TestCase):
                      {**p.AES_KEY, ck.VALUE_LEN: 32})
 
     def test_default_handle_is_the_key_reference_and_survives_finalize(self):
+        # This test must run first, because the library logs each warning only once per process.
         self.estate.lab_command("set", "journal", "on")
         listed, = self.estate.ask("key", "list", as_user=ALICE)["matched_keys"]
         self.assertEqual(int(listed["key-reference"], 16), self.key)
@@ -123,7 +124,7 @@ class HandleTest(unittest.TestCase):
         self.session.call("C_DestroyObject", key)
         self.assert_is_no_key(key)
 
-    def test_changing_strict_mode_keeps_handles_returned_by_a_search(self):
+    def test_strict_mode_change_keeps_handles_returned_by_a_search(self):
         self.run_again()
         code, certificate = self.sign(self.key), self.find("certificate")
         self.strict("on")
