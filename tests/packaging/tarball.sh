@@ -8,6 +8,10 @@ if ! command -v dpkg-query >/dev/null || ! command -v jar >/dev/null; then
 	echo 'It needs Debian and a JDK.' >&2
 	exit 77
 fi
+if ! sh "$tree/packaging/make-tarball.sh" --check-system; then
+	echo "This system's libraries are too new for the tarball, which is built on Debian 12." >&2
+	exit 77
+fi
 lab=$(realpath "$(mktemp -d)")
 trap 'rm -rf "$lab"' EXIT
 cd "$lab"
