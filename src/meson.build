@@ -20,7 +20,7 @@ foreach name : [
   'lab/apply',
   'lab/approve',
   'lab/key',
-  'lab/lists',
+  'lab/inventory-reader',
   'lab/twin',
   'lab/inventory',
   'lab/compare',
@@ -38,5 +38,5 @@ foreach name : [
   'server',
 ]
   subdir(name)
-  engine = [get_variable(name.split('/')[-1])] + engine
+  engine = [get_variable(name.split('/')[-1].underscorify())] + engine
 endforeach

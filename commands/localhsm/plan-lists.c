@@ -45,15 +45,16 @@ static bool is_collected(const struct listed_cluster *cluster)
  * clusters whose users or keys are in the saved listing, other than the destination cluster. Fails
  * unless there is exactly one candidate.
  */
-static int choose_source(const struct lists *lists, struct plan_request *request, struct error *err)
+static int choose_source(
+    const struct saved_inventory *saved, struct plan_request *request, struct error *err)
 {
 	const char *destination = request->destination_id;
 	struct bytes ids = BYTES_INIT;
 	size_t count = 0;
 	int rc = 0;
 
-	for (size_t i = 0; i < lists->n_clusters; i++) {
-		const struct listed_cluster *cluster = &lists->clusters[i];
+	for (size_t i = 0; i < saved->n_clusters; i++) {
+		const struct listed_cluster *cluster = &saved->clusters[i];
 
 		if (!is_collected(cluster) ||
 		    (destination && strcmp(cluster->cluster_id, destination) == 0))
@@ -67,12 +68,12 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 		    "migrate. Collect the inventory again, and pass the source cluster's ID to the "
 		    "collect script with --cluster-id. The inventory contains descriptions of "
 		    "these clusters: %s",
-		    lists_format_cluster_ids(lists, &ids));
+		    saved_inventory_format_cluster_ids(saved, &ids));
 	else if (count > 1)
 		rc = error_raisef(err, ERR_USAGE,
 		    "the inventory contains %zu clusters, so you must specify one with "
 		    "--source-cluster-id. The cluster IDs are %s",
-		    lists->n_clusters, lists_format_cluster_ids(lists, &ids));
+		    saved->n_clusters, saved_inventory_format_cluster_ids(saved, &ids));
 	bytes_done(&ids);
 	return rc;
 }
@@ -82,25 +83,26 @@ static int choose_source(const struct lists *lists, struct plan_request *request
  * IDs are stored in 'choices', which must remain valid as long as 'request' is used.
  */
 static int read_lists(const char *directory, struct plan_request *request,
-    struct cluster_choice choices[2], struct lists *lists, struct error *err)
+    struct cluster_choice choices[2], struct saved_inventory *saved, struct error *err)
 {
-	int rc = lists_read(directory, lists, err);
+	int rc = saved_inventory_read(directory, saved, err);
 
 	if (rc == 0)
-		rc = lists_resolve_name(lists, &choices[0], &request->source_id, err);
+		rc = saved_inventory_resolve_name(saved, &choices[0], &request->source_id, err);
 	if (rc == 0)
-		rc = lists_resolve_name(lists, &choices[1], &request->destination_id, err);
+		rc =
+		    saved_inventory_resolve_name(saved, &choices[1], &request->destination_id, err);
 	if (rc == 0)
 		rc = plan_check_clusters(request->source_id, request->destination_id, err);
 	if (rc == 0)
-		rc = lists_require_cluster(lists, request->source_id, ERR_PLAN, err);
+		rc = saved_inventory_require_cluster(saved, request->source_id, ERR_PLAN, err);
 	if (rc == 0)
-		rc = lists_require_cluster(lists, request->destination_id, ERR_PLAN, err);
-	return rc == 0 && !request->source_id ? choose_source(lists, request, err) : rc;
+		rc = saved_inventory_require_cluster(saved, request->destination_id, ERR_PLAN, err);
+	return rc == 0 && !request->source_id ? choose_source(saved, request, err) : rc;
 }
 
-static int make_twin(
-    struct host *host, const struct scratch *scratch, struct lists *lists, struct error *err)
+static int make_twin(struct host *host, const struct scratch *scratch,
+    struct saved_inventory *saved, struct error *err)
 {
 	struct twin_passwords passwords = TWIN_PASSWORDS_INIT;
 	char path[PATH_MAX];
@@ -110,13 +112,13 @@ static int make_twin(
 	 * Backups and RSA key generation are the slowest parts of building a local replica of a
 	 * cluster. Skip both, because planning a migration needs neither backups nor key material.
 	 */
-	lists->uses_placeholder_keys = true;
-	for (size_t i = 0; i < lists->n_clusters; i++)
-		lists->clusters[i].skips_backups = true;
+	saved->uses_placeholder_keys = true;
+	for (size_t i = 0; i < saved->n_clusters; i++)
+		saved->clusters[i].skips_backups = true;
 	if (rc == 0 && secret_set_text(&passwords.common, PASSWORD) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
-		rc = twin_assign_passwords(lists, &passwords, err);
+		rc = twin_assign_passwords(saved, &passwords, err);
 	if (rc == 0)
 		rc = host_open_estate(host, true, err);
 	if (rc == 0)
@@ -128,20 +130,20 @@ static int make_twin(
 				    .config = host->config,
 				    .ports = &host->ports,
 				    .home = host->home.estate},
-		    lists, err);
+		    saved, err);
 	twin_passwords_done(&passwords);
 	return rc;
 }
 
 int plan_from_lists(const char *directory, const struct plan_request *request, struct ports *ports,
-    struct lists *lists, struct plan *plan, struct error *err)
+    struct saved_inventory *saved, struct plan *plan, struct error *err)
 {
 	struct plan_request ours = *request;
 	struct scratch scratch = {NULL};
 	struct error removal = ERROR_INIT;
 	struct host host;
 	struct cluster_choice choices[2];
-	int rc = read_lists(directory, &ours, choices, lists, err);
+	int rc = read_lists(directory, &ours, choices, saved, err);
 
 	if (rc != 0)
 		return rc;
@@ -151,14 +153,14 @@ int plan_from_lists(const char *directory, const struct plan_request *request, s
 	 * configuration of the user's real clients.
 	 */
 	ours.config = NULL;
-	ours.lists = lists;
+	ours.saved = saved;
 	/* Defer Ctrl-C from now on, so that the temporary directory is always removed. */
 	interrupt_hold(ports);
 	host_init(&host, NULL);
 	host.ports = *ports;
 	rc = workspace_make(&scratch, getenv, err);
 	if (rc == 0)
-		rc = make_twin(&host, &scratch, lists, err);
+		rc = make_twin(&host, &scratch, saved, err);
 	if (rc == 0)
 		rc = plan_make(host.estate, &ours, plan, err);
 	host_close(&host);

@@ -275,7 +275,7 @@ static void warn_of_gaps(struct command_context *context, const struct plan *pla
 	char text[1024];
 
 	for (size_t i = 0, shown = 0; i < plan->n_inventory_notes && shown < WARNED_GAPS_MAX; i++) {
-		const struct lists_note *note = &plan->inventory_notes[i];
+		const struct reader_note *note = &plan->inventory_notes[i];
 		const bool names_cluster =
 		    plan_uses_existing_cluster(plan) && note->cluster_id[0] != '\0';
 
@@ -341,7 +341,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	const char *inventory = inventory_option_path(args, OPT_INVENTORY);
 	struct plan_request request = request_of(args);
 	struct key_filter filter = KEY_FILTER_INIT;
-	struct lists lists = LISTS_INIT;
+	struct saved_inventory saved = SAVED_INVENTORY_INIT;
 	struct plan plan = {.n_keys = 0};
 	int rc = read_filter(args, &filter, err);
 
@@ -350,7 +350,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	request.excluded_keys = args_list(args, OPT_LEAVE_KEY, &request.n_excluded_keys);
 	request.excluded_users = args_list(args, OPT_LEAVE_USER, &request.n_excluded_users);
 	if (rc == 0 && inventory)
-		rc = plan_from_lists(inventory, &request, &app->host.ports, &lists, &plan, err);
+		rc = plan_from_lists(inventory, &request, &app->host.ports, &saved, &plan, err);
 	else if (rc == 0)
 		rc = plan_in_estate(&app->host, request, &plan, err);
 	if (rc == 0 && args_has(args, OPT_RUNBOOK))
@@ -360,7 +360,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);
-	lists_done(&lists);
+	saved_inventory_done(&saved);
 	key_filter_done(&filter);
 	return rc;
 }

@@ -96,7 +96,7 @@ static const struct reply_node members[] = {
 static const struct reply_node answer = OBJECT_NODE("", members);
 
 static void show_cluster(
-    struct reply *reply, const struct lists *twin, const struct listed_cluster *cluster)
+    struct reply *reply, const struct saved_inventory *twin, const struct listed_cluster *cluster)
 {
 	reply_object(reply, NULL);
 	reply_string(reply, "cluster-id", cluster->cluster_id);
@@ -107,11 +107,11 @@ static void show_cluster(
 	reply_number(reply, "users", cluster->n_users);
 	reply_number(reply, "keys", cluster->n_keys - cluster->n_refused);
 	reply_number(reply, "backups", cluster->n_backups);
-	reply_bool(reply, "complete", lists_count_gaps(twin, cluster) == 0);
+	reply_bool(reply, "complete", saved_inventory_count_gaps(twin, cluster) == 0);
 	reply_end(reply);
 }
 
-static bool has_user_keys(const struct lists *twin)
+static bool has_user_keys(const struct saved_inventory *twin)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		for (size_t j = 0; j < twin->clusters[i].n_users; j++) {
@@ -122,10 +122,10 @@ static bool has_user_keys(const struct lists *twin)
 	return false;
 }
 
-static void show_notes(struct reply *reply, const struct lists *twin, bool gaps)
+static void show_notes(struct reply *reply, const struct saved_inventory *twin, bool gaps)
 {
 	for (size_t i = 0; i < twin->n_notes; i++) {
-		const struct lists_note *note = &twin->notes[i];
+		const struct reader_note *note = &twin->notes[i];
 
 		if (note->is_gap != gaps)
 			continue;
@@ -139,9 +139,10 @@ static void show_notes(struct reply *reply, const struct lists *twin, bool gaps)
 	}
 }
 
-static void warn_about_gaps(struct command_context *context, const struct lists *twin, bool is_text)
+static void warn_about_gaps(
+    struct command_context *context, const struct saved_inventory *twin, bool is_text)
 {
-	const size_t gaps = lists_count_gaps(twin, NULL);
+	const size_t gaps = saved_inventory_count_gaps(twin, NULL);
 	char text[1024];
 
 	if (gaps == 0)
@@ -152,7 +153,7 @@ static void warn_about_gaps(struct command_context *context, const struct lists 
 	    COUNTED(gaps, "problem"), is_text ? "Missing data" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
-		const struct lists_note *note = &twin->notes[i];
+		const struct reader_note *note = &twin->notes[i];
 		bool names_cluster = twin->n_clusters > 1 && note->cluster_id[0] != '\0';
 
 		if (!note->is_gap)
@@ -166,9 +167,9 @@ static void warn_about_gaps(struct command_context *context, const struct lists 
 }
 
 static void show_json(
-    struct reply *reply, const struct lists *twin, const char *keys, const char *config)
+    struct reply *reply, const struct saved_inventory *twin, const char *keys, const char *config)
 {
-	reply_bool(reply, "complete", lists_count_gaps(twin, NULL) == 0);
+	reply_bool(reply, "complete", saved_inventory_count_gaps(twin, NULL) == 0);
 	reply_array(reply, "clusters");
 	for (size_t i = 0; i < twin->n_clusters; i++)
 		show_cluster(reply, twin, &twin->clusters[i]);
@@ -182,7 +183,7 @@ static void show_json(
 	reply_string(reply, "config", config);
 }
 
-static void show(const struct args *args, struct reply *reply, const struct lists *twin,
+static void show(const struct args *args, struct reply *reply, const struct saved_inventory *twin,
     const char *keys, const char *config)
 {
 	struct output output = output_begin(args, reply);
@@ -224,7 +225,7 @@ static void start_journal(struct command_context *context, struct estate *estate
 }
 
 static int create_twins(struct command_context *context, const struct args *args,
-    struct lists *twin, struct reply *reply, struct error *err)
+    struct saved_inventory *twin, struct reply *reply, struct error *err)
 {
 	struct app *app = context->app;
 	char *keys = path_join(app->host.home.estate, KEPT_KEYS_DIRECTORY);
@@ -258,18 +259,18 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct twin_passwords passwords = TWIN_PASSWORDS_INIT;
 	struct app *app = context->app;
-	struct lists twin = LISTS_INIT;
+	struct saved_inventory twin = SAVED_INVENTORY_INIT;
 	int rc = read_passwords(app, args, &passwords, err);
 
 	if (rc == 0)
-		rc = lists_read(args_text(args, OPT_DIRECTORY), &twin, err);
+		rc = saved_inventory_read(args_text(args, OPT_DIRECTORY), &twin, err);
 	if (rc == 0)
 		rc = twin_assign_passwords(&twin, &passwords, err);
 	/* Defer Ctrl-C from here on, so that partial changes can be rolled back. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)
 		rc = create_twins(context, args, &twin, reply, err);
-	lists_done(&twin);
+	saved_inventory_done(&twin);
 	twin_passwords_done(&passwords);
 	return rc;
 }

@@ -63,8 +63,8 @@ struct config;
 struct error;
 struct file_draft;
 struct json_writer;
-struct lists;
-struct lists_note;
+struct saved_inventory;
+struct reader_note;
 
 /* The method that is used to migrate a key or a user. */
 enum route {
@@ -135,7 +135,7 @@ struct plan_request {
 	size_t n_excluded_users, n_excluded_keys;
 	const struct config *config; /* The CloudHSM client's configuration, or NULL. */
 	/* The inventory of the real clusters if --inventory was specified, or NULL. */
-	const struct lists *lists;
+	const struct saved_inventory *saved;
 
 	/* The following fields apply only if the destination is a new cluster. */
 	enum hsm_type type;
@@ -433,10 +433,10 @@ struct plan {
 	/*
 	 * 'is_from_lists' is true if the plan is based on a saved listing of real clusters. In that
 	 * case, 'inventory_notes' reports the data that was missing from the listing or had to be
-	 * assumed. The notes borrow their strings from plan_request.lists.
+	 * assumed. The notes borrow their strings from plan_request.saved.
 	 */
 	bool is_from_lists;
-	struct lists_note *inventory_notes;
+	struct reader_note *inventory_notes;
 	size_t n_inventory_notes;
 };
 /* Frees the memory that the plan owns. */

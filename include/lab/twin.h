@@ -2,9 +2,9 @@
  * Creates twins. A twin is a local replica of a real cluster, built from a saved inventory. It has
  * the real cluster's IDs, users, and key attributes, but dummy key material.
  *
- * To create twins, call lists_read(), twin_assign_passwords(), and twin_write(), in that order.
- * twin_write() also records which values were real and which were assumed. Other tools read those
- * records with twin_facts_read() and twin_gaps_read().
+ * To create twins, call saved_inventory_read(), twin_assign_passwords(), and twin_write(), in that
+ * order. twin_write() also records which values were real and which were assumed. Other tools read
+ * those records with twin_facts_read() and twin_gaps_read().
  */
 #ifndef LOCALHSM_LAB_TWIN_H
 #define LOCALHSM_LAB_TWIN_H
@@ -12,7 +12,7 @@
 #include "base/attributes.h"
 #include "base/secret.h"
 #include "lab/document.h"
-#include "lab/lists.h"
+#include "lab/inventory-reader.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -53,14 +53,14 @@ MUST_CHECK int twin_read_passwords(
  * missing or invalid.
  */
 MUST_CHECK int twin_assign_passwords(
-    struct lists *twin, const struct twin_passwords *passwords, struct error *err);
+    struct saved_inventory *twin, const struct twin_passwords *passwords, struct error *err);
 
 /*
  * A local replica of a real cluster uses dummy key material. This function assigns each key a
  * number that selects its dummy material. The numbers are consecutive and start at 1. twin_write()
  * calls this function automatically.
  */
-MUST_CHECK int twin_number_materials(struct lists *lists, struct error *err);
+MUST_CHECK int twin_number_materials(struct saved_inventory *saved, struct error *err);
 /*
  * Creates local replicas of the real clusters in 'twin', and adds them to the client configuration.
  * The users' signing keys are saved as described in localhsm/kept-key.h. If the simulated HSMs
@@ -69,12 +69,12 @@ MUST_CHECK int twin_number_materials(struct lists *lists, struct error *err);
  * If any cluster can't be created, all changes are rolled back. The last step replaces the
  * configuration file. If only that step fails, the clusters are kept.
  */
-MUST_CHECK int twin_write(const struct lab *lab, struct lists *twin, struct error *err);
+MUST_CHECK int twin_write(const struct lab *lab, struct saved_inventory *twin, struct error *err);
 /*
  * Appends a report about the newly created replica clusters to 'out'. 'config' is the path of the
  * client configuration. 'user_keys' is the directory of signing keys, or NULL.
  */
-void twin_write_page(struct bytes *out, const struct lists *twin, const char *user_keys,
+void twin_write_page(struct bytes *out, const struct saved_inventory *twin, const char *user_keys,
     const char *config, struct page_medium medium);
 
 /*

@@ -17,7 +17,7 @@ void fuzz_setup(void)
 }
 
 static size_t split(
-    struct pool *pool, const struct bytes *input, struct lists_file files[FILES_MAX])
+    struct pool *pool, const struct bytes *input, struct saved_file files[FILES_MAX])
 {
 	const char *at = bytes_text(input), *end = at + input->len;
 	const char *path = "list";
@@ -26,7 +26,7 @@ static size_t split(
 		const char *mark =
 		    count < FILES_MAX ? memmem(at, (size_t)(end - at), MARK, strlen(MARK)) : NULL;
 
-		files[count - 1] = (struct lists_file){path, BYTES_INIT};
+		files[count - 1] = (struct saved_file){path, BYTES_INIT};
 		bytes_append(&files[count - 1].data, at, (size_t)((mark ? mark : end) - at));
 		if (!mark)
 			return count;
@@ -72,14 +72,14 @@ static void check_cluster(const struct listed_cluster *cluster)
 
 bool fuzz_input(const struct bytes *input)
 {
-	struct lists_file files[FILES_MAX];
+	struct saved_file files[FILES_MAX];
 	struct pool paths = {0};
 	size_t count = split(&paths, input, files);
-	struct lists twin = LISTS_INIT;
+	struct saved_inventory twin = SAVED_INVENTORY_INIT;
 	struct error err = ERROR_INIT;
 	bool has_cluster;
 
-	REQUIRE(lists_read_files(files, count, &twin, &err) == 0, err.text);
+	REQUIRE(saved_inventory_read_files(files, count, &twin, &err) == 0, err.text);
 	REQUIRE(twin_number_materials(&twin, &err) == 0, err.text);
 	/*
 	 * Free the input files now, so that the sanitizer detects any pointer into them from the
@@ -93,6 +93,6 @@ bool fuzz_input(const struct bytes *input)
 		check_cluster(&twin.clusters[i]);
 	for (size_t i = 0; i < twin.n_notes; i++)
 		REQUIRE(strlen(twin.notes[i].reason) > 0, twin.notes[i].what);
-	lists_done(&twin);
+	saved_inventory_done(&twin);
 	return has_cluster;
 }

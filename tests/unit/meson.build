@@ -22,7 +22,7 @@ unit_tests = {
   'lab/document': ['page'],
   'lab/drill': ['end', 'output'],
   'lab/key': ['material'],
-  'lab/lists': ['read'],
+  'lab/inventory-reader': ['read'],
   'lab/plan': ['routes'],
   'lab/rehearsal': ['stored'],
   'lab/status': ['status'],

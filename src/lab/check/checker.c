@@ -250,7 +250,7 @@ bool check_key_is_known(const struct key_record *key, uint64_t attributes)
 bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key)
 {
 	return cluster->is_from_lists && !key_knows(key, FACT(FACT_OWNER)) &&
-	       strcmp(cluster->lists.only_unlisted_user, KMS_USER) == 0;
+	       strcmp(cluster->saved.only_unlisted_user, KMS_USER) == 0;
 }
 
 void checker_note_unknown_keys(struct checker *checker, size_t count)
@@ -337,7 +337,7 @@ int check_apply(const struct inventory *inventory, enum severity min_severity,
 	SET_TEXT(added->cluster_id, inventory->cluster_id);
 	SET_TEXT(added->region, inventory->region);
 	SET_TEXT(added->name, inventory->name);
-	added->listed_at = inventory->lists.saved_at;
+	added->listed_at = inventory->saved.saved_at;
 	if (inventory->shown & SHOWN_HSMS)
 		added->hsms = inventory->n_hsms;
 	added->users = inventory->n_users;

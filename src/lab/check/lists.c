@@ -6,14 +6,14 @@
 
 #include <string.h>
 
-static int check_cluster(const struct lists *lists, const struct listed_cluster *cluster,
+static int check_cluster(const struct saved_inventory *saved, const struct listed_cluster *cluster,
     enum severity min_severity, struct check_report *report, struct error *err)
 {
 	struct pool pool = {0};
 	struct inventory inventory;
-	int rc = inventory_from_lists(&pool, lists, cluster, report->now, &inventory, err);
+	int rc = inventory_from_saved(&pool, saved, cluster, report->now, &inventory, err);
 
-	inventory.lists.is_first_cluster = report->n_clusters == 0;
+	inventory.saved.is_first_cluster = report->n_clusters == 0;
 	if (rc == 0)
 		rc = check_apply(&inventory, min_severity, report, err);
 	pool_done(&pool);
@@ -24,14 +24,14 @@ static int check_cluster(const struct lists *lists, const struct listed_cluster 
  * Reports the clusters that were skipped because they aren't active. Also reports each KMS key
  * store that doesn't belong to any of the checked clusters.
  */
-static void report_left_out(struct check_report *report, const struct lists *lists)
+static void report_left_out(struct check_report *report, const struct saved_inventory *saved)
 {
-	for (size_t i = 0; i < lists->n_idle; i++)
-		check_omit(report, RULE_COUNT, lists->idle[i], true,
+	for (size_t i = 0; i < saved->n_idle; i++)
+		check_omit(report, RULE_COUNT, saved->idle[i], true,
 		    "The cluster wasn't checked because it hasn't been activated yet or is being "
 		    "deleted.");
-	for (size_t i = 0; i < lists->n_unmatched_stores; i++) {
-		const struct unmatched_key_store *store = &lists->unmatched_stores[i];
+	for (size_t i = 0; i < saved->n_unmatched_stores; i++) {
+		const struct unmatched_key_store *store = &saved->unmatched_stores[i];
 
 		if (store->is_orphaned)
 			check_add_orphaned_store(report, store->id, store->cluster_id);
@@ -47,23 +47,23 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
     struct check_report *report, struct error *err)
 {
 	const char *id = request->cluster_id;
-	struct lists lists = LISTS_INIT;
+	struct saved_inventory saved = SAVED_INVENTORY_INIT;
 	struct cluster_choice choice;
-	int rc = lists_read(directory, &lists, err);
+	int rc = saved_inventory_read(directory, &saved, err);
 
 	if (rc == 0)
-		rc = lists_resolve_name(&lists, &choice, &id, err);
+		rc = saved_inventory_resolve_name(&saved, &choice, &id, err);
 	if (rc == 0)
-		rc = lists_require_cluster(&lists, id, ERR_LAB, err);
+		rc = saved_inventory_require_cluster(&saved, id, ERR_LAB, err);
 	report->is_from_lists = true;
 	report->now = now;
-	for (size_t i = 0; rc == 0 && i < lists.n_clusters; i++) {
-		if (!id || strcmp(lists.clusters[i].cluster_id, id) == 0)
+	for (size_t i = 0; rc == 0 && i < saved.n_clusters; i++) {
+		if (!id || strcmp(saved.clusters[i].cluster_id, id) == 0)
 			rc = check_cluster(
-			    &lists, &lists.clusters[i], request->min_severity, report, err);
+			    &saved, &saved.clusters[i], request->min_severity, report, err);
 	}
 	if (rc == 0 && !id)
-		report_left_out(report, &lists);
-	lists_done(&lists);
+		report_left_out(report, &saved);
+	saved_inventory_done(&saved);
 	return rc == 0 ? check_sort(report, err) : rc;
 }

@@ -330,7 +330,7 @@ void inventory_use_facts(struct inventory *inventory, const struct twin_facts *f
 		*POOL_ADD(inventory->pool, inventory->key_stores, inventory->n_key_stores) =
 		    twin->key_stores[i];
 	inventory->shown = twin->shown;
-	inventory->lists.saved_at = twin->listed_at;
+	inventory->saved.saved_at = twin->listed_at;
 	memcpy(inventory->certificate_sha256, twin->certificate_sha256, TWIN_SHA256_SIZE);
 	inventory->certificate_expires = twin->certificate_expires;
 	inventory->ca_expires = 0;

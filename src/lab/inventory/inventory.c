@@ -34,7 +34,7 @@ bool inventory_is_partly_listed(const struct inventory *inventory)
 {
 	const int active = __builtin_popcountll(inventory_hsms(inventory, HSM_ACTIVE));
 
-	return inventory->lists.n_serials > 0 && inventory->lists.n_serials < (size_t)active;
+	return inventory->saved.n_serials > 0 && inventory->saved.n_serials < (size_t)active;
 }
 
 const struct inventory_hsm *inventory_faulty_hsm(const struct inventory *inventory)

@@ -2,7 +2,7 @@
  * A struct inventory describes one cluster: its HSMs, users, keys, and settings. It also records
  * which values are unknown.
  *
- * For a real cluster, inventory_from_lists() fills the struct from saved CLI output. A simulated
+ * For a real cluster, inventory_from_saved() fills the struct from saved CLI output. A simulated
  * cluster is read in steps within one transaction, so that callers can skip the data that they
  * don't need. Call the following functions in order. Only the first step is required.
  *
@@ -197,7 +197,7 @@ struct inventory_client_certificate {
 };
 
 /* Describes how and when the CLI output of a real cluster was collected and saved. */
-struct inventory_lists {
+struct inventory_saved {
 	int64_t saved_at; /* When the output was collected, or 0 if unknown. */
 	/* Serial numbers of the HSMs that the client could connect to during collection. */
 	const char *const *serials;
@@ -221,7 +221,7 @@ struct inventory_lists {
 	 * clusters. A problem that isn't specific to one cluster is reported only if
 	 * 'is_first_cluster' is true, so that it appears only once.
 	 */
-	const struct lists_note *notes;
+	const struct reader_note *notes;
 	size_t n_notes;
 	bool is_first_cluster;
 	bool is_from_sdk3; /* True if the users were listed with the Client SDK 3 tools. */
@@ -258,7 +258,7 @@ struct inventory {
 	 * 'is_twin' is true if the cluster is a local replica of a real cluster.
 	 */
 	bool is_from_lists, is_twin;
-	struct inventory_lists lists;
+	struct inventory_saved saved;
 	/*
 	 * If the cluster is a local replica of a real cluster, this record contains the real
 	 * cluster's values. Otherwise, it is NULL. Set by inventory_use_facts().
@@ -405,7 +405,7 @@ bool inventory_are_clones(const struct inventory *a, const struct inventory *b);
  * Builds an inventory from the saved output of a real cluster. The inventory borrows data from
  * 'lists', which must outlive it. Fails if memory runs out.
  */
-MUST_CHECK int inventory_from_lists(struct pool *pool, const struct lists *lists,
+MUST_CHECK int inventory_from_saved(struct pool *pool, const struct saved_inventory *saved,
     const struct listed_cluster *cluster, int64_t now, struct inventory *inventory,
     struct error *err);
 

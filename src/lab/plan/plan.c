@@ -172,22 +172,22 @@ static void count_routes(struct plan *plan)
  * Copies the parser's notes about missing or assumed cluster data to the plan. Skips notes about
  * clusters that aren't part of this migration.
  */
-static void copy_inventory_notes(struct plan *plan, const struct lists *lists)
+static void copy_inventory_notes(struct plan *plan, const struct saved_inventory *saved)
 {
 	plan->is_from_lists = true;
 	plan->gaps = 0;
-	for (size_t i = 0; i < lists->n_notes; i++) {
-		const char *id = lists->notes[i].cluster_id;
+	for (size_t i = 0; i < saved->n_notes; i++) {
+		const char *id = saved->notes[i].cluster_id;
 
 		if (id[0] != '\0' && strcmp(id, plan->source.cluster_id) != 0 &&
 		    strcmp(id, plan->destination.cluster_id) != 0)
 			continue;
 		/* Missing data about backups doesn't affect the plan. */
-		if (lists->notes[i].is_about_backups)
+		if (saved->notes[i].is_about_backups)
 			continue;
 		*POOL_ADD(&plan->pool, plan->inventory_notes, plan->n_inventory_notes) =
-		    lists->notes[i];
-		plan->gaps += lists->notes[i].is_gap;
+		    saved->notes[i];
+		plan->gaps += saved->notes[i].is_gap;
 	}
 }
 
@@ -210,8 +210,8 @@ static int decide_all(struct planner *planner, struct error *err)
 	 * index if memory runs out.
 	 */
 	plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_text(ERR_MEMORY));
-	if (rc == 0 && planner->request->lists)
-		copy_inventory_notes(planner->plan, planner->request->lists);
+	if (rc == 0 && planner->request->saved)
+		copy_inventory_notes(planner->plan, planner->request->saved);
 	if (rc == 0)
 		rc = pool_check(&planner->plan->pool, err);
 	if (rc == 0)

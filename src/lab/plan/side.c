@@ -145,16 +145,16 @@ static void use_real_anchors(struct inventory *replica, const struct inventory *
  */
 static int check_listed(const struct planner *planner, struct plan_side *side, struct error *err)
 {
-	const struct lists *lists = planner->request->lists;
+	const struct saved_inventory *saved = planner->request->saved;
 	const struct listed_cluster *listed =
-	    lists ? lists_find_cluster(lists, side->cluster.cluster_id) : NULL;
+	    saved ? saved_inventory_find_cluster(saved, side->cluster.cluster_id) : NULL;
 	struct pool pool = {0};
 	struct inventory cluster;
 	int rc;
 
 	if (!listed)
 		return 0;
-	rc = inventory_from_lists(&pool, lists, listed, planner->plan->date, &cluster, err);
+	rc = inventory_from_saved(&pool, saved, listed, planner->plan->date, &cluster, err);
 	if (rc == 0) {
 		use_real_anchors(&side->cluster, &cluster);
 		rc = check_apply(&cluster, SEVERITY_ADVICE, &side->listed_checks, err);
@@ -174,7 +174,7 @@ static int read_side(struct planner *planner, struct plan_side *side, struct err
 	side->checks.is_brief = side->listed_checks.is_brief = true;
 	if (rc == 0)
 		rc = check_apply(cluster,
-		    planner->request->lists ? SEVERITY_WARNING : SEVERITY_ADVICE, &side->checks,
+		    planner->request->saved ? SEVERITY_WARNING : SEVERITY_ADVICE, &side->checks,
 		    err);
 	if (rc == 0)
 		rc = check_sort(&side->checks, err);
@@ -288,7 +288,7 @@ int plan_open_sides(struct planner *planner, struct error *err)
 		inventory_share_keys(&source->cluster, &destination->cluster);
 	if (rc == 0)
 		rc = read_side(planner, source, err);
-	plan->source.listed_at = source->cluster.lists.saved_at;
+	plan->source.listed_at = source->cluster.saved.saved_at;
 	plan->total_keys = source->cluster.n_keys;
 	if (rc != 0 || request->to_kms)
 		return rc;
@@ -298,6 +298,6 @@ int plan_open_sides(struct planner *planner, struct error *err)
 			 ? DESTINATION_CLONE
 			 : DESTINATION_CLUSTER;
 	rc = read_side(planner, destination, err);
-	plan->destination.listed_at = destination->cluster.lists.saved_at;
+	plan->destination.listed_at = destination->cluster.saved.saved_at;
 	return rc;
 }

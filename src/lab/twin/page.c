@@ -19,10 +19,10 @@ static void put_cluster(struct page *page, const struct listed_cluster *cluster)
 	    COUNTED(cluster->n_backups, "backup"));
 }
 
-static void put_notes(struct page *page, const struct lists *twin, bool gaps)
+static void put_notes(struct page *page, const struct saved_inventory *twin, bool gaps)
 {
 	for (size_t i = 0, count = 0; i < twin->n_notes; i++) {
-		const struct lists_note *note = &twin->notes[i];
+		const struct reader_note *note = &twin->notes[i];
 
 		if (note->is_gap != gaps)
 			continue;
@@ -41,10 +41,10 @@ static void put_notes(struct page *page, const struct lists *twin, bool gaps)
 	}
 }
 
-void twin_write_page(struct bytes *out, const struct lists *twin, const char *user_keys,
+void twin_write_page(struct bytes *out, const struct saved_inventory *twin, const char *user_keys,
     const char *config, struct page_medium medium)
 {
-	const size_t gaps = lists_count_gaps(twin, NULL);
+	const size_t gaps = saved_inventory_count_gaps(twin, NULL);
 	struct page page;
 
 	page_begin(&page, medium, "Cluster twin", out);

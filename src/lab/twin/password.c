@@ -202,7 +202,7 @@ static int assign_passwords(
 }
 
 int twin_assign_passwords(
-    struct lists *twin, const struct twin_passwords *passwords, struct error *err)
+    struct saved_inventory *twin, const struct twin_passwords *passwords, struct error *err)
 {
 	char name[sizeof("user ") + USERNAME_MAX];
 	int rc = 0;
@@ -210,7 +210,7 @@ int twin_assign_passwords(
 	for (size_t i = 0; i < passwords->count; i++) {
 		(void)snprintf(name, sizeof(name), "user %s", passwords->items[i].username);
 		if (has_suspicious_characters(&passwords->items[i].password))
-			lists_note(twin, NULL, name,
+			reader_note(twin, NULL, name,
 			    "this user's password in the credentials file appears to include a "
 			    "comment, quotation marks, or leading or trailing spaces. Those "
 			    "characters are treated as part of the password");

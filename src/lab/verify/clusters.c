@@ -150,7 +150,7 @@ static int check_given_id(const struct verification *verification, struct error 
 	 */
 	if (starts_with(given, "cluster-"))
 		return 0;
-	return lists_require_cluster(&verification->listed, given, ERR_VERIFY, err);
+	return saved_inventory_require_cluster(&verification->listed, given, ERR_VERIFY, err);
 }
 
 static void compare_setting(struct verification *verification, enum shown_fact fact,
@@ -205,7 +205,7 @@ static void check_destination(struct verification *verification)
 	compare_setting(
 	    verification, SHOWN_MODE, "mode", side->mode, cluster_mode_name(cluster->mode));
 	compare_setting(verification, SHOWN_REGION, "Region", side->region, cluster->region);
-	if (cluster->lists.is_inactive)
+	if (cluster->saved.is_inactive)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination cluster is not ACTIVE. Wait until it becomes ACTIVE, and then "
 		    "run the 'collect' script again.");
@@ -235,7 +235,7 @@ int verify_find_destination(
     struct verification *verification, const char *new_cluster, struct error *err)
 {
 	struct verify_side *side = &verification->destination;
-	int rc = lists_resolve_name(&verification->listed, &verification->named,
+	int rc = saved_inventory_resolve_name(&verification->listed, &verification->named,
 	    &verification->request.destination_id, err);
 
 	if (rc == 0)

@@ -183,7 +183,7 @@ static void compare_source(
 static bool covers_keys_of(const struct verify_side *side, const char *owner)
 {
 	return verify_has_key_list(side, owner) ||
-	       (side->cluster && side->cluster->lists.has_admin_list &&
+	       (side->cluster && side->cluster->saved.has_admin_list &&
 		   (!owner || strcmp(owner, KMS_USER) == 0));
 }
 

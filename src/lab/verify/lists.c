@@ -16,12 +16,12 @@
  * sha256sum prints for those files, so an auditor can reproduce it.
  */
 static const char *digest_files(
-    struct verification *verification, struct lists_file *files, size_t count)
+    struct verification *verification, struct saved_file *files, size_t count)
 {
 	struct bytes lines = BYTES_INIT;
 	const char *digest;
 
-	_Static_assert(offsetof(struct lists_file, path) == 0, "files are sorted by path");
+	_Static_assert(offsetof(struct saved_file, path) == 0, "files are sorted by path");
 	array_sort(files, count, sizeof(*files), compare_texts);
 	for (size_t i = 0; i < count; i++)
 		bytes_append_format(&lines, "%s  ./%s\n",
@@ -31,12 +31,12 @@ static const char *digest_files(
 	return digest;
 }
 
-static void read_kms_list(struct verification *verification, const struct lists_file *file)
+static void read_kms_list(struct verification *verification, const struct saved_file *file)
 {
 	struct json *tree = NULL;
 
 	if (strcmp(file->path + file_directory_length(file->path), KMS_LIST) == 0)
-		tree = lists_parse_json(
+		tree = reader_parse_json(
 		    &verification->listed.pool, bytes_text(&file->data), file->data.len);
 	if (tree)
 		verify_read_kms_keys(verification, json_member(tree, "kms-keys"));
@@ -45,10 +45,10 @@ static void read_kms_list(struct verification *verification, const struct lists_
 
 int verify_read_lists(struct verification *verification, struct error *err)
 {
-	struct lists *lists = &verification->listed;
-	struct lists_file *files = NULL;
+	struct saved_inventory *saved = &verification->listed;
+	struct saved_file *files = NULL;
 	size_t count = 0;
-	int rc = lists_load_files(verification->lists.path, lists, &files, &count, err);
+	int rc = saved_files_load(verification->lists.path, saved, &files, &count, err);
 
 	if (rc == 0)
 		verification->lists.sha256 = digest_files(verification, files, count);
@@ -59,8 +59,8 @@ int verify_read_lists(struct verification *verification, struct error *err)
 			read_kms_list(verification, &files[i]);
 	}
 	if (rc == 0)
-		rc = lists_read_files(files, count, lists, err);
-	lists_files_free(files, count);
+		rc = saved_inventory_read_files(files, count, saved, err);
+	saved_files_free(files, count);
 	return rc;
 }
 
@@ -68,14 +68,14 @@ const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id)
 {
 	const struct listed_cluster *cluster =
-	    id ? lists_find_cluster(&verification->listed, id) : NULL;
+	    id ? saved_inventory_find_cluster(&verification->listed, id) : NULL;
 
 	return cluster && listed_cluster_has_contents(cluster) ? cluster : NULL;
 }
 
 void verify_load_side(struct verification *verification, struct verify_side *side)
 {
-	const struct lists *lists = &verification->listed;
+	const struct saved_inventory *saved = &verification->listed;
 	const struct listed_cluster *listed = verify_find_lists(verification, side->id);
 	struct pool *pool = &verification->pool;
 	struct error failure = ERROR_INIT;
@@ -84,7 +84,7 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
 	if (!listed)
 		return;
 	cluster = pool_array(pool, 1, sizeof(*cluster));
-	if (cluster && inventory_from_lists(pool, lists, listed, 0, cluster, &failure) == 0)
+	if (cluster && inventory_from_saved(pool, saved, listed, 0, cluster, &failure) == 0)
 		side->is_paired = pool_array(pool, cluster->n_keys, sizeof(*side->is_paired));
 	if (!cluster || !side->is_paired) {
 		pool->failed = true;
@@ -102,7 +102,7 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
 		 * to kmsuser.
 		 */
 		if (!key_knows(key, FACT(FACT_OWNER)) &&
-		    strcmp(cluster->lists.only_unlisted_user, KMS_USER) == 0)
+		    strcmp(cluster->saved.only_unlisted_user, KMS_USER) == 0)
 			key_record_set_owner(key, KMS_USER);
 	}
 }
@@ -121,7 +121,7 @@ bool verify_has_key_list(const struct verify_side *side, const char *owner)
 	return true;
 }
 
-static bool is_about(const struct lists_note *note, const struct verify_side *side)
+static bool is_about(const struct reader_note *note, const struct verify_side *side)
 {
 	return side->cluster && strcmp(note->cluster_id, side->cluster->cluster_id) == 0;
 }
@@ -154,7 +154,7 @@ static void check_key_store(struct verification *verification, const struct veri
 	const struct inventory_user *user =
 	    side->cluster ? inventory_user(side->cluster, KMS_USER) : NULL;
 
-	if (user && user->is_unlisted && !side->cluster->lists.has_admin_list &&
+	if (user && user->is_unlisted && !side->cluster->saved.has_admin_list &&
 	    (is_clone(&verification->plan) || is_in_place(&verification->plan)))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The inventory of the %s cluster doesn't include the keys of " KMS_USER
@@ -167,7 +167,7 @@ static void check_key_store(struct verification *verification, const struct veri
  * Returns true if 'note' reports only that a key's owner is unknown, because the key appeared only
  * in an admin's key list.
  */
-static bool is_about_ownerless_keys(const struct lists_note *note, const struct verify_side *side)
+static bool is_about_ownerless_keys(const struct reader_note *note, const struct verify_side *side)
 {
 	const char *digits = strstr(note->what, "0x");
 	const struct key_record *key = NULL;
@@ -206,7 +206,7 @@ static void report_gaps(struct verification *verification)
 	bool lacks_kms_user = false, lacks_other_user = false;
 
 	for (size_t i = 0; i < verification->listed.n_notes; i++) {
-		const struct lists_note *note = &verification->listed.notes[i];
+		const struct reader_note *note = &verification->listed.notes[i];
 		const struct verify_side *side = is_about(note, destination) ? destination
 						 : is_about(note, &verification->source)
 						     ? &verification->source
@@ -270,14 +270,14 @@ static bool is_source_stale(const struct verification *verification, const struc
 	const struct verify_side *to = &verification->destination;
 
 	return side != to && side->listed_at > 0 &&
-	       side->cluster->lists.saved_at == side->listed_at && to->cluster &&
-	       to->cluster->lists.saved_at > to->listed_at;
+	       side->cluster->saved.saved_at == side->listed_at && to->cluster &&
+	       to->cluster->saved.saved_at > to->listed_at;
 }
 
 static void check_age(struct verification *verification, const struct verify_side *side)
 {
 	const int64_t planned = time_of_plan(verification, side),
-		      dated = side->cluster->lists.saved_at;
+		      dated = side->cluster->saved.saved_at;
 	/*
 	 * If the collection date wasn't recorded, use the modification time of the oldest input
 	 * file. An old modification time proves that the data is outdated. A recent one proves
@@ -318,7 +318,7 @@ static void check_age(struct verification *verification, const struct verify_sid
  */
 static void check_hsms_reached(struct verification *verification, const struct verify_side *side)
 {
-	const size_t reached = side->cluster->lists.n_serials, all = side->cluster->n_hsms;
+	const size_t reached = side->cluster->saved.n_serials, all = side->cluster->n_hsms;
 
 	if (reached == 0)
 		verify_unchecked(
@@ -341,7 +341,7 @@ static void check_side(struct verification *verification, const struct verify_si
 		check_age(verification, side);
 		check_hsms_reached(verification, side);
 		check_key_store(verification, side);
-		if (side->cluster->lists.relies_on_admin)
+		if (side->cluster->saved.relies_on_admin)
 			verify_unchecked(verification,
 			    pool_format(&verification->pool,
 				"The inventory of the %s cluster is missing the key lists of some "
@@ -365,10 +365,10 @@ static void check_hsms_differ(struct verification *verification)
 	const struct inventory *from = verification->source.cluster,
 			       *to = verification->destination.cluster;
 
-	if (!from || !to || to->lists.n_serials == 0)
+	if (!from || !to || to->saved.n_serials == 0)
 		return;
-	for (size_t i = 0; i < from->lists.n_serials; i++) {
-		if (strcmp(from->lists.serials[i], to->lists.serials[0]) != 0)
+	for (size_t i = 0; i < from->saved.n_serials; i++) {
+		if (strcmp(from->saved.serials[i], to->saved.serials[0]) != 0)
 			continue;
 		verify_fail(verification, TOPIC_LISTS,
 		    "The source and destination inventories contain the same HSM serial number, so "

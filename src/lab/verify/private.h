@@ -14,7 +14,7 @@
 #include "base/pool.h"
 #include "lab/plan.h"
 #include "lab/inventory/inventory.h"
-#include "lab/lists.h"
+#include "lab/inventory-reader.h"
 #include "lab/verify.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/key.h"
@@ -280,7 +280,7 @@ struct verification {
 	/* Modification time of the oldest file that was collected from the clusters. */
 	int64_t oldest_file;
 	struct migration_plan plan;
-	struct lists listed;
+	struct saved_inventory listed;
 	/*
 	 * After an in-place migration, there is only one cluster, and its current data is in
 	 * 'destination'.

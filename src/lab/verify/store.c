@@ -121,7 +121,7 @@ void verify_free(struct verification *verification)
 {
 	if (!verification)
 		return;
-	lists_done(&verification->listed);
+	saved_inventory_done(&verification->listed);
 	pool_done(&verification->pool);
 	free(verification);
 }

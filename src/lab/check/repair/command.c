@@ -150,7 +150,7 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, b
 		advise(checker, " Run the command as user %s.", user->name);
 	if (needs_session)
 		advise(checker, approval ? NEEDS_APPROVAL : NEEDS_MFA);
-	if (checker->cluster->lists.is_from_sdk3)
+	if (checker->cluster->saved.is_from_sdk3)
 		advise(checker, " The command requires a Client SDK 5 installation that is "
 				"configured for this cluster.");
 	checker->terms = (struct repair_prerequisites){user->name, approval, needs_session};

@@ -135,7 +135,7 @@ static void examine_listed_hsms(struct checker *checker)
 		finding_begin(checker, NULL);
 		say(checker,
 		    "The client that collected the inventory reached only %zu of %zu HSMs.",
-		    cluster->lists.n_serials, active);
+		    cluster->saved.n_serials, active);
 		advise(checker, "Check the client's network routes and security group, and then "
 				"collect the inventory again.");
 	}
@@ -204,8 +204,8 @@ void rule_key_availability(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const uint64_t active = inventory_hsms(cluster, HSM_ACTIVE);
-	const size_t responding = cluster->lists.n_serials > 0
-				      ? cluster->lists.n_serials
+	const size_t responding = cluster->saved.n_serials > 0
+				      ? cluster->saved.n_serials
 				      : check_count_hsms(active & ~unreachable_hsms(cluster));
 
 	if (!check_is_in_service(cluster) || cluster->client.takes_one_hsm ||

@@ -122,7 +122,7 @@ void rule_backup_age(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const int64_t newest = cluster->backups.own.created;
-	const int64_t now = cluster->lists.saved_at > 0 ? cluster->lists.saved_at : cluster->now;
+	const int64_t now = cluster->saved.saved_at > 0 ? cluster->saved.saved_at : cluster->now;
 	char date[TIME_TEXT_SIZE];
 
 	/* Skip a cluster without HSMs, because it doesn't change and gets no new backups. */
@@ -130,7 +130,7 @@ void rule_backup_age(struct checker *checker)
 	    !has_hsms(cluster) ||
 	    now - (newest > cluster->created ? newest : cluster->created) <= BACKUP_AGE_MAX)
 		return;
-	if (cluster->is_from_lists && cluster->lists.saved_at == 0) {
+	if (cluster->is_from_lists && cluster->saved.saved_at == 0) {
 		checker_note_missing(checker, "origin",
 		    "The age of the backups can't be determined, because the inventory doesn't "
 		    "record when it was collected.");

@@ -17,12 +17,12 @@
 #define AGE_MAX (30 * USEC_PER_DAY)
 
 static bool is_gap(
-    const struct inventory *cluster, const struct lists_note *note, enum gap_cause cause)
+    const struct inventory *cluster, const struct reader_note *note, enum gap_cause cause)
 {
 	if (!note->is_gap || note->cause != cause)
 		return false;
 	if (note->cluster_id[0] == '\0')
-		return cluster->lists.is_first_cluster;
+		return cluster->saved.is_first_cluster;
 	return strcmp(note->cluster_id, cluster->cluster_id) == 0;
 }
 
@@ -42,8 +42,8 @@ void rule_damaged_list(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	size_t count = 0;
 
-	for (size_t i = 0; i < cluster->lists.n_notes; i++) {
-		const struct lists_note *note = &cluster->lists.notes[i];
+	for (size_t i = 0; i < cluster->saved.n_notes; i++) {
+		const struct reader_note *note = &cluster->saved.notes[i];
 		const size_t len = strlen(note->reason);
 
 		if (!is_gap(cluster, note, GAP_DAMAGED) || count++ >= PROBLEMS_SHOWN_MAX)
@@ -59,7 +59,7 @@ void rule_damaged_list(struct checker *checker)
 		    count - PROBLEMS_SHOWN_MAX);
 		finish_damage_finding(checker);
 	}
-	if (count == 0 && cluster->lists.lacks_users) {
+	if (count == 0 && cluster->saved.lacks_users) {
 		finding_begin(checker, "users");
 		say(checker, "The output of 'user list' is empty or missing.");
 		finish_damage_finding(checker);
@@ -68,21 +68,21 @@ void rule_damaged_list(struct checker *checker)
 
 void rule_old_list(struct checker *checker)
 {
-	const struct inventory_lists *lists = &checker->cluster->lists;
-	const int64_t saved = lists->saved_at != 0 ? lists->saved_at : lists->modified;
+	const struct inventory_saved *saved = &checker->cluster->saved;
+	const int64_t saved_at = saved->saved_at != 0 ? saved->saved_at : saved->modified;
 	/*
 	 * Compute how old the cluster's saved listing is at the time of the report. Don't use
 	 * cluster->now as the current time, because it may have been estimated from the listing
 	 * itself.
 	 */
-	const int64_t age = checker->report->now - saved;
+	const int64_t age = checker->report->now - saved_at;
 	char date[TIME_TEXT_SIZE];
 
 	if (!checker->cluster->is_from_lists || !checker->cluster->has_contents ||
 	    checker->report->now == 0)
 		return;
-	if (saved == 0 || age <= AGE_MAX) {
-		if (lists->saved_at == 0)
+	if (saved_at == 0 || age <= AGE_MAX) {
+		if (saved->saved_at == 0)
 			checker_note_limit(checker,
 			    "The inventory doesn't record when it was collected, so its "
 			    "age was estimated from the modification times of its files.");
@@ -92,7 +92,7 @@ void rule_old_list(struct checker *checker)
 	say(checker,
 	    "The inventory was saved on %s, %d days ago. The cluster might have changed since "
 	    "then.",
-	    time_format(saved, "%Y-%m-%d", date), (int)(age / USEC_PER_DAY));
+	    time_format(saved_at, "%Y-%m-%d", date), (int)(age / USEC_PER_DAY));
 	advise(checker, "Collect the inventory again, and then repeat the check.");
 }
 
@@ -118,7 +118,7 @@ static void note_unlisted_users(struct checker *checker)
 				"%s.",
 				user->name));
 	}
-	if (cluster->lists.relies_on_admin)
+	if (cluster->saved.relies_on_admin)
 		checker_note_limit(checker,
 		    "The inventory is missing the 'key list' output for some users. "
 		    "localhsm assumes that these users don't own any keys, because the "

@@ -243,7 +243,7 @@ JSON_ROW(put_finding, FINDING_COLUMNS, const struct plan_finding *finding)
 	X(TEXT, "what", note->what)                                                                \
 	X(TEXT, "reason", note->reason)                                                            \
 	X(NONEMPTY, "keys-of", note->keys_of)
-JSON_ROW(put_note, NOTE_COLUMNS, const struct lists_note *note)
+JSON_ROW(put_note, NOTE_COLUMNS, const struct reader_note *note)
 
 #define ROUTE_COLUMNS(X, IF)                                                                       \
 	X(TEXT, "route", route_name(route))                                                        \

@@ -11,7 +11,7 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 	size_t shown = 0;
 
 	for (size_t i = 0; i < plan->n_inventory_notes; i++) {
-		const struct lists_note *note = &plan->inventory_notes[i];
+		const struct reader_note *note = &plan->inventory_notes[i];
 
 		if (note->is_gap != gaps)
 			continue;

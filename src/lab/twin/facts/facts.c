@@ -15,7 +15,7 @@
 #include "base/time.h"
 #include "crypto/crypto.h"
 #include "estate/private.h"
-#include "lab/lists/evidence.h"
+#include "lab/inventory-reader/evidence.h"
 #include "localhsm/hsm-rules.h"
 
 #include <stdio.h>

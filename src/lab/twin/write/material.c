@@ -37,7 +37,7 @@ static struct key_spec spec_of(const struct key_view *view)
  * Returns the index of the signing key that was already assigned to this username in any cluster,
  * or 0 if there is none. A user gets the same signing key in every cluster.
  */
-static size_t find_material(const struct lists *twin, const char *name)
+static size_t find_material(const struct saved_inventory *twin, const char *name)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		const struct listed_cluster *cluster = &twin->clusters[i];
@@ -55,7 +55,7 @@ static size_t find_material(const struct lists *twin, const char *name)
  * Assigns each user's signing key an index in the array of keys to generate, starting after 'last'.
  * Returns the highest index in use.
  */
-static size_t number_users(struct lists *twin, size_t last)
+static size_t number_users(struct saved_inventory *twin, size_t last)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		for (size_t j = 0; j < twin->clusters[i].n_users; j++) {
@@ -71,7 +71,7 @@ static size_t number_users(struct lists *twin, size_t last)
 	return last;
 }
 
-static size_t last_of_keys(const struct lists *twin)
+static size_t last_of_keys(const struct saved_inventory *twin)
 {
 	size_t last = 0;
 
@@ -84,7 +84,8 @@ static size_t last_of_keys(const struct lists *twin)
 	return last;
 }
 
-static void fill_jobs(const struct lists *twin, struct crypto_job *jobs, size_t keys, size_t count)
+static void fill_jobs(
+    const struct saved_inventory *twin, struct crypto_job *jobs, size_t keys, size_t count)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
 		for (size_t j = 0; j < twin->clusters[i].n_keys; j++) {
@@ -99,8 +100,8 @@ static void fill_jobs(const struct lists *twin, struct crypto_job *jobs, size_t 
 		jobs[i].is_stand_in = twin->uses_placeholder_keys;
 }
 
-int twin_make_materials(
-    struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err)
+int twin_make_materials(struct estate *estate, struct saved_inventory *twin,
+    struct twin_materials *materials, struct error *err)
 {
 	size_t keys = last_of_keys(twin), count = number_users(twin, keys);
 	struct crypto_job *jobs = calloc(count + 1, sizeof(*jobs));

@@ -31,8 +31,8 @@ void twin_materials_done(struct twin_materials *materials);
  * each user who registered one on the real cluster, and stores its index in the user's 'material'
  * field. Returns ERR_INTERRUPTED if the operation is canceled.
  */
-MUST_CHECK int twin_make_materials(
-    struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err);
+MUST_CHECK int twin_make_materials(struct estate *estate, struct saved_inventory *twin,
+    struct twin_materials *materials, struct error *err);
 
 /*
  * A callback that reports anything that the simulated HSMs reject while a cluster's local replica

@@ -109,15 +109,15 @@ static void number_materials(struct pool *pool, struct shared_key *items, size_t
 		*items[i].material = numbers[*items[i].material];
 }
 
-int twin_number_materials(struct lists *lists, struct error *err)
+int twin_number_materials(struct saved_inventory *saved, struct error *err)
 {
 	struct pool pool = {0};
 	struct shared_key *items = NULL;
 	size_t count = 0;
 	int rc;
 
-	for (size_t i = 0; i < lists->n_clusters; i++) {
-		struct listed_cluster *cluster = &lists->clusters[i];
+	for (size_t i = 0; i < saved->n_clusters; i++) {
+		struct listed_cluster *cluster = &saved->clusters[i];
 
 		for (size_t j = 0; j < cluster->n_keys; j++) {
 			struct shared_key *item = POOL_ADD(&pool, items, count);

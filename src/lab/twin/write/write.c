@@ -25,7 +25,7 @@
 
 struct twin_builder {
 	const struct lab *lab;
-	struct lists *twin;
+	struct saved_inventory *twin;
 	struct twin_materials materials;
 	/*
 	 * Number of user signing key files that have been written so far. They are removed if a
@@ -39,7 +39,7 @@ struct twin_builder {
 static void report_rejection(
     void *context, const struct listed_cluster *cluster, const char *what, const char *reason)
 {
-	lists_gap(context, cluster, what, "%s", reason);
+	reader_gap(context, cluster, what, "%s", reason);
 }
 
 /* Remembers a file so that it can be removed on failure. Takes ownership of 'path'. */
@@ -84,13 +84,13 @@ static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 	return rc;
 }
 
-static void replace_unknown_region(struct lists *twin, struct listed_cluster *cluster)
+static void replace_unknown_region(struct saved_inventory *twin, struct listed_cluster *cluster)
 {
 	const char *other = estate_region_at(0);
 
 	if (estate_is_region(cluster->region))
 		return;
-	lists_note(twin, cluster, cluster->region,
+	reader_note(twin, cluster, cluster->region,
 	    "this version of localhsm doesn't recognize the cluster's Region, so the local replica "
 	    "uses Region %s",
 	    other);
@@ -137,7 +137,8 @@ static void remove_user_keys(struct twin_builder *builder)
  * Returns the ID of an already created cluster that is a clone of 'cluster', or NULL if there is
  * none.
  */
-static const char *find_clone(const struct lists *twin, const struct listed_cluster *cluster)
+static const char *find_clone(
+    const struct saved_inventory *twin, const struct listed_cluster *cluster)
 {
 	for (const struct listed_cluster *at = twin->clusters; at < cluster; at++) {
 		if (at->lineage == cluster->lineage)
@@ -165,7 +166,7 @@ static int make_cluster(
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = twin_write_gaps(
-		    lab.estate, cluster, lists_count_gaps(builder->twin, cluster), err);
+		    lab.estate, cluster, saved_inventory_count_gaps(builder->twin, cluster), err);
 	if (rc == 0)
 		rc = twin_write_facts(lab.estate, cluster, err);
 	if (rc == 0)
@@ -221,7 +222,7 @@ static int make_in_transaction(struct twin_builder *builder, struct error *err)
 	return rc;
 }
 
-int twin_write(const struct lab *lab, struct lists *twin, struct error *err)
+int twin_write(const struct lab *lab, struct saved_inventory *twin, struct error *err)
 {
 	struct twin_builder builder = {.lab = lab, .twin = twin};
 	int rc = lab_check_config(lab->config, err);

@@ -5,7 +5,7 @@
 #include "lab/key.h"
 
 #include "base/pool.h"
-#include "lab/lists.h"
+#include "lab/inventory-reader.h"
 #include "unit.h"
 
 #define FLAG(attribute) (UINT64_C(1) << (attribute))
