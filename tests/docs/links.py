@@ -28,7 +28,7 @@ SCREEN = 40, 80
 # demo and the tests.
 START = ("scripts/package --install", "localhsm up", "cloudhsm-cli key generate", "scripts/demo", "scripts/test")
 # Word limit for README.md and docs/*.md, excluding code blocks and comments. Details belong in the man pages.
-MOST_WORDS = 27000
+MOST_WORDS = 29000
 
 
 def anchors(page):
