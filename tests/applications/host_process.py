@@ -178,7 +178,7 @@ class HostProcessTest(lab.LabTest):
             finalize(session)
             self.assert_still_works(log_in())
         logs = pathlib.Path(self.estate.client, "run").glob("*pkcs11*")
-        cause = "was lost" if self.estate.schema else "has closed localhsm's database files"
+        cause = "was lost" if self.estate.schema else "has closed the estate's database files"
         self.assertIn(cause, "".join(log.read_text() for log in logs))
 
     @application
