@@ -1,8 +1,8 @@
 /*
  * A drill is a fault-injection test for a script. It runs the script without faults to get a
- * baseline, and then runs many test cases, called trials. Every trial starts from the same copy of
- * the simulated AWS account. A trial injects a fault into one request, or changes one of localhsm's
- * assumptions about AWS, and then compares the final state with the baseline.
+ * baseline, and then runs many trials. Every trial starts from the same copy of the estate. A trial
+ * injects a fault into one request, or reverses a guess, and then compares the final state with the
+ * baseline.
  *
  * Call drill_run(), pass the result to one of the drill_write functions, and then call
  * drill_done().
@@ -28,7 +28,7 @@ struct ports;
 
 /* The possible results of one fault-injection test of a command, ordered from best to worst. */
 enum drill_verdict {
-	DRILL_SAME, /* The command succeeded, with the same outcome as a run without faults. */
+	DRILL_SAME, /* The command succeeded, with the same outcome as the baseline run. */
 	/* The command failed, but running it again produced the correct final state. */
 	DRILL_RECOVERED,
 	/* The tested command timed out, or it failed and then failed again when it was rerun. */
@@ -43,16 +43,16 @@ enum drill_difference_kind {
 	DIFF_LOST, /* The key material no longer exists in any cluster or in KMS. */
 	/* A user can't log in, because the tested command set a password and didn't save it. */
 	DIFF_LOCKED_OUT,
-	DIFF_MISSING, /* The resource is missing, although it exists after a fault-free run. */
-	/* The test run left more copies of the resource than a fault-free run does. */
+	DIFF_MISSING, /* The resource is missing, although it exists after the baseline run. */
+	/* The trial left more copies of the resource than the baseline run does. */
 	DIFF_DUPLICATED,
-	DIFF_LEFT_OVER, /* The resource exists, although it doesn't exist after a fault-free run. */
+	DIFF_LEFT_OVER, /* The resource exists, although it doesn't exist after the baseline run. */
 	/*
-	 * The resource differs between the cluster's HSMs. After a run without injected faults, it
-	 * is the same on all of them.
+	 * The resource differs between the cluster's HSMs. After a baseline run, it is the same on
+	 * all of them.
 	 */
 	DIFF_INCONSISTENT,
-	DIFF_CHANGED, /* The resource has different properties than after a fault-free run. */
+	DIFF_CHANGED, /* The resource has different properties than after the baseline run. */
 	DIFF_KINDS
 };
 /* Returns the name that JSON output uses for this type of difference, such as "left-over". */
@@ -75,8 +75,8 @@ enum drill_resource {
 enum drill_damage { DAMAGE_NONE, DAMAGE_DUPLICATE, DAMAGE_LOSS };
 
 /*
- * Describes one way in which an injected fault changed the final state, compared with a run without
- * faults. The strings can contain user-supplied labels and names, so escape them before printing.
+ * Describes one way in which an injected fault changed the final state, compared with the baseline
+ * run. The strings can contain user-supplied labels and names, so escape them before printing.
  */
 struct drill_difference {
 	enum drill_difference_kind kind;
@@ -100,7 +100,7 @@ struct drill_differences {
 #define DRILL_WRAP "key-wrap"
 #define DRILL_DELETE "key-delete"
 
-/* One request that the tested command sent when it ran without injected faults. */
+/* One request that the tested command sent in the baseline run. */
 struct drill_change {
 	const char *kind; /* The request type, such as "user-create" or "CreateHsm". */
 	/*
@@ -130,7 +130,7 @@ struct drill_run {
 	bool timed_out;
 	/*
 	 * The end of the tested command's output (stdout and stderr combined). The limit is 2,000
-	 * bytes, or 1 MB if the user selected test cases with --only.
+	 * bytes, or 1 MB if the user selected trials with --only.
 	 */
 	const char *output;
 	/*
@@ -155,44 +155,43 @@ enum drill_variant {
 
 struct drill_trial {
 	/*
-	 * The test case's name. Users pass it to --only to run just this test case. For example,
-	 * the test case "user-create:2:refuses" makes an HSM reject the second request to create a
-	 * user.
+	 * The trial's name. Users pass it to --only to run just this trial. For example, the trial
+	 * "user-create:2:refuses" makes an HSM reject the second request to create a user.
 	 */
 	const char *name;
 	/*
-	 * The request that this test case targets, and the fault to inject into it. If no fault is
+	 * The request that this trial targets, and the fault to inject into it. If no fault is
 	 * injected, 'change' is NULL and 'fault' is TRIAL_NO_FAULT.
 	 */
 	const struct drill_change *change;
 	enum trial_fault fault;
 	/*
-	 * A test case can check what happens if one of localhsm's assumptions about AWS is wrong.
-	 * This is the ID of that assumption (an enum guess_id), or -1 if there is none.
+	 * A trial can check what happens if a guess is wrong. This is the ID of that guess (an enum
+	 * guess_id), or -1 if there is none.
 	 */
 	int guess;
 	/*
-	 * How this test case differs from the earlier test case that it repeats, if any. For
-	 * example, it may retry the tested command immediately after a failure.
+	 * How this trial differs from the earlier trial that it repeats, if any. For example, it
+	 * may retry the tested command immediately after a failure.
 	 */
 	enum drill_variant variant;
 	/*
-	 * If this test case is a variation of an earlier test case, this field is the earlier
-	 * result. It is DRILL_SAME if the earlier test case wasn't run.
+	 * If this trial is a variation of an earlier trial, this field is the earlier result. It is
+	 * DRILL_SAME if the earlier trial wasn't run.
 	 */
 	enum drill_verdict original_severity;
 
 	enum drill_verdict verdict;
 	/*
 	 * False if the fault wasn't injected, because the command never sent the targeted request.
-	 * Always true for a test case that doesn't target a request.
+	 * Always true for a trial that doesn't target a request.
 	 */
 	bool was_injected;
 	/* True if the tested command sent another write request after the injected failure. */
 	bool continued_after_fault;
 	/*
-	 * True if the tested command tried to delete a key. Each test case runs in a worker
-	 * process, and this field is valid only in that process.
+	 * True if the tested command tried to delete a key. Each trial runs in a worker process,
+	 * and this field is valid only in that process.
 	 */
 	bool deleted_key;
 	/*
@@ -202,35 +201,35 @@ struct drill_trial {
 	bool had_pending_work;
 	/*
 	 * The command line that was running when the fault was injected. If that is unknown, this
-	 * is the command line that sent the targeted request in the fault-free run. It is NULL if
-	 * the test case doesn't target a request.
+	 * is the command line that sent the targeted request in the baseline run. It is NULL if the
+	 * trial doesn't target a request.
 	 */
 	const char *command;
 	struct drill_run runs[DRILL_RUNS_MAX];
-	/* Number of times that this test case has run the tested command. */
+	/* Number of times that this trial has run the tested command. */
 	size_t n_runs;
 	struct drill_differences differences;
 	/*
 	 * Number of key wrap requests that the tested command sent. A request into which a failure
-	 * was injected isn't counted. Each test case runs in a worker process, and this field is
-	 * valid only in that process.
+	 * was injected isn't counted. Each trial runs in a worker process, and this field is valid
+	 * only in that process.
 	 */
 	size_t n_wraps;
 	/*
-	 * The unconfirmed assumptions about AWS that localhsm relied on during this test case. They
-	 * are recorded only if the test case injects a failure into a request.
+	 * The guesses that localhsm relied on during this trial. They are recorded only if the
+	 * trial injects a failure into a request.
 	 */
 	struct guess_set guesses;
 };
 /*
- * Returns true if this test case injects the same fault as an earlier one, but under different
+ * Returns true if this trial injects the same fault as an earlier one, but under different
  * conditions.
  */
 bool drill_is_repetition(const struct drill_trial *trial);
 bool drill_has_damage(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
- * Returns the severity of a test case's result, for comparison with the --fail-on threshold. The
+ * Returns the severity of a trial's result, for comparison with the --fail-on threshold. The
  * severity is normally trial->verdict. There is one exception: if a DRILL_STUCK command timed out
  * or damaged a resource, the function returns the more severe DRILL_SILENT.
  */
@@ -247,17 +246,17 @@ struct drill {
 	const char *const *argv; /* The tested command and its arguments. */
 	size_t argc;
 	/*
-	 * The write requests and the read requests that the command sent when it ran without
-	 * injected faults. Both arrays are in chronological order.
+	 * The write requests and the read requests that the command sent in the baseline run. Both
+	 * arrays are in chronological order.
 	 */
 	struct drill_change *changes, *reads;
 	size_t n_changes, n_reads;
 	/*
-	 * The test cases, in this order:
-	 * 1. Tests that inject a fault into a write request.
-	 * 2. Tests that inject a fault into a read request.
-	 * 3. Tests that change one of localhsm's assumptions about AWS.
-	 * 4. Repetitions of earlier tests.
+	 * The trials, in this order:
+	 * 1. Trials that inject a fault into a write request.
+	 * 2. Trials that inject a fault into a read request.
+	 * 3. Trials that reverse a guess.
+	 * 4. Repetitions of earlier trials.
 	 */
 	struct drill_trial *trials;
 	size_t n_trials;
@@ -266,7 +265,7 @@ struct drill {
 	 * These fields count the write requests and the read requests that were skipped.
 	 */
 	size_t n_skipped, n_skipped_reads;
-	bool has_stopped; /* True if --fail-fast stopped the tests early. */
+	bool has_stopped; /* True if --fail-fast stopped the drill early. */
 	/*
 	 * The tested command may give a resource a different name on every run. These patterns
 	 * describe such names. An example is "signer-<varies>".
@@ -275,17 +274,17 @@ struct drill {
 	size_t n_varying;
 	/*
 	 * The HSM users whose passwords the tested command neither prints nor writes to a file,
-	 * even in a normal run. localhsm assumes that the command stores these passwords elsewhere,
-	 * and doesn't report them as lost.
+	 * even in the baseline run. localhsm assumes that the command stores these passwords
+	 * elsewhere, and doesn't report them as lost.
 	 */
 	struct drill_names untraced_users;
 	/*
-	 * The clusters from which the tested command locks out all admins, even when no fault is
-	 * injected. These lockouts are assumed to be intentional.
+	 * The clusters from which the tested command locks out all admins, even in the baseline
+	 * run. These lockouts are assumed to be intentional.
 	 */
 	struct drill_names locked_clusters;
 	unsigned limit_seconds;         /* The time limit for each run of the command. */
-	unsigned baseline_milliseconds; /* The duration of the first fault-free run. */
+	unsigned baseline_milliseconds; /* The duration of the first baseline run. */
 	/*
 	 * True if the tested command ran in a mount namespace in which the user's files were
 	 * replaced by copies. This protects the original files.
@@ -295,7 +294,7 @@ struct drill {
 	bool has_landlock;
 	/*
 	 * The tested command runs in a sandbox that restricts file and network access. This message
-	 * describes an operation that the sandbox blocked during the command's normal run. It is
+	 * describes an operation that the sandbox blocked during the command's baseline run. It is
 	 * NULL if nothing was blocked.
 	 */
 	const char *obstacle;
@@ -308,8 +307,8 @@ struct drill_request {
 	size_t argc;
 	const char *program; /* The path of the localhsm executable. */
 	/*
-	 * The temporary directory for the tests. Its "estate" subdirectory must contain the
-	 * simulated AWS account that every test starts from. The account's database must be closed.
+	 * The temporary directory for the trials. Its "estate" subdirectory must contain the estate
+	 * that every trial starts from. The estate's database must be closed.
 	 */
 	const char *workspace;
 	/*
@@ -321,7 +320,7 @@ struct drill_request {
 	unsigned jobs;
 	bool tries_all;
 	/*
-	 * If true, no more tests are started once a test's result is at least as severe as
+	 * If true, no more trials are started once a trial's result is at least as severe as
 	 * 'fail_on'.
 	 */
 	bool fails_fast;
@@ -331,11 +330,11 @@ struct drill_request {
 	 * command uses.
 	 */
 	char *const *environment;
-	/* A comma-separated list of the test cases to run, or NULL to run the default set. */
+	/* A comma-separated list of the trials to run, or NULL to run the default set. */
 	const char *only;
 	/*
 	 * The time limit for each run of the command. If it is 0, the limit is based on how long
-	 * the command takes without injected faults.
+	 * the baseline run takes.
 	 */
 	unsigned limit_seconds;
 	uint64_t copy_megabytes; /* The size limit for copying the command's working directory. */
@@ -348,28 +347,26 @@ struct drill_request {
 MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *workspace,
     const struct ports *ports, struct error *err);
 /*
- * Runs the command without faults to get a baseline, and then runs all the fault-injection tests.
- * This function forks, so the process must be single-threaded. Call drill_done() afterward, even if
- * this function fails.
+ * Records the baseline, and then runs all the trials. This function forks, so the process must be
+ * single-threaded. Call drill_done() afterward, even if this function fails.
  *
  * Fails with ERR_RUN if the command can't be tested. In that case, details for the user may be
- * appended to 'explanation'. Fails with ERR_INTERRUPTED if a signal stops the tests.
+ * appended to 'explanation'. Fails with ERR_INTERRUPTED if a signal stops the drill.
  */
 MUST_CHECK int drill_run(const struct drill_request *request, struct drill *drill,
     struct bytes *explanation, struct error *err);
 
-/* The results of the fault-injection tests, and the options for printing them. */
+/* The results of a drill, and the options for printing them. */
 struct drill_view {
 	const struct drill *drill;
 	/*
-	 * The report prints a command line that reruns a single test case with "--only NAME". This
-	 * is the shell-quoted text before that option, such as "localhsm drill --apply
-	 * estate.json".
+	 * The report prints a command line that reruns a single trial with "--only NAME". This is
+	 * the shell-quoted text before that option, such as "localhsm drill --apply estate.json".
 	 */
 	const char *before_only;
 	/*
-	 * The text after "--only NAME" in the command line that reruns a single test case, such as
-	 * "-- sh rotate.sh".
+	 * The text after "--only NAME" in the command line that reruns a single trial, such as "--
+	 * sh rotate.sh".
 	 */
 	const char *after_only;
 	/*
@@ -377,14 +374,13 @@ struct drill_view {
 	 */
 	bool shows_output;
 	/*
-	 * The failure threshold. 'localhsm drill' fails if any test case has this result or a worse
+	 * The failure threshold. 'localhsm drill' fails if any trial has this result or a worse
 	 * one. The value DRILL_VERDICTS turns off the threshold.
 	 */
 	enum drill_verdict fail_on;
 };
 /*
- * Returns true if the tested command passed the fault-injection tests. All of the following must be
- * true:
+ * Returns true if the tested command passed the drill. All of the following must be true:
  * - Every result is less severe than the 'fail_on' threshold.
  * - Every request that was selected for testing was tested.
  * - At least one fault was injected.

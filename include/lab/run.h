@@ -72,8 +72,8 @@ MUST_CHECK int run_redirect_aws(const struct run_variables *variables,
  * Prevents child processes from using the user's own localhsm directories, which are listed in
  * 'places'. If the system allows it, the directories are also hidden by mounting over them.
  *
- * Pass NULL for 'places' if the command should use the user's own simulated account. No new
- * restrictions are then added, but those that this process inherited still apply.
+ * Pass NULL for 'places' if the command should use the user's own estate. No new restrictions are
+ * then added, but those that this process inherited still apply.
  *
  * Call this after network_guard(), while the process is single-threaded. Fails with ERR_RUN or
  * ERR_MEMORY.

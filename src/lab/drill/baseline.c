@@ -1,7 +1,4 @@
-/*
- * Runs the tested command without injecting faults. The results are the baseline with which every
- * test case is compared.
- */
+/* Records the baseline, with which every trial is compared. */
 #include "lab/drill/private.h"
 
 #include "base/plural.h"
@@ -139,8 +136,8 @@ static int adapt_isolation(
 }
 
 /*
- * If the sandbox caused errors in the first fault-free run, adjusts the sandbox and repeats that
- * run. This continues until there is nothing left to adjust.
+ * If the sandbox caused errors in the first baseline run, adjusts the sandbox and repeats that run.
+ * This continues until there is nothing left to adjust.
  */
 static int retry_after_obstacles(struct setup *setup, struct drill_trial *run, struct error *err)
 {
@@ -174,9 +171,9 @@ static int run_to_success(
 }
 
 /*
- * Reads the state of the simulated account after a fault-free run into '*state', and frees the
- * previous value. If 'drill' is not NULL, also records the run's requests, and the assumptions
- * about AWS that affected localhsm's responses.
+ * Reads the estate's state after a baseline run into '*state', and frees the previous value. If
+ * 'drill' is not NULL, also records the run's requests, and the guesses that affected localhsm's
+ * responses.
  */
 static int read_state(struct setup *setup, size_t number, struct drill_state **state,
     struct drill *drill, struct error *err)
@@ -194,10 +191,7 @@ static int read_state(struct setup *setup, size_t number, struct drill_state **s
 	return rc;
 }
 
-/*
- * Compares the state of the simulated account after the latest fault-free run with its state after
- * the first one.
- */
+/* Compares the estate's state after the latest baseline run with its state after the first one. */
 static int compare_latest(
     struct setup *setup, struct drill_differences *differences, struct error *err)
 {
@@ -258,7 +252,7 @@ static bool has_numbered_name(const struct setup *setup)
 
 /*
  * If the command creates names that might contain a timestamp, waits for the next second to begin.
- * Such names then differ between the two fault-free runs, which lets us detect them.
+ * Such names then differ between the two baseline runs, which lets us detect them.
  */
 static int await_next_second(const struct setup *setup, struct error *err)
 {
@@ -321,8 +315,8 @@ int baseline_run_again(
 	if (rc != 0 || run.runs[0].status != 0) {
 		/*
 		 * The tested command failed even though no fault was injected. Prevent any more
-		 * fault-free runs. Another run would recompute the expected results from all
-		 * fault-free runs, including this failed one.
+		 * baseline runs. Another run would recompute the expected results from all baseline
+		 * runs, including this failed one.
 		 */
 		setup->n_baseline_runs = BASELINE_RUNS_MAX;
 		return rc;

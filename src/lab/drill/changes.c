@@ -1,6 +1,6 @@
 /*
  * Reads the log of requests that the tested command sent. The command line that caused each request
- * is looked up in the simulated account's command history.
+ * is looked up in the estate's journal.
  */
 #include "lab/drill/private.h"
 
@@ -20,7 +20,7 @@ struct request_log {
 	struct bytes text;
 	char *rest;
 	struct journal_report journal;
-	size_t next; /* The index at which the next search of the command history starts. */
+	size_t next; /* The index at which the next search of the journal starts. */
 };
 
 static int request_log_open(const struct setup *setup, size_t number, struct estate *estate,
@@ -32,8 +32,8 @@ static int request_log_open(const struct setup *setup, size_t number, struct est
 
 	request_log->rest = (char *)request_log->text.data;
 	/*
-	 * The command history can be unavailable if the tested command replaced the simulated
-	 * account. The report then can't show which command line sent each request.
+	 * The journal can be unavailable if the tested command replaced the estate. The report then
+	 * can't show which command line sent each request.
 	 */
 	if (rc == 0 && estate_journal_is_on(estate))
 		rc = estate_journal_read(estate, 0, &request_log->journal, err);
@@ -60,10 +60,10 @@ static bool next_line(struct request_log *request_log, char *columns[COLUMNS])
 }
 
 /*
- * Returns the entry in the command history for the command that sent a request. 'entry' is the
- * entry's number, as a string. Returns NULL if there is no entry, which happens if a library sent
- * the request or the process was killed. Entries are usually looked up in order, so the search
- * resumes at the previous match.
+ * Returns the journal entry for the command that sent a request. 'entry' is the entry's number, as
+ * a string. Returns NULL if there is no entry, which happens if a library sent the request or the
+ * process was killed. Entries are usually looked up in order, so the search resumes at the previous
+ * match.
  */
 static const struct journal_command *find_command(
     struct request_log *request_log, const char *entry)
@@ -212,9 +212,9 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 		    has_fault ? find_command(&request_log, columns[ENTRY]) : NULL;
 
 		/*
-		 * Use the command line that received the fault in this test case, not the
-		 * equivalent one from the fault-free run. Its IDs and key references then match the
-		 * output that the report shows.
+		 * Use the command line that received the fault in this trial, not the equivalent
+		 * one from the baseline run. Its IDs and key references then match the output that
+		 * the report shows.
 		 */
 		if (command)
 			trial->command = describe(setup->pool, command, columns);

@@ -1,7 +1,6 @@
 /*
- * Chooses the test cases (trials) of a fault-injection test. In the first round, each test case
- * either injects one fault or changes one assumption about AWS. The second round repeats some of
- * those test cases under different conditions.
+ * Chooses the trials of a drill. In the first round, each trial either injects one fault or
+ * reverses one guess. The second round repeats some of those trials under different conditions.
  */
 #include "lab/drill/private.h"
 
@@ -42,9 +41,9 @@ static void add_repetition(
 }
 
 /*
- * Adds the test case 'original' if the user selected it with the --only option, whose argument is
- * 'only'. The argument can also be the test case's name followed by a suffix such as "+rerun". In
- * that case, the variant with that suffix is added instead.
+ * Adds the trial 'original' if the user selected it with the --only option, whose argument is
+ * 'only'. The argument can also be the trial's name followed by a suffix such as "+rerun". In that
+ * case, the variant with that suffix is added instead.
  */
 static void add_if_named(struct drill *drill, const struct drill_trial *original, const char *only)
 {
@@ -76,8 +75,8 @@ static void add_if_selected(
 }
 
 /*
- * Adds a test case for each combination of a request and a fault that applies to it. By default,
- * only a sample of the requests is tested. Returns the number of requests that were skipped.
+ * Adds a trial for each combination of a request and a fault that applies to it. By default, only a
+ * sample of the requests is tested. Returns the number of requests that were skipped.
  */
 static size_t add_fault_trials(const struct drill_request *request, struct drill *drill,
     const struct drill_change *all, size_t n_all)
@@ -102,8 +101,8 @@ static size_t add_fault_trials(const struct drill_request *request, struct drill
 }
 
 /*
- * Adds the first round of test cases, each of which injects one fault or changes one assumption
- * about AWS. 'request->only' must be NULL or the name of a single test case to add.
+ * Adds the first round of trials, each of which injects one fault or reverses one guess.
+ * 'request->only' must be NULL or the name of a single trial to add.
  */
 static int add_first_round(const struct setup *setup, const struct drill_request *request,
     struct drill *drill, struct error *err)
@@ -150,8 +149,8 @@ int drill_choose_trials(const struct setup *setup, struct drill *drill, struct e
 }
 
 /*
- * Returns true if a test case should be repeated under other conditions. A test case that has
- * already failed isn't repeated, because that would reveal nothing new.
+ * Returns true if a trial should be repeated under other conditions. A trial that has already
+ * failed isn't repeated, because that would reveal nothing new.
  */
 static bool is_worth_repeating(const struct setup *setup, const struct drill_trial *trial)
 {
@@ -176,12 +175,12 @@ bool drill_wants_rerun(const struct setup *setup, const struct drill *drill)
 }
 
 /*
- * Returns the assumptions about AWS that were tested in the first round of test cases, so that the
- * second round can skip them.
+ * Returns the guesses that were tested in the first round of trials, so that the second round can
+ * skip them.
  *
- * Assumptions about how AWS reports errors are left out of the result if their test case passed.
- * They need to be tested again together with a fault, because a script that handles an expected
- * error may still mishandle an injected one.
+ * Guesses about how AWS reports errors are left out of the result if their trial passed. They need
+ * to be tested again together with a fault, because a script that handles an expected error may
+ * still mishandle an injected one.
  */
 static struct guess_set find_tested_guesses(const struct setup *setup, const struct drill *drill)
 {
@@ -199,15 +198,14 @@ static struct guess_set find_tested_guesses(const struct setup *setup, const str
 }
 
 /*
- * Returns true if a proposed test case is redundant. It is redundant if an existing test case has
- * the same request type, injects the same fault, and changes the same assumption about AWS
- * ('guess').
+ * Returns true if a proposed trial is redundant. It is redundant if an existing trial has the same
+ * request type, injects the same fault, and reverses the same 'guess'.
  *
  * There are two exceptions, for which this function always returns false:
  * - The tested command sends fewer than three requests of this type. They probably don't come from
  *   a loop, so each one needs its own test.
- * - The fault is throttling, and the assumption is about cloudhsm-cli's exit status. The tested
- *   command may then overlook the failure, which has a different effect for each request.
+ * - The fault is throttling, and the guess is about cloudhsm-cli's exit status. The tested command
+ *   may then overlook the failure, which has a different effect for each request.
  */
 static bool is_already_covered(
     const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)
@@ -230,7 +228,7 @@ void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bo
 	const size_t count = drill->n_trials;
 
 	for (size_t i = 0; i < count; i++) {
-		/* Copy the element, because adding test cases can reallocate the array. */
+		/* Copy the element, because adding trials can reallocate the array. */
 		const struct drill_trial trial = drill->trials[i];
 
 		if (!trial.change || !is_worth_repeating(setup, &trial))

@@ -1,6 +1,6 @@
 /*
- * Rewrites the paths in the client configuration files to point to a test case's private copies of
- * the user's files.
+ * Rewrites the paths in the client configuration files to point to a trial's private copies of the
+ * user's files.
  */
 #include "lab/drill/isolation.h"
 
@@ -18,7 +18,7 @@
 
 /*
  * Copies the JSON string at 'text' to 'out'. If the string is the path of one of the user's files,
- * substitutes the path of the test case's copy. Returns a pointer past the closing quotation mark.
+ * substitutes the path of the trial's copy. Returns a pointer past the closing quotation mark.
  */
 static const char *redirect_json_string(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
@@ -44,8 +44,8 @@ static const char *redirect_json_string(
 }
 
 /*
- * Copies the path from a "Name = /path;" line in Chrystoki.conf to 'out'. If the test case has its
- * own copy of the file, substitutes the copy's path. Returns a pointer past the path.
+ * Copies the path from a "Name = /path;" line in Chrystoki.conf to 'out'. If the trial has its own
+ * copy of the file, substitutes the copy's path. Returns a pointer past the path.
  */
 static const char *redirect_luna_path(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
@@ -75,8 +75,8 @@ static int rewrite(const char *path, const struct bytes *text, struct error *err
 }
 
 /*
- * Rewrites the paths in one configuration file to point to the test case's copies. All other bytes
- * are preserved, so that any JSON syntax errors are still detected.
+ * Rewrites the paths in one configuration file to point to the trial's copies. All other bytes are
+ * preserved, so that any JSON syntax errors are still detected.
  */
 static int redirect_config_file(
     const struct setup *setup, size_t number, const char *path, bool is_json, struct error *err)

@@ -1,4 +1,4 @@
-/* Gives each test case a private copy of the simulated account and of the user's files. */
+/* Gives each trial a private copy of the estate and of the user's files. */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -205,7 +205,7 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 
 /*
  * Re-creates the parent directories of 'path', with their permissions, in the directory tree that
- * is copied for each test case.
+ * is copied for each trial.
  */
 static int make_ancestors(const struct setup *setup, const char *path, struct error *err)
 {
@@ -266,9 +266,9 @@ int drill_copy_client(const char *client, bool is_own, const char *workspace,
 }
 
 /*
- * The user's simulated account and client configuration are left out when the user's files are
- * copied. This function creates symbolic links in their place, which point to the test case's own
- * account and configuration.
+ * The user's estate and client configuration are left out when the user's files are copied. This
+ * function creates symbolic links in their place, which point to the trial's own estate and
+ * configuration.
  */
 static int link_covers(const struct setup *setup, size_t number, struct error *err)
 {

@@ -1,6 +1,6 @@
 /*
  * Finds the TCP ports of running 'localhsm serve' processes. Without a network namespace, a script
- * that hard-codes one of these ports would change the user's own simulated account.
+ * that hard-codes one of these ports would change the user's own estate.
  */
 #include "lab/drill/isolation.h"
 

@@ -1,7 +1,7 @@
 /*
  * Detects whether a script that exports keys and then deletes them has lost a key. Exported keys
- * are stored in files, outside the simulated account, so this check counts the wrapped keys in the
- * script's files.
+ * are stored in files, outside the estate, so this check counts the wrapped keys in the script's
+ * files.
  */
 #include "lab/drill/private.h"
 
@@ -52,10 +52,9 @@ int exports_learn(struct setup *setup, const struct drill *drill, struct error *
 }
 
 /*
- * Returns true if the tested command deleted as many keys in this test case as it does without
- * faults. Normally, we count the keys that existed before the run and are now gone. If the command
- * deletes only keys that it created itself, that count is zero, so we look for a delete request
- * instead.
+ * Returns true if the tested command deleted as many keys in this trial as in the baseline run.
+ * Normally, we count the keys that existed before the run and are now gone. If the command deletes
+ * only keys that it created itself, that count is zero, so we look for a delete request instead.
  */
 static bool has_deleted_all(
     const struct setup *setup, const struct drill_state *state, const struct drill_trial *trial)

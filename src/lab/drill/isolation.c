@@ -16,8 +16,8 @@
 #define MOUNTED_TEMPORARY ".localhsm-tmp"
 
 /*
- * Rewrites the paths in the command's arguments and environment to point to the test case's copies
- * of the user's files. The new strings are never freed, because the process is about to call exec.
+ * Rewrites the paths in the command's arguments and environment to point to the trial's copies of
+ * the user's files. The new strings are never freed, because the process is about to call exec.
  */
 static bool redirect_all(const struct setup *setup, size_t number, const char **argv)
 {
@@ -46,9 +46,9 @@ static bool has_mirror(const struct isolation *isolation)
 }
 
 /*
- * Sets TMPDIR for a test case. If the temporary directory is inside one of the user's directories,
- * its path could contain spaces, which would break scripts that don't quote the output of mktemp.
- * In that case, TMPDIR is set to a symbolic link to the temporary directory.
+ * Sets TMPDIR for a trial. If the temporary directory is inside one of the user's directories, its
+ * path could contain spaces, which would break scripts that don't quote the output of mktemp. In
+ * that case, TMPDIR is set to a symbolic link to the temporary directory.
  */
 static bool set_temporary(const struct setup *setup, size_t number)
 {
@@ -127,7 +127,7 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 		*added = wanted->items[i];
 		/*
 		 * Don't mount an overlay on this directory if one of its ancestors is copied for
-		 * each test case. The copied files would end up in the overlay's upper layer.
+		 * each trial. The copied files would end up in the overlay's upper layer.
 		 */
 		added->has_overlay = !is_nested && !mounts_exist_below(added->path);
 		if (added->has_overlay && !can_mount(setup))

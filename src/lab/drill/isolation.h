@@ -1,10 +1,10 @@
 /*
- * Keeps the tested command from changing the user's files during a fault-injection test.
+ * Keeps the tested command from changing the user's files during a drill.
  *
- * Each test case (trial) works on private copies of those files. The copies are stored under the
- * directory TRIAL_FILES, at their original absolute paths. The working directory is always copied
- * in full. The home directory, the script's directory, and the parent of the working directory can
- * be large, so each of them is replaced by one of the following:
+ * Each trial works on private copies of those files. The copies are stored under the directory
+ * TRIAL_FILES, at their original absolute paths. The working directory is always copied in full.
+ * The home directory, the script's directory, and the parent of the working directory can be large,
+ * so each of them is replaced by one of the following:
  *
  * - An overlay mount, whose upper layer is under TRIAL_FILES. This requires a mount namespace.
  * - A mirror, which contains copies of small files and symbolic links to everything else. Absolute
@@ -12,7 +12,7 @@
  *   original directory is protected by a read-only mount or by Landlock, or is checked for changes
  *   after each run.
  *
- * The files are first copied into a template, which is then copied for each test case.
+ * The files are first copied into a template, which is then copied for each trial.
  */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_H
 #define LOCALHSM_LAB_DRILL_ISOLATION_H
@@ -26,14 +26,14 @@
 /* The file that receives the output of the tested command's current run. */
 #define TRIAL_OUTPUT "output"
 /*
- * The directory that keeps the tested command's earlier output when a test case runs the command
- * more than once.
+ * The directory that keeps the tested command's earlier output when a trial runs the command more
+ * than once.
  */
 #define TRIAL_EARLIER_OUTPUT "earlier-output"
 
 /*
- * Describes a directory, other than the working directory, that is copied or overlaid for each test
- * case.
+ * Describes a directory, other than the working directory, that is copied or overlaid for each
+ * trial.
  */
 struct private_directory {
 	const char *path; /* The absolute path, with symbolic links resolved. */
@@ -91,8 +91,8 @@ struct isolation {
 	bool has_mounts;
 	/*
 	 * The path of the tested command's temporary directory, or NULL for the default location
-	 * inside the test case's directory. Any other location is inside the sandboxed version of
-	 * one of the user's directories.
+	 * inside the trial's directory. Any other location is inside the sandboxed version of one
+	 * of the user's directories.
 	 */
 	const char *temporary;
 	/* The index of the next location that isolation_move_temporary() will try for TMPDIR. */
@@ -109,8 +109,8 @@ struct isolation {
  * Call these two functions in the child process, before it executes the tested command. On failure,
  * both return false and set errno.
  *
- * isolation_enter() makes the process use the test case's copies of the user's files. It may
- * rewrite the paths in 'argv'.
+ * isolation_enter() makes the process use the trial's copies of the user's files. It may rewrite
+ * the paths in 'argv'.
  *
  * isolation_describe() saves the environment variables that define the sandbox, so that a
  * subprocess can find their values even if it starts with an empty environment.
@@ -121,8 +121,7 @@ MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
 /* directories.c */
 
 /*
- * Lists the directories that must be copied for each test case, in addition to the working
- * directory.
+ * Lists the directories that must be copied for each trial, in addition to the working directory.
  */
 void directories_find(const struct setup *setup, struct private_directories *found);
 /* Returns the outermost entry of 'directories' that contains 'path', or NULL if there is none. */
@@ -139,35 +138,34 @@ bool directory_is_public(const char *path);
 bool mounts_exist_below(const char *directory);
 /*
  * Enters a new mount namespace, and mounts private copies over the user's files. 'sandbox' is the
- * directory that contains the copies. It is either a test case's directory or the top-level
- * temporary directory that all test cases share. On failure, returns false and sets errno.
+ * directory that contains the copies. It is either a trial's directory or the top-level temporary
+ * directory that all trials share. On failure, returns false and sets errno.
  */
 MUST_CHECK bool mounts_enter(const struct setup *setup, const char *sandbox);
 
 /* redirect.c */
 
 /*
- * If the test case has its own copy of the file at the absolute path 'path', appends the path of
- * that copy to 'out' and returns true.
+ * If the trial has its own copy of the file at the absolute path 'path', appends the path of that
+ * copy to 'out' and returns true.
  */
 bool redirect_path(const struct setup *setup, size_t number, const char *path, struct bytes *out);
 /*
- * Returns a copy of an argument or NAME=VALUE string, in which paths point to the test case's
- * copies of the user's files. The caller must free the result. Returns NULL if memory runs out.
+ * Returns a copy of an argument or NAME=VALUE string, in which paths point to the trial's copies of
+ * the user's files. The caller must free the result. Returns NULL if memory runs out.
  */
 char *redirect_word(const struct setup *setup, size_t number, const char *word);
 
 /* copy.c */
 
 /*
- * Returns the path of a test case's private copy of the file 'path'. The result is stored in
- * 'buffer'.
+ * Returns the path of a trial's private copy of the file 'path'. The result is stored in 'buffer'.
  */
 const char *trial_file(
     const struct setup *setup, size_t number, const char *path, char buffer[PATH_MAX]);
 /*
  * Returns the location of the file 'path' in the template, which is the directory tree that is
- * copied for each test case. The result is stored in 'buffer'.
+ * copied for each trial. The result is stored in 'buffer'.
  */
 const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX]);
 struct stat;
@@ -182,7 +180,7 @@ MUST_CHECK bool drill_copy_file(const char *from, const char *to, const struct s
  */
 void copy_append_relative_target(struct bytes *out, const char *path, const char *target);
 /*
- * Creates the template, a directory tree that is later copied for each test case. Initially, the
+ * Creates the template, a directory tree that is later copied for each trial. Initially, the
  * template contains a copy of the working directory and an empty directory for each entry in
  * 'others'.
  */
@@ -193,8 +191,8 @@ MUST_CHECK int drill_create_template(
 
 /*
  * Builds a partial copy (a mirror) of each directory that can't be isolated with an overlay mount.
- * A mirror contains copies of small files and symbolic links to all other files. Each test case
- * later gets its own copy of the mirrors. Fails with ERR_RUN.
+ * A mirror contains copies of small files and symbolic links to all other files. Each trial later
+ * gets its own copy of the mirrors. Fails with ERR_RUN.
  */
 MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 
@@ -223,8 +221,8 @@ bool endpoints_include(const struct tcp_ports *ports, unsigned port);
 /* client.c */
 
 /*
- * Rewrites the paths in a test case's client configuration files to point to its private copies of
- * the user's files. Fails with ERR_RUN.
+ * Rewrites the paths in a trial's client configuration files to point to its private copies of the
+ * user's files. Fails with ERR_RUN.
  */
 MUST_CHECK int client_redirect_paths(const struct setup *setup, size_t number, struct error *err);
 

@@ -21,7 +21,7 @@
 
 /*
  * Limits on how much of a directory is copied. They are low because the copy is repeated for every
- * test case.
+ * trial.
  */
 #define FILE_BYTES_MAX ((off_t)256 << 10)
 #define MIRROR_BYTES_MAX ((off_t)4 << 20)
@@ -63,8 +63,8 @@ static size_t count_entries(const char *path)
 }
 
 /*
- * Returns true if 'path' is the directory of the user's simulated account or client configuration.
- * We skip these directories, because drill_copy_for_trial() replaces them with symbolic links.
+ * Returns true if 'path' is the directory of the user's estate or client configuration. We skip
+ * these directories, because drill_copy_for_trial() replaces them with symbolic links.
  */
 static bool is_covered(const struct isolation *isolation, const char *path)
 {

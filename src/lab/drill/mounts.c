@@ -1,4 +1,4 @@
-/* Mounts a test case's private copies over the user's files, in a new mount namespace. */
+/* Mounts a trial's private copies over the user's files, in a new mount namespace. */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"

@@ -1,6 +1,6 @@
 /*
- * Searches the output of the tested command's fault-free run for errors that our sandbox caused.
- * The kernel doesn't notify us of denied operations, so the command's error messages are the only
+ * Searches the output of the tested command's baseline run for errors that our sandbox caused. The
+ * kernel doesn't notify us of denied operations, so the command's error messages are the only
  * evidence.
  */
 #include "lab/drill/isolation.h"

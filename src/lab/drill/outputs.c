@@ -1,6 +1,6 @@
 /*
- * Checks that a command that reports success has written the same output files as it does without
- * faults. The contents aren't compared, because signatures and new keys differ from run to run.
+ * Checks that a command that reports success has written the same output files as in the baseline
+ * run. The contents aren't compared, because signatures and new keys differ from run to run.
  */
 #include "lab/drill/isolation.h"
 
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Returns the path of a file in a test case's working directory. */
+/* Returns the path of a file in a trial's working directory. */
 static const char *locate(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX])
 {
@@ -87,9 +87,9 @@ int outputs_check(
 	struct drill_differences *found = &trial->differences;
 
 	/*
-	 * Don't look for output files if the tested command failed. Also skip test cases that run
-	 * the command twice and inject the fault into the second run. The first run has already
-	 * done the work, so the second may have nothing to write.
+	 * Don't look for output files if the tested command failed. Also skip trials that run the
+	 * command twice and inject the fault into the second run. The first run has already done
+	 * the work, so the second may have nothing to write.
 	 */
 	if (trial->runs[trial->n_runs - 1].status != 0 || trial->variant == VARIANT_RERUN)
 		return 0;

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* Holds the state of the search for lost passwords in one test case. */
+/* Holds the state of the search for lost passwords in one trial. */
 
 struct password_check {
 	const struct setup *setup;
@@ -79,9 +79,9 @@ static bool search_for_password(const struct password_check *c, const struct dri
 		return !c->login_failed &&
 		       (is_untraced || !trace_was_in_original_files(c->setup, password));
 	/*
-	 * If the tested command set this same password in both fault-free runs, it can reproduce
-	 * the password, so the password isn't lost. The exception is a password that came from one
-	 * of the user's files, because the search above showed that it is no longer in any file.
+	 * If the tested command set this same password in both baseline runs, it can reproduce the
+	 * password, so the password isn't lost. The exception is a password that came from one of
+	 * the user's files, because the search above showed that it is no longer in any file.
 	 */
 	if (is_set_in(&baseline->runs[0], password) && is_set_in(&baseline->runs[1], password) &&
 	    !trace_was_in_original_files(c->setup, password))
@@ -186,8 +186,8 @@ static void add_name(struct pool *pool, struct drill_names *names, const char *s
 }
 
 /*
- * Looks for lost passwords after a fault-free run. Any problem found here is ignored in the test
- * cases, because it wasn't caused by a fault.
+ * Looks for lost passwords after a baseline run. Any problem found here is ignored in the trials,
+ * because it wasn't caused by a fault.
  */
 int passwords_learn(struct setup *setup, struct error *err)
 {

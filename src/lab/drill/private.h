@@ -11,28 +11,27 @@
 #include <limits.h>
 
 /*
- * The maximum number of fault-free runs of the tested command. These runs determine the expected
+ * The maximum number of baseline runs of the tested command. These runs determine the expected
  * results. There are always two, and there can be more if the command creates names that might
  * contain timestamps.
  *
- * Every run has a numbered directory. Numbers below this value are reserved for the fault-free
- * runs.
+ * Every run has a numbered directory. Numbers below this value are reserved for the baseline runs.
  */
 #define BASELINE_RUNS_MAX 4
 
-/* Records how the tested command handles passwords when no fault is injected. */
+/* Records how the tested command handles passwords in the baseline runs. */
 struct baseline_passwords {
 	struct password_notes runs[2];
 	struct drill_trial first;
 	/*
-	 * Password problems that occur even when no fault is injected. 'untraced_users' lists the
-	 * users whose passwords the tested command doesn't save. 'locked_clusters' lists the
-	 * clusters in which it locks out all admins.
+	 * Password problems that occur even in the baseline runs. 'untraced_users' lists the users
+	 * whose passwords the tested command doesn't save. 'locked_clusters' lists the clusters in
+	 * which it locks out all admins.
 	 */
 	struct drill_names untraced_users, locked_clusters;
 };
 
-/* Contains the settings that all test cases share, and the results of the fault-free runs. */
+/* Contains the settings that all trials share, and the results of the baseline runs. */
 struct setup {
 	const struct drill_request *request;
 	struct pool *pool; /* The memory pool that owns the test results. */
@@ -44,7 +43,7 @@ struct setup {
 	 */
 	unsigned idle_ms;
 	struct drill_state *start, *baseline;
-	/* The assumptions about AWS that localhsm relied on during the fault-free run. */
+	/* The guesses that localhsm relied on during the baseline run. */
 	struct guess_set guesses;
 	struct baseline_passwords passwords;
 	size_t n_baseline_runs;
@@ -53,17 +52,16 @@ struct setup {
 	 * AWS rejects. This is used to find out whether strict mode made the command fail.
 	 */
 	bool is_lenient;
-	/* The output files that the tested command writes in every fault-free run. */
+	/* The output files that the tested command writes in every baseline run. */
 	struct drill_names outputs;
 	/*
-	 * 'n_wraps' is the number of keys that the tested command wraps when no fault is injected.
+	 * 'n_wraps' is the number of keys that the tested command wraps in the baseline run.
 	 * 'n_saved' is how many of those wrapped keys it saves to files.
 	 */
 	size_t n_wraps, n_saved;
 	/*
 	 * True if the tested command appears to export keys to files and then delete them. We
-	 * assume this if, when no fault is injected, it deletes a key but never unwraps or imports
-	 * one.
+	 * assume this if, in the baseline run, it deletes a key but never unwraps or imports one.
 	 */
 	bool only_exports;
 	/*
@@ -74,8 +72,8 @@ struct setup {
 };
 
 /*
- * Returns the path of 'name' in the directory of the given test case. The result is stored in
- * 'path'. Pass an empty name to get the directory itself.
+ * Returns the path of 'name' in the directory of the given trial. The result is stored in 'path'.
+ * Pass an empty name to get the directory itself.
  */
 const char *trial_path(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX]);
@@ -114,8 +112,8 @@ MUST_CHECK int landlock_allow_public(
 /* copy.c */
 
 /*
- * Creates a test case's directory, with private copies of the simulated account, the client
- * configuration, and the user's files. Fails with ERR_RUN.
+ * Creates a trial's directory, with private copies of the estate, the client configuration, and the
+ * user's files. Fails with ERR_RUN.
  */
 MUST_CHECK int drill_copy_for_trial(const struct setup *setup, size_t number, struct error *err);
 
@@ -126,8 +124,8 @@ int64_t drill_monotonic_ms(void);
  * Runs the tested command once under 'localhsm run', and then kills any processes that it left
  * behind. Fails with ERR_RUN or ERR_INTERRUPTED.
  *
- * 'target' names the fault to inject. 'guess' names an unconfirmed assumption about AWS, and makes
- * localhsm simulate the alternative behavior in this run. Either may be NULL.
+ * 'target' names the fault to inject. 'guess' names a guess whose alternative behavior localhsm
+ * simulates in this run. Either may be NULL.
  */
 MUST_CHECK int drill_run_process(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err);
@@ -135,9 +133,8 @@ MUST_CHECK int drill_run_process(const struct setup *setup, size_t number, const
 /* run.c */
 
 /*
- * Runs the test cases that have no result yet, in parallel worker processes. Each test case uses a
- * numbered directory, starting from the number 'first'. 'what' is the label for the progress
- * display.
+ * Runs the trials that have no result yet, in parallel worker processes. Each trial uses a numbered
+ * directory, starting from the number 'first'. 'what' is the label for the progress display.
  *
  * All workers stop if one of them reports an error, or if a test result is at least as severe as
  * 'stop_on'. To never stop because of a result, pass DRILL_VERDICTS.
@@ -147,14 +144,13 @@ MUST_CHECK int drill_run_workers(struct setup *setup, struct drill_trial *trials
 
 /* baseline.c */
 
-/* Runs the command twice without faults, and records the results as the baseline. */
+/* Runs the command twice, and records the results as the baseline. */
 MUST_CHECK int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
 /*
- * Runs the tested command once more without faults, to detect resource names that vary slowly, such
- * as names that contain the current minute. Sets '*baseline_changed' to true if this run changes
- * the expected results. The caller must then repeat the test cases that didn't match the old
- * results.
+ * Adds another baseline run, to detect resource names that vary slowly, such as names that contain
+ * the current minute. Sets '*baseline_changed' to true if this run changes the expected results.
+ * The caller must then repeat the trials that didn't match the old results.
  */
 MUST_CHECK int baseline_run_again(
     struct setup *setup, struct drill *drill, bool *baseline_changed, struct error *err);
@@ -162,8 +158,8 @@ MUST_CHECK int baseline_run_again(
 /* choose.c */
 
 /*
- * Adds the first round of test cases, or just those that --only selects. Fails with ERR_RUN if
- * --only names an unknown test case.
+ * Adds the first round of trials, or just those that --only selects. Fails with ERR_RUN if --only
+ * names an unknown trial.
  */
 MUST_CHECK int drill_choose_trials(
     const struct setup *setup, struct drill *drill, struct error *err);
@@ -174,9 +170,9 @@ MUST_CHECK int drill_choose_trials(
  */
 bool drill_wants_rerun(const struct setup *setup, const struct drill *drill);
 /*
- * Adds the second round of test cases, which repeats some first-round test cases under different
- * conditions. 'may_rerun' allows test cases that run the tested command twice, so set it only if
- * the command is idempotent.
+ * Adds the second round of trials, which repeats some first-round trials under different
+ * conditions. 'may_rerun' allows trials that run the tested command twice, so set it only if the
+ * command is idempotent.
  */
 void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
 
@@ -189,14 +185,14 @@ void drill_choose_repetitions(const struct setup *setup, struct drill *drill, bo
 #define TRACE_MAX 64
 
 /*
- * Reads the fingerprints of the passwords or wrapped keys that were used in a test case. 'file' is
+ * Reads the fingerprints of the passwords or wrapped keys that were used in a trial. 'file' is
  * TRIAL_PASSWORDS or TRIAL_WRAPS. The records are allocated from 'setup->pool'.
  */
 MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char *file,
     struct password_notes *notes, struct error *err);
 /*
- * Returns true if the password or wrapped key appears in any of the test case's files, including
- * its temporary files.
+ * Returns true if the password or wrapped key appears in any of the trial's files, including its
+ * temporary files.
  */
 bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
 /* Returns true if the password appears in the command's environment, arguments, or output. */
@@ -207,11 +203,11 @@ bool trace_was_in_original_files(const struct setup *setup, const struct trial_p
 
 /* exports.c */
 
-/* Records how many keys the tested command exports. Call this after the first fault-free run. */
+/* Records how many keys the tested command exports. Call this after the first baseline run. */
 MUST_CHECK int exports_learn(struct setup *setup, const struct drill *drill, struct error *err);
 /*
  * Checks whether the injected fault made the tested command delete a key without exporting it.
- * Reports a lost key if the command deleted keys, but exported fewer keys than in a fault-free run.
+ * Reports a lost key if the command deleted keys, but exported fewer keys than in the baseline run.
  */
 MUST_CHECK int exports_check(const struct setup *setup, size_t number,
     const struct drill_state *state, struct drill_trial *trial, struct error *err);
@@ -225,7 +221,7 @@ MUST_CHECK int exports_check(const struct setup *setup, size_t number,
 MUST_CHECK int outputs_learn(struct setup *setup, struct error *err);
 /*
  * Updates the list of expected output files by removing those that the tested command didn't write
- * in a fault-free run. 'number' identifies the run. Returns true if the list changed.
+ * in a baseline run. 'number' identifies the run. Returns true if the list changed.
  */
 bool outputs_drop_unwritten(struct setup *setup, size_t number);
 /* Returns true if the name of an output file contains a digit, and so might contain a timestamp. */
@@ -251,7 +247,7 @@ struct obstacles {
 	/* True if a rename or hard link failed because it crossed a mount point. */
 	bool crosses_mounts;
 };
-/* Searches a test case's output for errors that the sandbox caused. */
+/* Searches a trial's output for errors that the sandbox caused. */
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
 /*
  * Returns general troubleshooting advice for a failure that the sandbox might have caused. Use this
@@ -264,13 +260,13 @@ const char *obstacles_quote(struct pool *pool, const char *line);
 /* passwords.c */
 
 /*
- * Records how the tested command handles passwords when no fault is injected. Call this after the
- * second fault-free run. Call it again whenever drill_state_learn_names() changes the patterns for
- * resource names that vary between runs.
+ * Records how the tested command handles passwords in the baseline runs. Call this after the second
+ * baseline run. Call it again whenever drill_state_learn_names() changes the patterns for resource
+ * names that vary between runs.
  */
 MUST_CHECK int passwords_learn(struct setup *setup, struct error *err);
 /*
- * Reports each password that the tested command lost in a test case, by adding it to
+ * Reports each password that the tested command lost in a trial, by adding it to
  * 'trial->differences'. 'last_run' is the offset in the password log (TRIAL_PASSWORDS) at which the
  * command's last run begins.
  */
@@ -280,20 +276,20 @@ MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t 
 /* trial.c */
 
 /*
- * Opens a test case's private simulated account, and creates it if the tested command deleted it.
- * The caller must close *estate with estate_close().
+ * Opens a trial's private estate, and creates it if the tested command deleted it. The caller must
+ * close *estate with estate_close().
  */
 MUST_CHECK int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err);
-/* Reads the final state of a test case. The caller must free *state with drill_state_free(). */
+/* Reads the final state of a trial. The caller must free *state with drill_state_free(). */
 MUST_CHECK int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
     struct drill_state **state, struct error *err);
-/* Advances a test case's simulated clock, and runs the background operations that become due. */
+/* Advances a trial's simulated clock, and runs the background operations that become due. */
 MUST_CHECK int trial_advance_clock(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);
 /*
- * Executes a test case in a worker process, and saves the result to a file. If 'trial' has no name,
- * this is a fault-free baseline run.
+ * Executes a trial in a worker process, and saves the result to a file. If 'trial' has no name,
+ * this is a baseline run.
  */
 void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_trial *trial);
 /* Loads the test result that trial_run_in_worker() saved. If the worker process failed, raises its
@@ -304,15 +300,15 @@ MUST_CHECK int trial_load(
 /* changes.c */
 
 /*
- * Reads the requests that the tested command sent in a fault-free run. Also stores in 'guesses' the
- * unconfirmed assumptions about AWS that affected localhsm's responses.
+ * Reads the requests that the tested command sent in a baseline run. Also returns the guesses that
+ * affected localhsm's responses.
  */
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
 /*
- * Reads the log of requests that the tested command sent during a test case. Records in 'trial'
- * whether the fault was injected, and what the command did afterward. The log can cover several
- * runs of the command. 'run_end' is the log offset at the end of the run that received the fault.
+ * Reads the log of requests that the tested command sent during a trial. Records in 'trial' whether
+ * the fault was injected, and what the command did afterward. The log can cover several runs of the
+ * command. 'run_end' is the log offset at the end of the run that received the fault.
  */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err);

@@ -226,9 +226,9 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 }
 
 /*
- * Registers this worker process as the owner of the test case's sandbox. Also sets the
- * TRIAL_DIRECTORY environment variable, which prevents the worker from connecting to any remote
- * database that the tested command may have configured.
+ * Registers this worker process as the owner of the trial's sandbox. Also sets the TRIAL_DIRECTORY
+ * environment variable, which prevents the worker from connecting to any remote database that the
+ * tested command may have configured.
  */
 static int claim_sandbox(
     const struct setup *setup, size_t number, sigset_t *denial, struct error *err)
@@ -260,8 +260,8 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 		rc = watch_check(setup, &before, err);
 	/*
 	 * The sandbox sends us a signal when it blocks the tested command from using the user's own
-	 * simulated account. We report the blocked attempt only if the command succeeded anyway,
-	 * because a failed command's output already shows the error.
+	 * estate. We report the blocked attempt only if the command succeeded anyway, because a
+	 * failed command's output already shows the error.
 	 */
 	if (sigtimedwait(&denial, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,

@@ -1,5 +1,5 @@
 /*
- * Rewrites absolute paths so that they refer to a test case's private copies instead of the user's
+ * Rewrites absolute paths so that they refer to a trial's private copies instead of the user's
  * files.
  */
 #include "lab/drill/isolation.h"
@@ -55,9 +55,9 @@ static bool redirect_file(
 }
 
 /*
- * Maps a path to the test case's private copy, without resolving a symbolic link in the last
- * component. Some programs, such as Python in a virtual environment, depend on the path of the link
- * that they were started from.
+ * Maps a path to the trial's private copy, without resolving a symbolic link in the last component.
+ * Some programs, such as Python in a virtual environment, depend on the path of the link that they
+ * were started from.
  */
 static bool redirect_name(
     const struct setup *setup, size_t number, const char *path, struct bytes *out)
@@ -94,7 +94,7 @@ static void append_path(
 
 /*
  * Appends a URL. If it is a file:// or fileb:// URL, which the AWS CLI accepts as a parameter
- * value, its path is rewritten to point to the test case's copy of the file.
+ * value, its path is rewritten to point to the trial's copy of the file.
  */
 static void append_url(const struct setup *setup, size_t number, const char *url, struct bytes *out)
 {
@@ -110,7 +110,7 @@ static void append_url(const struct setup *setup, size_t number, const char *url
 
 /*
  * Appends a path, or a colon-separated list such as PATH. Each path is rewritten to point to the
- * test case's private copy, if there is one.
+ * trial's private copy, if there is one.
  */
 static void append_list(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)

@@ -1,13 +1,13 @@
 /*
- * Coordinates a drill, which tests a command by injecting faults. The steps are:
+ * Coordinates a drill. The steps are:
  *
  * 1. Copy the user's files, and choose how to protect the original files (isolation.c).
- * 2. Run the command twice without faults to get a baseline (baseline.c).
- * 3. Choose the test cases, called trials (choose.c), and run them in parallel (trial.c).
- * 4. Under different conditions, repeat some of the test cases that passed.
+ * 2. Run the command twice to get a baseline (baseline.c).
+ * 3. Choose the trials (choose.c), and run them in parallel (trial.c).
+ * 4. Under different conditions, repeat some of the trials that passed.
  *
- * Each test case runs in a forked worker process, in its own numbered directory. Workers return
- * their results through files, so the parent never sees changes that a worker makes to 'setup'.
+ * Each trial runs in a forked worker process, in its own numbered directory. Workers return their
+ * results through files, so the parent never sees changes that a worker makes to 'setup'.
  */
 #include "lab/drill/private.h"
 
@@ -140,10 +140,9 @@ static void reset_differing_trials(struct drill *drill, size_t from)
 }
 
 /*
- * Runs the test cases, starting at index 'from'. A test case can appear to fail just because a
- * resource name contains a timestamp. To rule that out, we may run the tested command once more
- * without faults. If that run changes the expected results, the test cases that appeared to fail
- * are repeated.
+ * Runs the trials, starting at index 'from'. A trial can appear to fail just because a resource
+ * name contains a timestamp. To rule that out, we may add another baseline run. If that run changes
+ * the expected results, the trials that appeared to fail are repeated.
  */
 static int run_round(
     struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
@@ -186,9 +185,9 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 }
 
 /*
- * Removes the test cases that never ran. Also removes each "+rerun" test case whose fault was never
- * injected. A "+rerun" test case runs the tested command twice, and injects the fault into a
- * request of the second run. That run doesn't always send the request.
+ * Removes the trials that never ran. Also removes each "+rerun" trial whose fault was never
+ * injected. A "+rerun" trial runs the tested command twice, and injects the fault into a request of
+ * the second run. That run doesn't always send the request.
  */
 static void drop_unused_trials(const struct drill_request *request, struct drill *drill)
 {

@@ -1,6 +1,6 @@
 /*
- * Captures the contents of a simulated account in a form that can be compared between runs of the
- * tested command. Generated IDs and new key material differ in every run, so they are replaced with
+ * Captures the contents of an estate in a form that can be compared between runs of the tested
+ * command. Generated IDs and new key material differ in every run, so they are replaced with
  * placeholders.
  *
  * First, read the initial state by calling drill_state_read() with a NULL 'start'. After each run,
@@ -24,15 +24,15 @@
 struct drill_state;
 struct estate;
 
-/* Lists the passwords that the command set or used during one test case. */
+/* Lists the passwords that the command set or used during one trial. */
 struct password_notes {
 	const struct trial_password *items;
 	size_t count;
 };
 
 /*
- * Reads the simulated account's contents into a new '*state', which remains valid after the account
- * is closed. Don't call this function inside a transaction.
+ * Reads the estate's contents into a new '*state', which remains valid after the estate is closed.
+ * Don't call this function inside a transaction.
  *
  * Before the tested command runs, pass NULL as 'start' to read the initial state. In later calls,
  * pass that initial state as 'start'. The initial state must outlive the later states, and can't be
@@ -65,7 +65,7 @@ size_t drill_state_count_removed(const struct drill_state *state);
  */
 bool drill_state_has_numbered_name(const struct drill_state *state);
 /*
- * Finds the key labels and resource names that vary between fault-free runs, such as names with
+ * Finds the key labels and resource names that vary between baseline runs, such as names with
  * timestamps, and derives a pattern for each. Later calls to drill_state_read() replace those names
  * with their patterns. '*patterns' is sorted, and is allocated from 'pool'. Fails with ERR_MEMORY.
  */

@@ -1,6 +1,6 @@
 /*
- * Executes one trial, which is a single test case of 'localhsm drill'. Each trial runs in a worker
- * process, which passes the result back to its parent through a file.
+ * Executes one trial. Each trial runs in a worker process, which passes the result back to its
+ * parent through a file.
  */
 #include "lab/drill/private.h"
 
@@ -29,10 +29,7 @@ int trial_open_estate(
 {
 	char home[PATH_MAX];
 
-	/*
-	 * Create the simulated account if it is missing, because the tested command may have
-	 * deleted it.
-	 */
+	/* Create the estate if it is missing, because the tested command may have deleted it. */
 	return estate_open(trial_path(setup, number, TRIAL_ESTATE, home), true, NULL,
 	    setup->request->ports, estate, err);
 }
@@ -60,7 +57,7 @@ int trial_advance_clock(
 	return rc;
 }
 
-/* Tracks the progress of the test case that is being executed. */
+/* Tracks the progress of the trial that is being executed. */
 struct execution {
 	const struct setup *setup;
 	size_t number;
@@ -112,9 +109,9 @@ static int save_output(const struct execution *execution, struct error *err)
 }
 
 /*
- * Runs the tested command once. A test case can call this function several times. Its fault is
- * injected only in the first run, so that a retry can succeed. If the test case changes one of
- * localhsm's assumptions about AWS, that change applies to every run.
+ * Runs the tested command once. A trial can call this function several times. Its fault is injected
+ * only in the first run, so that a retry can succeed. If the trial reverses a guess, the
+ * alternative behavior applies to every run.
  */
 static int run_once(struct execution *execution, struct error *err)
 {
@@ -156,8 +153,8 @@ static int read_state(
 
 /*
  * Lets background operations finish before the failed command is retried, and records whether they
- * changed the simulated account. If they did, the outcome may depend on timing, so a later test
- * case retries the command without waiting.
+ * changed the estate. If they did, the outcome may depend on timing, so a later trial retries the
+ * command without waiting.
  */
 static int wait_and_compare(struct execution *execution, struct error *err)
 {
@@ -269,8 +266,8 @@ static int execute_trial(
 	if (rc == 0 && trial->name && has_failed(trial))
 		rc = run_again(&execution, err);
 	/*
-	 * Advance the simulated clock to the same time in every test case. Otherwise, a resource
-	 * could expire in only some of them, and would be reported as a difference.
+	 * Advance the simulated clock to the same time in every trial. Otherwise, a resource could
+	 * expire in only some of them, and would be reported as a difference.
 	 */
 	if (rc == 0)
 		rc = wait_until(&execution, CATCH_UP_MINUTES, err);
@@ -279,7 +276,7 @@ static int execute_trial(
 	return rc == 0 && trial->name ? evaluate(&execution, err) : rc;
 }
 
-/* Serializes a test case's result for the parent process, which parses it with read_result(). */
+/* Serializes a trial's result for the parent process, which parses it with read_result(). */
 
 static void write_result(const struct drill_trial *trial, struct bytes *out)
 {
@@ -322,7 +319,7 @@ void trial_run_in_worker(const struct setup *setup, size_t number, struct drill_
 	const int rc = execute_trial(setup, number, trial, &err);
 
 	/*
-	 * Delete the test case's directory. Keep the directory of a fault-free run, for which
+	 * Delete the trial's directory. Keep the directory of a baseline run, for which
 	 * 'trial->name' is NULL, because the parent process reads it later.
 	 */
 	(void)trial_path(setup, number, "", path);
@@ -392,8 +389,8 @@ int trial_load(
 	int rc = file_read(result_path(setup, number, path), RESULT_MAX, &text, err);
 
 	/*
-	 * Delete the result file, so that it can't be mistaken for the result of a later test case
-	 * with the same number.
+	 * Delete the result file, so that it can't be mistaken for the result of a later trial with
+	 * the same number.
 	 */
 	(void)remove(path);
 	bytes_reader_init(&reader, text.data, text.len);

@@ -1,4 +1,4 @@
-/* Mounts temporary directories over the user's simulated account and client configuration. */
+/* Mounts temporary directories over the user's estate and client configuration. */
 #include "lab/cover.h"
 
 #include "base/error.h"

@@ -1,6 +1,6 @@
 /*
- * Hides the user's own simulated account and client configuration while a command runs with a
- * temporary account.
+ * Hides the user's own estate and client configuration while a command runs with a temporary
+ * estate.
  */
 #include "lab/run.h"
 
@@ -18,9 +18,9 @@
 #include <unistd.h>
 
 /*
- * Hides the user's simulated account and client configuration by mounting temporary directories
- * over them. Mount errors are ignored, because the mounts are only an extra safeguard. Inside the
- * sandbox, localhsm's programs already refuse to open the user's account and configuration.
+ * Hides the user's estate and client configuration by mounting temporary directories over them.
+ * Mount errors are ignored, because the mounts are only an extra safeguard. Inside the sandbox,
+ * localhsm's programs already refuse to open the user's estate and configuration.
  */
 static int cover_places(
     const struct scratch *scratch, const struct bytes *places, struct error *err)

@@ -1,6 +1,6 @@
 /*
- * Infers why a test case failed, based on the injected fault, the command's behavior, and the final
- * state of the simulated account.
+ * Infers why a trial failed, based on the injected fault, the command's behavior, and the final
+ * state of the estate.
  */
 #include "lab/drill/output/private.h"
 
@@ -50,7 +50,7 @@ static bool has_inconsistency(const struct drill_trial *trial)
 }
 
 /*
- * Determines why a test case ended in the wrong state. The caller has already ruled out lost key
+ * Determines why a trial ended in the wrong state. The caller has already ruled out lost key
  * material and duplicated resources.
  */
 static enum problem_kind cause_of_difference(const struct drill_trial *trial)
@@ -72,9 +72,8 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	const struct drill_difference *worst =
 	    trial->differences.count > 0 ? trial->differences.items : NULL;
 	/*
-	 * Some test cases repeat an earlier test case with one condition changed, such as an
-	 * assumption about AWS. We blame the changed condition only if the result is worse than
-	 * that of the earlier test case.
+	 * Some trials repeat an earlier trial with one condition changed, such as a guess. We blame
+	 * the changed condition only if the result is worse than that of the earlier trial.
 	 */
 	const bool is_worse = drill_severity(trial) > trial->original_severity;
 
@@ -117,9 +116,9 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
 {
 	/*
-	 * A test case can both inject a fault and change an assumption about AWS. To blame the
-	 * assumption, we need to compare with a test case that injects only the fault. That
-	 * comparison isn't possible if the user ran a single test case with --only.
+	 * A trial can both inject a fault and reverse a guess. To blame the guess, we need to
+	 * compare with a trial that injects only the fault. That comparison isn't possible if the
+	 * user ran a single trial with --only.
 	 */
 	if (view->shows_output && trial->change)
 		return false;

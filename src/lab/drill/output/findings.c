@@ -64,9 +64,9 @@ static const char *title_of(const struct drill_trial *trial)
 }
 
 /*
- * Returns true if scripts/probe can check this assumption about AWS on a real cluster. That script
- * only runs cloudhsm-cli commands on a single cluster. It can't inject faults, and it doesn't use
- * trust anchors.
+ * Returns true if scripts/probe can check this guess on a real cluster. That script only runs
+ * cloudhsm-cli commands on a single cluster. It can't inject faults, and it doesn't use trust
+ * anchors.
  */
 static bool is_probed(enum guess_id guess)
 {

@@ -1,6 +1,6 @@
 /*
- * Prints the result of every test case. Most results appear in a grid, with a row for each request
- * and a column for each fault. The remaining results follow in separate tables.
+ * Prints the result of every trial. Most results appear in a grid, with a row for each request and
+ * a column for each fault. The remaining results follow in separate tables.
  */
 #include "lab/drill/output/private.h"
 
@@ -239,7 +239,7 @@ static void put_table_row(
 
 /*
  * Prints the grid of results, with a row for each request and a column for each fault. Returns the
- * number of test cases in the grid.
+ * number of trials in the grid.
  */
 static size_t put_faults(const struct grid *grid, const struct drill *drill)
 {
@@ -310,12 +310,12 @@ static const char *suffix_of(const struct drill_trial *trial)
 }
 
 /*
- * Test cases are grouped by the suffix of their names, such as "+rerun". Returns the test case with
- * the worst result in the group that contains trials[first], and sets '*n_with_suffix' to the size
- * of the group.
+ * Trials are grouped by the suffix of their names, such as "+rerun". Returns the trial with the
+ * worst result in the group that contains trials[first], and sets '*n_with_suffix' to the size of
+ * the group.
  *
- * Returns NULL if trials[first] isn't the first test case in its group, so that the caller lists
- * each group only once.
+ * Returns NULL if trials[first] isn't the first trial in its group, so that the caller lists each
+ * group only once.
  */
 static const struct drill_trial *find_worst(
     const struct drill_trial *trials, size_t count, size_t first, size_t *n_with_suffix)

@@ -2,8 +2,8 @@
  * Declares the functions that are shared by the output formats of 'localhsm drill'.
  *
  * This code runs after drill_run() has finished, and never changes the results. causes.c infers why
- * each test case failed, and groups the cases that have the same cause. advice.c maps each cause to
- * a fix. page.c, json.c, and junit.c then write the report.
+ * each trial failed, and groups the trials that have the same cause. advice.c maps each cause to a
+ * fix. page.c, json.c, and junit.c then write the report.
  */
 #ifndef LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
@@ -26,18 +26,18 @@
 	"command wrote. It also didn't check session keys, tags, grants, key policies, CloudHSM "  \
 	"Classic resources, or the key material of new keys."
 
-/* Returns the number of test cases that had the specified result. */
+/* Returns the number of trials that had the specified result. */
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /*
  * Returns the number of requests that we planned to inject a fault into, but couldn't. This happens
- * if the tested command sent a request in the fault-free run, but not in the later test runs.
- * Read-only requests of the same type count as one request.
+ * if the tested command sent a request in the baseline run, but not in the later trials. Read-only
+ * requests of the same type count as one request.
  */
 size_t drill_count_untested(const struct drill *drill);
 /* Appends a one-line summary of the overall result. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
 void drill_append_command(const struct drill *drill, struct bytes *out);
-/* Appends the command line that reruns just this test case. */
+/* Appends the command line that reruns just this trial. */
 void drill_append_repeat(
     const struct drill_view *view, const struct drill_trial *trial, struct bytes *out);
 /*
@@ -54,10 +54,7 @@ enum problem_kind {
 	PROBLEM_EXIT_STATUS,
 	PROBLEM_WORDING,
 	PROBLEM_ORDER,
-	/*
-	 * The tested command relies on an unconfirmed assumption about AWS that has no more
-	 * specific problem type.
-	 */
+	/* The tested command relies on a guess that has no more specific problem type. */
 	PROBLEM_GUESS,
 	PROBLEM_NOT_INJECTED,
 	PROBLEM_TIMEOUT,
@@ -76,29 +73,23 @@ enum problem_kind {
 	PROBLEM_SECOND_RUN,
 	PROBLEM_NO_RETRY,
 };
-/* Identifies the cause of a failure. Test cases with the same cause are reported as one problem. */
+/* Identifies the cause of a failure. Trials with the same cause are reported as one problem. */
 struct cause_key {
 	enum problem_kind cause;
 	enum drill_resource resource;
 	int guess;
 };
-/*
- * Infers why a test case failed. The result is meaningless if the test case passed on the first
- * attempt.
- */
+/* Infers why a trial failed. The result is meaningless if the trial passed on the first attempt. */
 struct cause_key drill_cause(const struct drill_trial *trial);
-/*
- * Returns true if the test case reversed one of localhsm's unconfirmed assumptions about AWS, and
- * had a worse result because of that.
- */
+/* Returns true if the trial reversed a guess, and had a worse result because of that. */
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
 /*
- * Returns true if the report uses this test case as its example of a problem. When several test
- * cases fail for the same reason, the example is the one with the worst result. In a tie, it is the
- * earliest one.
+ * Returns true if the report uses this trial as its example of a problem. When several trials fail
+ * for the same reason, the example is the one with the worst result. In a tie, it is the earliest
+ * one.
  */
 bool drill_represents_finding(const struct drill_view *view, const struct drill_trial *trial);
-/* Returns true if the test cases 'trial' and 'lead' are reported as the same problem. */
+/* Returns true if the trials 'trial' and 'lead' are reported as the same problem. */
 bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial);
 
@@ -108,27 +99,27 @@ struct drill_advice {
 	const char *title;
 	const char *sentence, *shell; /* The recommended fix, and an example in shell syntax. */
 };
-/* Returns the static description of why a test case failed, and of the recommended fix. */
+/* Returns the static description of why a trial failed, and of the recommended fix. */
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
 
 /* grid.c */
-/* Returns the word that the report shows as a test case's result, such as "recovered" or "hang". */
+/* Returns the word that the report shows as a trial's result, such as "recovered" or "hang". */
 const char *drill_result_name(const struct drill_trial *trial);
-/* Prints a legend that explains each type of result and says how many test cases had it. */
+/* Prints a legend that explains each type of result and says how many trials had it. */
 void drill_put_legend(struct page *page, const struct drill *drill);
 void drill_put_grid(struct page *page, const struct drill *drill);
 
 /* findings.c */
 /*
- * Describes a test case in plain text. Appends a one-line summary to 'cause', and the details to
+ * Describes a trial in plain text. Appends a one-line summary to 'cause', and the details to
  * 'facts'.
  */
 void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
     struct bytes *cause, struct bytes *facts);
 void drill_put_findings(struct page *page, const struct drill_view *view);
 /*
- * Describes a test case, whether it passed or failed, and includes all of the command's output that
- * was saved.
+ * Describes a trial, whether it passed or failed, and includes all of the command's output that was
+ * saved.
  */
 void drill_put_trial(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial);

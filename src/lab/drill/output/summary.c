@@ -65,8 +65,8 @@ size_t drill_count_untested(const struct drill *drill)
 }
 
 /*
- * Returns true if at least one test case injected a fault. A test case that only changes an
- * assumption about AWS counts too, but only if the user selected it with --only.
+ * Returns true if at least one trial injected a fault. A trial that only reverses a guess counts
+ * too, but only if the user selected it with --only.
  */
 static bool has_injected_fault(const struct drill_view *view)
 {
@@ -88,7 +88,7 @@ bool drill_passes(const struct drill_view *view)
 
 /*
  * Appends a summary such as "Drill failed: the command timed out in 2 of 10 trials", without a
- * final period. The summary counts the test cases whose result is 'severity' or worse.
+ * final period. The summary counts the trials whose result is 'severity' or worse.
  */
 static void describe_trials(
     const struct drill *drill, const char *result, enum drill_verdict severity, struct bytes *out)

@@ -1,7 +1,4 @@
-/*
- * Compares a test case's final state with the state after a fault-free run (the baseline), and
- * describes each difference in words.
- */
+/* Compares a trial's final state with the baseline, and describes each difference in words. */
 #include "lab/drill/state/private.h"
 
 #include "base/plural.h"
@@ -26,7 +23,7 @@ static struct drill_difference *report(struct state_comparison *c, enum drill_di
 }
 
 /*
- * Returns true if the test case destroyed key material that still exists after a fault-free run. A
+ * Returns true if the trial destroyed key material that still exists after the baseline run. A
  * private key counts as lost even if its public key remains.
  */
 static bool is_lost(const struct state_comparison *c, const struct known_value *old)
@@ -139,8 +136,8 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 }
 
 /*
- * A test case ended with 'count' resources of a given name, instead of the expected number,
- * 'wanted'. Decides whether this counts as a loss, a duplicate, or neither.
+ * A trial ended with 'count' resources of a given name, instead of the expected number, 'wanted'.
+ * Decides whether this counts as a loss, a duplicate, or neither.
  *
  * A name can contain a placeholder for a part that varies, such as a timestamp. Leftover resources
  * with such a name aren't duplicates of each other, because their real names may differ.
@@ -160,8 +157,8 @@ static enum drill_damage classify_count(
 }
 
 /*
- * Reports that a test case ended with an unexpected number of resources named 'item->subject'. The
- * expected number comes from a fault-free run.
+ * Reports that a trial ended with an unexpected number of resources named 'item->subject'. The
+ * expected number comes from the baseline run.
  */
 static void report_number(struct state_comparison *c, const struct state_item *item)
 {

@@ -1,6 +1,6 @@
 /*
- * Builds a description (struct state_item) of each resource in the simulated account. If several
- * HSMs store the same resource, their descriptions are merged.
+ * Builds a description (struct state_item) of each resource in the estate. If several HSMs store
+ * the same resource, their descriptions are merged.
  */
 #include "lab/drill/state/private.h"
 

@@ -1,6 +1,6 @@
 /*
  * Detects labels and names that contain a timestamp or a random string, by comparing several
- * fault-free runs of the tested command. Such names are replaced with patterns so that they match
+ * baseline runs of the tested command. Such names are replaced with patterns so that they match
  * across runs.
  */
 #include "lab/drill/state/private.h"
@@ -102,8 +102,8 @@ static void measure_common_parts(const char *name, const char *other, size_t *be
 
 /*
  * Adds a pattern that matches a name that varies between runs of the tested command. 'name' comes
- * from the first fault-free run. We find the most similar name in the later runs, and use the
- * prefix and suffix that both names share as the pattern.
+ * from the first baseline run. We find the most similar name in the later runs, and use the prefix
+ * and suffix that both names share as the pattern.
  */
 static void add_pattern(struct drill_state *start, struct drill_state *const *baseline,
     size_t n_baselines, const char *name)

@@ -28,9 +28,9 @@
 enum material_kind { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
 
 /*
- * A resource ID or a hash (of key material, for example) that was found in the simulated account.
- * We track these values because new ones, which the tested command creates, are expected to differ
- * between runs.
+ * A resource ID or a hash (of key material, for example) that was found in the estate. We track
+ * these values because new ones, which the tested command creates, are expected to differ between
+ * runs.
  */
 struct known_value {
 	char text[65]; /* This field must come first, because it is the key for tsearch(). */
@@ -41,7 +41,7 @@ struct known_value {
 	enum material_kind material;
 	/*
 	 * If this value is a hash of key material, 'item' is the index of the key in the state's
-	 * 'items' array. The index is valid only in the account's initial state, because later
+	 * 'items' array. The index is valid only in the estate's initial state, because later
 	 * states reorder that array.
 	 */
 	size_t item;
@@ -102,7 +102,7 @@ struct name_pattern {
 struct drill_state {
 	struct pool pool;
 	/*
-	 * The initial state, which describes the account before the tested command ran. This field
+	 * The initial state, which describes the estate before the tested command ran. This field
 	 * is NULL if this struct is itself the initial state. In that case, 'items' is unsorted,
 	 * and has a separate entry for each HSM's copy of a resource.
 	 */
@@ -113,7 +113,7 @@ struct drill_state {
 	void *value_tree; /* A tsearch() tree that indexes 'values'. */
 	/*
 	 * The key labels and resource names that the tested command created. If this struct
-	 * describes the account before the command ran, the list instead contains all names that
+	 * describes the estate before the command ran, the list instead contains all names that
 	 * existed then.
 	 */
 	struct name_list names;
@@ -127,7 +127,7 @@ struct drill_state {
 	struct drill_state *unchanged;
 	/*
 	 * The key labels and resource names that the tested command creates and that are the same
-	 * in every fault-free run.
+	 * in every baseline run.
 	 */
 	struct name_list fixed_names;
 	struct name_pattern *patterns;

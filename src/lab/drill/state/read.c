@@ -1,6 +1,6 @@
 /*
- * Reads a simulated account's clusters, users, keys, backups, and KMS resources. All reads happen
- * in one transaction.
+ * Reads an estate's clusters, users, keys, backups, and KMS resources. All reads happen in one
+ * transaction.
  */
 #include "lab/drill/state/private.h"
 
