@@ -1,8 +1,7 @@
 /*
- * Defines a set type with two kinds of element: localhsm's unconfirmed assumptions about AWS
- * (guesses.def), and the types of request that localhsm accepts but AWS might reject
- * (leniencies.def). The set has a fixed size, so that editing those lists doesn't rebuild every
- * file that includes this header.
+ * Defines a set type whose elements are guesses (guesses.def) and leniencies (leniencies.def). The
+ * set has a fixed size, so that editing those lists doesn't rebuild every file that includes this
+ * header.
  */
 #ifndef LOCALHSM_BASE_GUESS_SET_H
 #define LOCALHSM_BASE_GUESS_SET_H

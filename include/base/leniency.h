@@ -35,8 +35,8 @@ const struct leniency *leniency_of(enum leniency_id id);
 
 /*
  * Decides whether to accept a request that AWS might reject, and logs the decision. By default,
- * returns true and records the request in the command history. In strict mode, returns false. The
- * caller must then fail the request as AWS would.
+ * returns true and records the request in the journal. In strict mode, returns false. The caller
+ * must then fail the request as AWS would.
  */
 MUST_CHECK bool leniency_allows(enum leniency_id id);
 /*

@@ -55,9 +55,9 @@ struct redaction {
 void redaction_done(struct redaction *redaction);
 
 /*
- * Returns true if a command's argument is safe to save in the command history. If the argument
- * might be a secret, returns false and remembers it, so that it can also be removed from the
- * command's error message.
+ * Returns true if a command's argument is safe to save in the journal. If the argument might be a
+ * secret, returns false and remembers it, so that it can also be removed from the command's error
+ * message.
  */
 bool redaction_admit(struct redaction *redaction, enum value_kind kind, const char *value);
 /* Marks a value for removal from the stored error message. */

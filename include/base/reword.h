@@ -13,8 +13,8 @@ struct error;
  * is turned on, a message whose exact wording on AWS is unknown is replaced with a generic one. The
  * error's code and hint are kept.
  *
- * Call one of the functions in this header before you print an error. They also note in the command
- * history that the message's wording is unconfirmed on AWS.
+ * Call one of the functions in this header before you print an error. They also note in the journal
+ * that the message's wording is unconfirmed on AWS.
  */
 void reword_refusal(struct error *err);
 /*

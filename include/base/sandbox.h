@@ -3,9 +3,9 @@
  * command. This module lets the command's processes find the sandbox even if they have lost their
  * environment variables.
  *
- * The sandbox contains a simulated AWS account and a description file. That file lists the
- * command's original environment variables. It also lists the user's own localhsm directories,
- * which the command must not use.
+ * The sandbox contains an estate and a description file. That file lists the command's original
+ * environment variables. It also lists the user's own localhsm directories, which the command must
+ * not use.
  *
  * To find the sandbox, a process looks for an ancestor with a special process name. That ancestor,
  * called the keeper, holds the sandbox directory open.
@@ -26,10 +26,7 @@ struct bytes;
  * environment in which 'localhsm run' or 'localhsm drill' runs a command. Several directories can
  * have the same label.
  */
-/*
- * Labels the directory of the user's permanent simulated AWS account, which a sandboxed command
- * must not use.
- */
+/* Labels the directory of the user's own estate, which a sandboxed command must not use. */
 #define SANDBOX_ESTATE "estate"
 /* The user's permanent client configuration, which a sandboxed command must not use. */
 #define SANDBOX_CLIENT "client"

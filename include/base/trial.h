@@ -37,8 +37,8 @@ static inline const char *trial_fault_name(enum trial_fault fault)
 
 /* Environment variables that 'localhsm drill' sets for the command under test. */
 /*
- * This environment variable names the directory in which a fault-injection test keeps its files.
- * The value ends in a slash.
+ * This environment variable names the directory in which a trial keeps its files. The value ends in
+ * a slash.
  */
 #define TRIAL_DIRECTORY "LOCALHSM_TRIAL"
 /*
@@ -58,7 +58,7 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  * has these tab-separated fields:
  * - The request type
  * - Four flags, for an API call, a read-only request, an applied change, and an injected failure
- * - The ID of the command history entry
+ * - The ID of the journal entry
  * - The program name
  * - The name of the affected resource
  */
@@ -80,9 +80,8 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  */
 #define TRIAL_WRAPS "wraps"
 /*
- * A special request type in the log of a fault-injection test ('localhsm drill'). It means that the
- * command under test opened a simulated AWS account other than the temporary one that the test
- * provided.
+ * A special request type in a trial's log. It means that the command under test opened an estate
+ * other than the temporary one that the drill provided.
  */
 #define TRIAL_ELSEWHERE "elsewhere"
 
@@ -95,7 +94,7 @@ struct trial_change {
 	 */
 	bool is_read;
 	const char *subject;    /* name of the affected resource, or NULL */
-	int64_t entry;          /* ID of the command's entry in the command history, or 0 */
+	int64_t entry;          /* ID of the command's entry in the journal, or 0 */
 	enum trial_fault fault; /* the failure to inject; set by the 'begin' callback */
 };
 

@@ -134,7 +134,7 @@ struct api_operation {
 bool api_takes_secret(const struct api_operation *operation);
 /*
  * Returns true if the operation's request or response can contain a secret. The responses of such
- * operations are never saved in the command history.
+ * operations are never saved in the journal.
  */
 bool api_is_private(const struct api_operation *operation);
 

@@ -95,7 +95,7 @@ MUST_CHECK int api_call_tree(struct estate *estate, const struct api_caller *cal
  * treated as an empty object. Returns ERR_API_SERIALIZATION if the request can't be parsed.
  *
  * On success, the response is appended to 'output'. A JSON response is written on a single line. If
- * the command history is enabled, the call is recorded there before this function returns.
+ * the journal is enabled, the call is recorded there before this function returns.
  */
 MUST_CHECK int api_call(struct estate *estate, const struct api_caller *caller,
     const char *operation, const struct bytes *input, struct bytes *output, struct error *err);

@@ -1,7 +1,7 @@
 /*
  * Reports errors and warnings from the PKCS #11, OpenSSL, and Java libraries to the user. If an
  * application fails under 'localhsm run', that command prints a summary of them. Errors are also
- * saved in the command history, where 'localhsm report' finds them.
+ * saved in the journal, where 'localhsm report' finds them.
  *
  * The caller of each function must hold the application's mutex. Never pass a secret as an
  * argument.

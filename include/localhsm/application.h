@@ -3,14 +3,14 @@
  * application share these connections. For each request, a library calls crypto_context_enter() and
  * then does the following:
  *
- *	application_begin(&application);
- *	rc = application_enter(&application, &err);
- *	if (rc == 0)
- *		rc = use_cache_open(&application.keys, application.connection, …);
- *	application_unlock(&application);
- *	… use the key, in parallel with other threads …
- *	application_note_result(&application, rc);
- *	application_end(&application);
+ * 	application_begin(&application);
+ * 	rc = application_enter(&application, &err);
+ * 	if (rc == 0)
+ * 		rc = use_cache_open(&application.keys, application.connection, …);
+ * 	application_unlock(&application);
+ * 	… use the key, in parallel with other threads …
+ * 	application_note_result(&application, rc);
+ * 	application_end(&application);
  *
  * There are two locks, which are acquired in this order:
  * 1. A read-write lock named 'gate'. Each request holds it in shared mode. It is held exclusively
@@ -20,8 +20,8 @@
  * To simulate a slow HSM, application_end() sleeps after both locks have been released. A thread
  * that waits for a key to become available releases only the mutex.
  *
- * If the simulated AWS account is replaced, for example by loading a snapshot, the connections are
- * reopened. Logins and session keys are then lost, because the clusters and users may have changed.
+ * If the estate is replaced, for example by loading a snapshot, the connections are reopened.
+ * Logins and session keys are then lost, because the clusters and users may have changed.
  */
 #ifndef LOCALHSM_APPLICATION_H
 #define LOCALHSM_APPLICATION_H

@@ -11,13 +11,10 @@
 struct error;
 struct estate;
 
-/* Gets the caller's IAM identity, which always belongs to the simulated account. */
+/* Gets the caller's IAM identity, which always belongs to the estate. */
 MUST_CHECK int estate_caller(
     struct estate *estate, const char *region, struct identity *caller, struct error *err);
-/*
- * Sets the caller's IAM identity. Returns ERR_LAB unless 'arn' names an identity in the simulated
- * account.
- */
+/* Sets the caller's IAM identity. Returns ERR_LAB unless 'arn' names an identity in the estate. */
 MUST_CHECK int estate_set_caller(struct estate *estate, const char *arn, struct error *err);
 
 #endif

@@ -79,17 +79,17 @@ bool hsm_type_from_name(const char *name, enum hsm_type *type);
 bool cluster_mode_from_name(const char *name, enum cluster_mode *mode);
 
 /*
- * Opens the simulated AWS account that is stored in the directory 'home'. If 'create' is true, a
- * missing account is created. 'ports' must remain valid until the account is closed.
+ * Opens the estate that is stored in the directory 'home'. If 'create' is true, a missing estate is
+ * created. 'ports' must remain valid until the estate is closed.
  *
- * Returns ERR_ESTATE_MISSING if the account doesn't exist and 'create' is false. Other errors are
+ * Returns ERR_ESTATE_MISSING if the estate doesn't exist and 'create' is false. Other errors are
  * ERR_ESTATE_NEWER, ERR_ESTATE_ALTERED, ERR_ESTATE_DAMAGED, ERR_ESTATE_KEY, and ERR_ESTATE_WRITE.
  */
 MUST_CHECK int estate_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct estate **estate, struct error *err);
 /*
- * Closes the simulated AWS account. Pass the handle that estate_open() returned. Passing NULL, or
- * another Region's handle from estate_in_region(), has no effect.
+ * Closes the estate. Pass the handle that estate_open() returned. Passing NULL, or another Region's
+ * handle from estate_in_region(), has no effect.
  */
 void estate_close(struct estate *estate);
 /*
@@ -105,7 +105,7 @@ void estate_checkpoint(struct estate *estate);
 MUST_CHECK int estate_revision(struct estate *estate, struct revision *revision, struct error *err);
 
 /*
- * Describes a type of private data that another module can attach to an open simulated account.
+ * Describes a type of private data that another module can attach to an open estate.
  * estate_attachment() uses the address of this struct as the lookup key.
  */
 struct attachment_type {
@@ -113,15 +113,15 @@ struct attachment_type {
 	void (*done)(void *state); /* Destructor, called before the database is closed. */
 };
 /*
- * Returns a module's private data for this simulated account, or NULL if memory runs out. 'type'
- * identifies the data. It is allocated and zeroed on first use, and is shared by all Regions.
+ * Returns a module's private data for this estate, or NULL if memory runs out. 'type' identifies
+ * the data. It is allocated and zeroed on first use, and is shared by all Regions.
  */
 void *estate_attachment(struct estate *estate, const struct attachment_type *type);
 
 /*
- * Gets a handle for one Region of the simulated account. Each Region has its own clusters, backups,
- * VPC, and quotas. A handle always refers to the same Region, and is valid until the account is
- * closed. Returns ERR_LAB if the Region is unknown.
+ * Gets a handle for one Region of the estate. Each Region has its own clusters, backups, VPC, and
+ * quotas. A handle always refers to the same Region, and is valid until the estate is closed.
+ * Returns ERR_LAB if the Region is unknown.
  */
 MUST_CHECK int estate_in_region(
     struct estate *estate, const char *region, struct estate **regional, struct error *err);
@@ -158,7 +158,7 @@ void estate_bundle_undo(struct estate *estate);
 void estate_skip_lag(struct estate *estate);
 
 /*
- * Returns the account's database handle, which client_new() requires. The caller must not close the
+ * Returns the estate's database handle, which client_new() requires. The caller must not close the
  * handle.
  */
 struct store *estate_store(struct estate *estate);
@@ -509,8 +509,7 @@ MUST_CHECK int estate_find_key_store(struct estate *estate, const char *cluster_
 
 /*
  * Gets the simulated time that creating or deleting a CloudHSM Classic HSM takes, in microseconds.
- * Also records the operation in the command history, so it must be called inside a write
- * transaction.
+ * Also records the operation in the journal, so it must be called inside a write transaction.
  */
 MUST_CHECK int estate_classic_lag(
     struct estate *estate, bool is_deletion, int64_t *duration, struct error *err);

@@ -1,14 +1,14 @@
 /*
  * Finds localhsm's directories on this machine, and opens the resources that a program or library
- * needs: the configuration, the log, the simulated AWS account, and the client. To connect to the
- * configured cluster:
+ * needs: the configuration, the log, the estate, and the client. To connect to the configured
+ * cluster:
  *
- *	host_init(&host, NULL);
- *	rc = host_open_client(&host, NULL, &warning, &err);
- *	if (rc == 0)
- *		rc = client_connect(host.client, NULL, &connection, &err);
- *	…
- *	host_close(&host);
+ * 	host_init(&host, NULL);
+ * 	rc = host_open_client(&host, NULL, &warning, &err);
+ * 	if (rc == 0)
+ * 		rc = client_connect(host.client, NULL, &connection, &err);
+ * 	…
+ * 	host_close(&host);
  *
  * These functions don't install signal handlers or print anything. They are thread-safe as long as
  * each thread uses its own struct host and no thread changes the environment.
@@ -45,7 +45,7 @@ enum home_use {
 	/*
 	 * Add a newly created cluster to the client configuration. If LOCALHSM_HOME is set, the
 	 * configuration in that directory is used instead of the system-wide one. Otherwise,
-	 * several simulated AWS accounts on one machine would overwrite each other's configuration.
+	 * several estates on one machine would overwrite each other's configuration.
 	 */
 	HOME_MAKE,
 };
@@ -53,7 +53,7 @@ enum home_use {
 /* The directories that localhsm uses. All paths are absolute. */
 struct home {
 	/*
-	 * The directory of the simulated account. It is $LOCALHSM_HOME if that is set, or else
+	 * The estate's directory. It is $LOCALHSM_HOME if that is set, or else
 	 * $XDG_STATE_HOME/localhsm, or else ~/.local/state/localhsm.
 	 */
 	char *estate;
@@ -69,7 +69,7 @@ struct home {
 	char *client;
 	/*
 	 * The per-user directory for the client configuration. It is the "client" subdirectory of
-	 * the simulated account's directory.
+	 * the estate's directory.
 	 */
 	char *own;
 	/* The system-wide directory for the client configuration, or NULL if there is none. */
@@ -88,8 +88,8 @@ struct home {
 };
 
 /*
- * Returns the user who should own new files in the simulated account's directory. Returns NULL if
- * they should belong to the current user.
+ * Returns the user who should own new files in the estate's directory. Returns NULL if they should
+ * belong to the current user.
  */
 const struct file_owner *home_owner(const struct home *home);
 /* Returns true if the system-wide client configuration is in use. */
@@ -151,7 +151,7 @@ struct host {
 	struct client_log *log;
 	struct estate *estate;
 	struct client *client;
-	/* ID of the current command's entry in the command history, or 0 if it has none. */
+	/* ID of the current command's entry in the journal, or 0 if it has none. */
 	int64_t entry;
 	/*
 	 * localhsm logs a warning when it allows something that AWS would reject. This array
@@ -178,9 +178,9 @@ void host_close(struct host *host);
 void host_reset(struct host *host);
 
 /*
- * Applies the simulated AWS account's 'strict' setting to the calling thread. In strict mode,
- * localhsm rejects requests that might fail on AWS (see base/leniency.h). Pass NULL to make the
- * thread ignore the setting.
+ * Applies the estate's 'strict' setting to the calling thread. In strict mode, localhsm rejects
+ * requests that might fail on AWS (see base/leniency.h). Pass NULL to make the thread ignore the
+ * setting.
  *
  * Libraries don't need to call this function, because application_begin() has the same effect.
  */
@@ -197,9 +197,8 @@ void host_judge_leniencies(struct host *host);
  */
 MUST_CHECK int host_find(struct host *host, enum home_use use, struct error *err);
 /*
- * Selects 'directory' as the location of both the simulated account and the client configuration.
- * Call this function instead of host_find(). Returns ERR_HOME_UNUSABLE if the path can't be
- * resolved.
+ * Selects 'directory' as the location of both the estate and the client configuration. Call this
+ * function instead of host_find(). Returns ERR_HOME_UNUSABLE if the path can't be resolved.
  */
 MUST_CHECK int host_choose(struct host *host, const char *directory, struct error *err);
 /*
@@ -209,14 +208,14 @@ MUST_CHECK int host_choose(struct host *host, const char *directory, struct erro
  */
 void host_adopt_config(struct host *host, struct config *config);
 /*
- * Opens the simulated account, unless it is already open. If 'create' is true, a missing account is
- * created. Returns the errors of estate_open().
+ * Opens the estate, unless it is already open. If 'create' is true, a missing estate is created.
+ * Returns the errors of estate_open().
  */
 MUST_CHECK int host_open_estate(struct host *host, bool create, struct error *err);
 /*
- * Opens the configuration, the log, the simulated account, and the client, skipping any that are
- * already open. If 'config_file' is NULL or empty, the default file is used. The log becomes the
- * context argument of the callbacks in host->ports.
+ * Opens the configuration, the log, the estate, and the client, skipping any that are already open.
+ * If 'config_file' is NULL or empty, the default file is used. The log becomes the context argument
+ * of the callbacks in host->ports.
  *
  * If the log can't be written, *warning is set to a static message. Otherwise, it is set to NULL.
  *
@@ -239,8 +238,8 @@ MUST_CHECK int host_edit_config(struct host *host, struct error *err);
 /* Saves the edited configuration. Returns the errors of config_save(). */
 MUST_CHECK int host_save_config(const struct host *host, struct error *err);
 /*
- * Returns true if the per-user client configuration still refers to a cluster, but the simulated
- * AWS account no longer exists. Call host_find() first.
+ * Returns true if the per-user client configuration still refers to a cluster, but the estate no
+ * longer exists. Call host_find() first.
  */
 bool host_is_orphaned(struct host *host);
 /*
@@ -250,22 +249,22 @@ bool host_is_orphaned(struct host *host);
 char *host_find_ca_file(const struct host *host, const char *cluster_id);
 
 /*
- * Gives a Unix group access to the files of the simulated account and the client configuration,
- * including files that are created later. 'name' is a group name or ID, or NULL to restrict access
- * to the owner. Call host_find() first.
+ * Gives a Unix group access to the files of the estate and the client configuration, including
+ * files that are created later. 'name' is a group name or ID, or NULL to restrict access to the
+ * owner. Call host_find() first.
  *
  * Returns ERR_LAB if the group is unknown, or ERR_ACCESS if the permissions can't be changed.
  */
 MUST_CHECK int host_set_group(const struct host *host, const char *name, struct error *err);
 
 /*
- * Starts a new entry in the command history. The entry collects all changes that are made until
+ * Starts a new entry in the journal. The entry collects all changes that are made until
  * host_add_entry() is called.
  */
 void host_begin_entry(struct host *host);
 /*
- * Saves the current command in the command history. Does nothing if the history is turned off or
- * the simulated account can't be opened. Returns any error from estate_journal_add().
+ * Saves the current command in the journal. Does nothing if the journal is turned off or the estate
+ * can't be opened. Returns any error from estate_journal_add().
  */
 MUST_CHECK int host_add_entry(
     struct host *host, const struct journal_entry *entry, struct error *err);

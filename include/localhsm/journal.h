@@ -19,34 +19,34 @@
 #include <stdint.h>
 
 /*
- * The program name for command history entries that come from a client library. A library adds an
- * entry when a call fails, or when it relies on an unconfirmed assumption about AWS.
+ * The program name for journal entries that come from a client library. A library adds an entry
+ * when a call fails, or when it relies on a guess.
  */
 #define JOURNAL_LIBRARY "library"
 
 struct ports;
 
 /*
- * Starts recording a new command history, and discards the previous one. Does nothing if recording
- * is already on.
+ * Starts recording a new journal, and discards the previous one. Does nothing if recording is
+ * already on.
  *
  * The 'record_keys' callback runs in the same transaction, and saves a list of the keys that exist
  * when recording starts. Callers normally pass movement_begin() as this callback.
  */
 MUST_CHECK int estate_journal_start(struct estate *estate,
     int (*record_keys)(struct estate *estate, struct error *err), struct error *err);
-/* Stops recording the command history. The entries are kept until recording is started again. */
+/* Stops recording the journal. The entries are kept until recording is started again. */
 MUST_CHECK int estate_journal_stop(struct estate *estate, struct error *err);
 
 /*
- * The following declarations are for writing the command history. Programs normally call
- * host_begin_entry() and host_add_entry() instead.
+ * The following declarations are for writing the journal. Programs normally call host_begin_entry()
+ * and host_add_entry() instead.
  */
 
-/* The program name for command history entries that come from HTTP requests. */
+/* The program name for journal entries that come from HTTP requests. */
 #define JOURNAL_ENDPOINT "endpoint"
 
-/* A command to add to the command history. Set unused strings to "", not NULL. */
+/* A command to add to the journal. Set unused strings to "", not NULL. */
 struct journal_entry {
 	const char *program; /* Name of the program, such as "cloudhsm-cli". */
 	const char *line;    /* The command line, with secrets redacted. */
@@ -55,41 +55,38 @@ struct journal_entry {
 	const char *refusal; /* The error message, if the command failed. */
 	const char *answer;
 	/*
-	 * The assumptions about AWS behavior that localhsm made while it ran the command, listed by
-	 * name, one per line. These assumptions haven't been confirmed on AWS. estate_journal_add()
-	 * sets this field.
+	 * The guesses that the command relied on, listed by name, one per line.
+	 * estate_journal_add() sets this field.
 	 */
 	const char *guesses;
 };
 /*
- * Returns true if commands are being recorded in the command history. The result reflects the
- * setting at the time of the last transaction. Must be called outside a transaction.
+ * Returns true if commands are being recorded in the journal. The result reflects the setting at
+ * the time of the last transaction. Must be called outside a transaction.
  */
 bool estate_journal_is_on(struct estate *estate);
-/* Returns a random ID for a command history entry, or 0 if the random number generator fails. */
+/* Returns a random ID for a journal entry, or 0 if the random number generator fails. */
 int64_t journal_new_number(const struct ports *ports);
 /*
- * Associates all later changes with the command history entry whose ID is 'number'. Returns the ID
- * of the previous entry.
+ * Associates all later changes with the journal entry whose ID is 'number'. Returns the ID of the
+ * previous entry.
  */
 int64_t estate_journal_begin(struct estate *estate, int64_t number);
 /*
- * Records in the command history that a KMS or CloudHSM Classic operation changed a resource. Must
- * be called inside a transaction.
+ * Records in the journal that a KMS or CloudHSM Classic operation changed a resource. Must be
+ * called inside a transaction.
  */
 MUST_CHECK int estate_journal_note_call(
     struct estate *estate, const char *operation, const char *resource, struct error *err);
 /*
- * Adds a command to the command history, if recording is on. Returns the same errors as
- * store_commit().
+ * Adds a command to the journal, if recording is on. Returns the same errors as store_commit().
  *
- * Where AWS's behavior is unknown, localhsm makes assumptions. The new entry lists the assumptions
- * that this thread has made since its previous entry.
+ * The new entry lists the guesses that this thread has relied on since its previous entry.
  */
 MUST_CHECK int estate_journal_add(
     struct estate *estate, const struct journal_entry *entry, struct error *err);
 
-/* The following declarations are for reading the command history. */
+/* The following declarations are for reading the journal. */
 
 /* One change that a command made to a user, a key, or another resource. */
 struct journal_change {
@@ -116,7 +113,7 @@ struct journal_change {
 
 struct journal_command {
 	int64_t at;    /* When the command ended, in microseconds since 1970. */
-	int64_t entry; /* ID of the command's entry in the command history. */
+	int64_t entry; /* ID of the command's entry in the journal. */
 	char *program, *line, *refusal, *answer, *guesses;
 	int status;
 	enum error_code error;
@@ -154,9 +151,8 @@ struct journal_report {
 	struct journal_change *others;
 	size_t n_others;
 	/*
-	 * The unconfirmed assumptions about AWS behavior that localhsm made in background tasks and
-	 * client libraries, rather than in a command. The format is the same as in
-	 * journal_command.guesses.
+	 * The guesses that localhsm relied on in background tasks and client libraries, rather than
+	 * in a command. The format is the same as in journal_command.guesses.
 	 */
 	char *other_guesses;
 	struct journal_difference *differences;
@@ -170,10 +166,10 @@ struct journal_report {
 	}
 
 /*
- * Reads the command history into 'report', and estimates how long the commands would take on AWS.
- * The estimate allows 'call_duration' microseconds for each request. For slow control plane
- * operations, it uses the delays that 'localhsm set lag realistic' simulates. Returns ERR_LAB if no
- * history was ever recorded.
+ * Reads the journal into 'report', and estimates how long the commands would take on AWS. The
+ * estimate allows 'call_duration' microseconds for each request. For slow control plane operations,
+ * it uses the delays that 'localhsm set lag realistic' simulates. Returns ERR_LAB if no journal was
+ * ever recorded.
  */
 MUST_CHECK int estate_journal_read(
     struct estate *estate, int64_t call_duration, struct journal_report *report, struct error *err);

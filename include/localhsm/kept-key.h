@@ -1,8 +1,8 @@
 /*
  * Manages the private keys that localhsm stores for HSM users, who need them for quorum
  * authentication and MFA. Each key is stored as user-keys/<cluster ID>/<username>.pem in the
- * simulated account's directory. Deleting a cluster doesn't delete these files, because a cluster
- * that is restored from a backup still needs them.
+ * estate's directory. Deleting a cluster doesn't delete these files, because a cluster that is
+ * restored from a backup still needs them.
  */
 #ifndef LOCALHSM_KEPT_KEY_H
 #define LOCALHSM_KEPT_KEY_H

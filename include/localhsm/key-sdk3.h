@@ -70,9 +70,8 @@ MUST_CHECK int key_wrap_data(struct connection *connection, const struct data_wr
 MUST_CHECK int pem_read_key(const char *path, enum key_class class, enum key_type *type,
     struct secret *der, struct error *err);
 /*
- * Reads a "fake PEM" file, which refers to a private key in an HSM, and stores the key reference in
- * *reference. Sets *reference to 0 if the file contains a real private key. Errors are
- * ERR_FILE_READ and ERR_PEM_INVALID.
+ * Reads a reference file, and stores the key reference in *reference. Sets *reference to 0 if the
+ * file contains a real private key. Errors are ERR_FILE_READ and ERR_PEM_INVALID.
  */
 MUST_CHECK int pem_read_reference(const char *path, uint64_t *reference, struct error *err);
 /*

@@ -83,8 +83,8 @@ struct server_access {
 int server_check_library(struct error *err);
 
 /*
- * Starts the HTTP endpoint for the simulated AWS account in 'host'. Call host_find() first, and
- * don't use 'host' again until server_stop() returns. Returns ERR_SERVE if the server can't start.
+ * Starts the HTTP endpoint for the estate in 'host'. Call host_find() first, and don't use 'host'
+ * again until server_stop() returns. Returns ERR_SERVE if the server can't start.
  *
  * If an entry in 'addresses' has port 0, it is updated with the port that was chosen. This function
  * also changes the malloc() settings of the whole process.

@@ -1,7 +1,7 @@
 /*
- * Lets several machines share an estate (a simulated AWS account) that is stored in a PostgreSQL
- * database. A machine joins by using an invitation file. This JSON file contains the database
- * address, the estate's name, and the estate's encryption key.
+ * Lets several machines share an estate that is stored in a PostgreSQL database. A machine joins by
+ * using an invitation, which is a JSON file that contains the database address, the estate's name,
+ * and the estate's encryption key.
  *
  * The database password never appears in error messages or in a struct share_view. Functions that
  * connect to the database can fail with any of the ERR_DATABASE* codes.
@@ -25,8 +25,7 @@ struct secret;
 
 struct share_view {
 	/*
-	 * True if the simulated account is stored in a shared database. If false, the other fields
-	 * are empty.
+	 * True if the estate is stored in a shared database. If false, the other fields are empty.
 	 */
 	bool is_shared;
 	char name[SHARE_NAME_SIZE];
@@ -45,8 +44,8 @@ struct share_view {
 };
 
 /*
- * Describes how the simulated AWS account in the directory 'home' is shared with other machines.
- * This function reads only local files, and doesn't connect to the database.
+ * Describes how the estate in the directory 'home' is shared with other machines. This function
+ * reads only local files, and doesn't connect to the database.
  */
 MUST_CHECK int share_describe(const char *home, struct share_view *view, struct error *err);
 
@@ -56,33 +55,31 @@ struct share_request {
 	const struct file_owner *owner;
 	const struct ports *ports;
 	/*
-	 * Path of the invitation file, which contains the connection details that other machines
-	 * need.
+	 * Path of the invitation, which contains the connection details that other machines need.
 	 */
 	const char *invitation;
 	/*
 	 * The address of the PostgreSQL database. If it is NULL, share_join() uses the address in
-	 * the invitation file, and share_estate() uses the database that already stores the
-	 * simulated AWS account.
+	 * the invitation, and share_estate() uses the database that already stores the estate.
 	 */
 	const struct secret *database;
 	/*
-	 * The name under which share_estate() stores the simulated account in the database. If it
-	 * is NULL, the name defaults to SHARE_DEFAULT_NAME, or to the current name if the account
-	 * is already shared.
+	 * The name under which share_estate() stores the estate in the database. If it is NULL, the
+	 * name defaults to SHARE_DEFAULT_NAME, or to the current name if the estate is already
+	 * shared.
 	 */
 	const char *name;
-	bool replace; /* If true, share_estate() may overwrite an existing invitation file. */
+	bool replace; /* If true, share_estate() may overwrite an existing invitation. */
 };
 
 /*
- * Moves a simulated AWS account from local storage to a PostgreSQL database, and writes an
- * invitation file that other machines can use to connect. Before the move, the account is verified
- * and a snapshot of it is saved in request->home. If there is no local account, an empty one is
- * created in the database. If the account is already shared, only the invitation file is written.
+ * Moves an estate from local storage to a PostgreSQL database, and writes an invitation that other
+ * machines can use to connect. Before the move, the estate is verified and a snapshot of it is
+ * saved in request->home. If there is no local estate, an empty one is created in the database. If
+ * the estate is already shared, only the invitation is written.
  *
  * *snapshot receives the path of the snapshot, or NULL if none was saved. The caller frees the
- * path. On failure, the account remains local and no files are created, unless the error message
+ * path. On failure, the estate remains local and no files are created, unless the error message
  * says otherwise.
  */
 MUST_CHECK int share_estate(const struct share_request *request, struct share_view *view,
@@ -90,17 +87,17 @@ MUST_CHECK int share_estate(const struct share_request *request, struct share_vi
 
 enum share_change { SHARE_UNCHANGED, SHARE_JOINED, SHARE_READDRESSED };
 /*
- * Configures this machine to use a simulated AWS account that another machine has shared. The
- * connection details come from an invitation file. They are saved in request->home only if the
- * account can be opened. Errors include ERR_JOIN and ERR_FILE_READ.
+ * Configures this machine to use an estate that another machine has shared. The connection details
+ * come from an invitation. They are saved in request->home only if the estate can be opened. Errors
+ * include ERR_JOIN and ERR_FILE_READ.
  */
 MUST_CHECK int share_join(const struct share_request *request, struct share_view *view,
     enum share_change *change, struct error *err);
 
 /*
- * Disconnects this machine from a shared simulated account, by removing the database address and
- * the encryption key from the directory 'home'. The database isn't contacted. Returns ERR_SHARE if
- * the account isn't shared.
+ * Disconnects this machine from a shared estate, by removing the database address and the
+ * encryption key from the directory 'home'. The database isn't contacted. Returns ERR_SHARE if the
+ * estate isn't shared.
  */
 MUST_CHECK int share_leave(const char *home, struct error *err);
 

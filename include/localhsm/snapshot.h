@@ -1,5 +1,5 @@
 /*
- * Declares functions that save, restore, and delete an estate (a simulated AWS account).
+ * Declares functions that save, restore, and delete an estate.
  *
  * A snapshot file consists of the line "localhsm snapshot 1", the estate's encryption key, the
  * database, and a SHA-256 digest of the preceding data. Because the key is included, anyone who can
@@ -32,15 +32,15 @@ MUST_CHECK int snapshot_save(struct estate *estate, const char *path, bool repla
 struct snapshot_contents {
 	/* Resource counts, including deleted resources that the AWS API still lists. */
 	size_t clusters, hsms, backups;
-	bool replaced; /* True if the snapshot replaced an existing simulated account. */
+	bool replaced; /* True if the snapshot replaced an existing estate. */
 };
 /*
- * Restores a snapshot of a simulated AWS account into the directory 'home'. Before changing
- * anything, this function verifies the file's digest, the schema, the encryption key, the MAC of
- * each row, and every HSM key. An existing account is left intact if the call fails. If the call
- * succeeds, processes that still have the old account open get ERR_ESTATE_REPLACED.
+ * Restores a snapshot of an estate into the directory 'home'. Before changing anything, this
+ * function verifies the file's digest, the schema, the encryption key, the MAC of each row, and
+ * every HSM key. An existing estate is left intact if the call fails. If the call succeeds,
+ * processes that still have the old estate open get ERR_ESTATE_REPLACED.
  *
- * Returns ERR_LAB if the file is invalid, or if an account exists and 'replace' is false. Other
+ * Returns ERR_LAB if the file is invalid, or if an estate exists and 'replace' is false. Other
  * errors are ERR_FILE_READ, ERR_ESTATE_BUSY, and ERR_ESTATE_WRITE.
  */
 MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
@@ -48,9 +48,9 @@ MUST_CHECK int snapshot_load(const char *home, const char *path, bool replace,
     struct error *err);
 
 /*
- * A temporary simulated account that was restored from a snapshot. snapshot_copy_open() creates it
- * in a subdirectory of 'home', and returns any error from snapshot_load() or estate_open(). Always
- * call snapshot_copy_close() afterward, even on failure.
+ * A temporary estate that was restored from a snapshot. snapshot_copy_open() creates it in a
+ * subdirectory of 'home', and returns any error from snapshot_load() or estate_open(). Always call
+ * snapshot_copy_close() afterward, even on failure.
  */
 struct snapshot_copy {
 	struct estate *estate;
@@ -68,9 +68,8 @@ MUST_CHECK int estate_knows_cluster(
 MUST_CHECK int estate_has_cluster(
     struct estate *estate, const char *cluster_id, bool *exists, struct error *err);
 /*
- * Deletes a simulated AWS account from the directory 'home', even if the account can't be opened.
- * Unrelated files in the directory are kept. Errors are ERR_ESTATE_MISSING, ERR_ESTATE_BUSY, and
- * ERR_ESTATE_WRITE.
+ * Deletes an estate from the directory 'home', even if the estate can't be opened. Unrelated files
+ * in the directory are kept. Errors are ERR_ESTATE_MISSING, ERR_ESTATE_BUSY, and ERR_ESTATE_WRITE.
  */
 MUST_CHECK int estate_destroy(
     const char *home, const struct file_owner *owner, const struct ports *ports, struct error *err);
