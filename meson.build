@@ -59,7 +59,10 @@ threads = dependency('threads')
 
 # Our headers are included by their paths: "base/error.h", "store/db.h", "commands/common/roles.h".
 root = meson.current_source_dir()
-add_project_arguments('-iquote' + root / 'include', '-iquote' + root / 'src', '-iquote' + root, language: 'c')
+include_path = ['-iquote' + root / 'include', '-iquote' + root / 'src', '-iquote' + root,
+  '-iquote' + meson.current_build_dir() / 'include']
+add_project_arguments(include_path, language: 'c')
+subdir('include/generated')
 
 # Lists each program with its folder in commands/. A program must come after any program whose command table it uses.
 program_folders = [

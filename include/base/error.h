@@ -38,11 +38,7 @@ enum error_class {
 
 enum error_code {
 	ERR_OK = 0,
-#define ERROR(number, name, class, text, hint) ERR_##name = (number),
-#define GUESS ERROR
-#include "base/errors.def"
-#undef GUESS
-#undef ERROR
+#include "generated/error-codes.inc"
 };
 
 /* Distinguishes failures that share an error code, for callers that handle them differently. */

@@ -17,13 +17,7 @@
 struct bytes;
 
 enum guess_id {
-#define AREA(name, page, title)
-#define RECORDED(name, area, ...) GUESS_##name,
-#define STANDING RECORDED
-#include "base/guesses.def"
-#undef STANDING
-#undef RECORDED
-#undef AREA
+#include "generated/guess-ids.inc"
 	GUESS_COUNT
 };
 

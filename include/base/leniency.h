@@ -18,11 +18,7 @@
 struct error;
 
 enum leniency_id {
-#define KNOWN(name, what, aws) LENIENCY_##name,
-#define DOUBTFUL KNOWN
-#include "base/leniencies.def"
-#undef DOUBTFUL
-#undef KNOWN
+#include "generated/leniency-ids.inc"
 	LENIENCY_COUNT
 };
 

@@ -23,9 +23,7 @@
 enum placeholder {
 	PLACEHOLDER_NONE,  /* literal text, whose position isn't recorded */
 	PLACEHOLDER_VALUE, /* a value substituted for "{}" or "%s" */
-#define PLACEHOLDER(name, word, text) PLACEHOLDER_##name,
-#include "base/placeholders.def"
-#undef PLACEHOLDER
+#include "generated/placeholders.inc"
 };
 
 #define SENTENCE_ELLIPSIS "..." /* replaces the middle of a shortened value */

@@ -13,8 +13,7 @@ foreach what, body : {
   'a code in the member': ['(struct result){.logged_code = CKR_DATA_INVALID}', false],
 }
   program = '#include "libraries/pkcs11/result.h"\nstruct result f(void) { return @0@; }'.format(body[0])
-  assert(cc.compiles(program, args: ['-iquote' + root / 'include', '-iquote' + root],
-    dependencies: p11_kit) == body[1], 'struct result, with ' + what)
+  assert(cc.compiles(program, args: include_path, dependencies: p11_kit) == body[1], 'struct result, with ' + what)
 endforeach
 
 test('slot-id', executable('slot-id', 'slot-id.c',

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that every header compiles alone, has its guard, and opens with a comment.
 
-usage: headers.py COMPILER...
+usage: headers.py COMPILER OPTION...      (the options must include the build's include path)
 """
 
 import os
@@ -17,12 +17,11 @@ PACKAGES = {"libraries/pkcs11": "p11-kit-1", "src/store/postgres": "libpq"}
 
 def compile_faults(compiler, path):
     layer = os.path.dirname(path)
-    quotes = [word for folder in tree.INCLUDE_PATH
-              for word in ("-iquote", os.path.join(tree.ROOT, folder))]
+    options = []
     if layer in PACKAGES:
-        quotes += subprocess.run(["pkg-config", "--cflags", PACKAGES[layer]], capture_output=True, check=True,
+        options += subprocess.run(["pkg-config", "--cflags", PACKAGES[layer]], capture_output=True, check=True,
                                  encoding="utf-8").stdout.split()
-    done = subprocess.run([*compiler, *STANDARD, *quotes, "-"], capture_output=True, check=False,
+    done = subprocess.run([*compiler, *STANDARD, *options, "-"], capture_output=True, check=False,
                           encoding="utf-8", input=f'#include "{os.path.join(tree.ROOT, path)}"\n')
     if done.returncode:
         yield f"{path} does not compile:\n{done.stderr}"
@@ -43,4 +42,4 @@ def main(compiler):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:] or ["cc"]))
+    sys.exit(main(sys.argv[1:]) if sys.argv[1:] else __doc__)

@@ -30,7 +30,7 @@ def faults_of(path):
         return
     included = tree.includes(path)
     for form, name in included:
-        if form == '"':
+        if form == '"' and not name.startswith("generated/"):
             yield from faults_of_ours(path, name)
         for start, owners in layers.RESERVED.items():
             if name.startswith(start) and layer not in owners:

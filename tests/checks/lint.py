@@ -75,8 +75,8 @@ def clang_tidy(build):
     return [*TIDY, *workaround, *depth, "-p", build], paths
 
 
-def cppcheck(_build):
-    includes = [f"-I{folder}" for folder in (*tree.INCLUDE_PATH, "tests/unit/fixtures")]
+def cppcheck(build):
+    includes = [f"-I{folder}" for folder in (*tree.INCLUDE_PATH, f"{build}/include", "tests/unit/fixtures")]
     return CPPCHECK + includes, sorted({*tree.files(".c"), *newer(".c")})
 
 

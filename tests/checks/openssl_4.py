@@ -2,7 +2,7 @@
 """Checks that src/crypto compiles without warnings against the declarations that changed in OpenSSL 4. The headers in
 the openssl-4 folder supply those declarations, and override the installed OpenSSL headers.
 
-usage: openssl_4.py COMPILER...
+usage: openssl_4.py COMPILER OPTION...      (the options must include the build's include path)
 """
 
 import os
@@ -22,4 +22,4 @@ def main(compiler):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:] or ["cc"]))
+    sys.exit(main(sys.argv[1:]) if sys.argv[1:] else __doc__)
