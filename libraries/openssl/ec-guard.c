@@ -1,6 +1,6 @@
 /*
- * An EC reference PEM file stores an HSM key's ID in place of the private scalar. This file
- * prevents OpenSSL from using that ID as if it were the private key. See ec-guard.h.
+ * An EC reference file stores an HSM key's ID in place of the private scalar. This file prevents
+ * OpenSSL from using that ID as if it were the private key. See ec-guard.h.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED /* OpenSSL 3 deprecates the EC_KEY functions. */
 

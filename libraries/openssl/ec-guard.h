@@ -2,7 +2,7 @@
  * This header declares a guard that prevents OpenSSL from using an EC key reference as a private
  * key.
  *
- * An EC reference PEM file stores the key reference in place of the private scalar, and OpenSSL
+ * An EC reference file stores the key reference in place of the private scalar, and OpenSSL
  * considers that a valid key. If such a key bypassed the engine or provider, OpenSSL would silently
  * compute wrong signatures and shared secrets. The guard makes these operations fail instead. It is
  * installed as the process's default EC_KEY_METHOD, which both the default provider and functions

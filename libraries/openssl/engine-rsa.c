@@ -97,7 +97,7 @@ static int decrypt(int len, const unsigned char *data, unsigned char *out, RSA *
 }
 
 /*
- * Makes 'key' a reference to a key in the HSM, using the same format as a reference PEM file. The
+ * Makes 'key' a reference to a key in the HSM, using the same format as a reference file. The
  * private exponent stores the HSM key's ID, and the other private components are zero.
  */
 static int set_reference_components(

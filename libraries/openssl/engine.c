@@ -124,9 +124,9 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 		CRYPTO_set_mem_functions(functions->mem_fns.malloc_fn,
 		    functions->mem_fns.realloc_fn, functions->mem_fns.free_fn);
 	/*
-	 * A reference PEM file stores an HSM key's ID in place of the private key.
-	 * ec_guard_install() prevents OpenSSL from signing with that ID. Call it as early as
-	 * possible, so that this protection applies even if the engine fails to start.
+	 * A reference file stores an HSM key's ID in place of the private key. ec_guard_install()
+	 * prevents OpenSSL from signing with that ID. Call it as early as possible, so that this
+	 * protection applies even if the engine fails to start.
 	 */
 	if (!hsm_start(is_foreign ? print_error : NULL) || !ec_guard_install() ||
 	    (id && strcmp(id, ENGINE_ID) != 0))
@@ -139,8 +139,8 @@ EXPORTED int bind_engine(ENGINE *engine, const char *id, const dynamic_fns *func
 	/*
 	 * If the application has its own copy of OpenSSL (is_foreign), the engine must start even
 	 * if no HSM is reachable. Without the engine, that copy would mistake the key ID in a
-	 * reference PEM file for a private key, and produce invalid signatures. So skip the
-	 * connection check, and let each request report its own connection error.
+	 * reference file for a private key, and produce invalid signatures. So skip the connection
+	 * check, and let each request report its own connection error.
 	 */
 	return is_foreign || (ENGINE_set_init_function(engine, initialize) &&
 				 ENGINE_set_destroy_function(engine, destroy) && probe(engine));

@@ -27,9 +27,9 @@
 static struct application application;
 static bool is_started;
 /*
- * True if an error should be printed when localhsm's database turns out to have been deleted. The
- * flag is set at startup if the database exists. It is cleared after the error is printed, so that
- * the error appears only once.
+ * True if an error should be printed when the estate turns out to have been deleted. The flag is
+ * set at startup if the estate exists. It is cleared after the error is printed, so that the error
+ * appears only once.
  */
 static bool should_report_missing_estate;
 static int error_library;
@@ -61,8 +61,8 @@ static void start(void)
 	register_errors();
 	application_init(&application, &options);
 	/*
-	 * Find localhsm's database and configuration now, while the environment variables are still
-	 * set. nginx clears the environment in its worker processes. If the lookup fails, the first
+	 * Find the estate and configuration now, while the environment variables are still set.
+	 * nginx clears the environment in its worker processes. If the lookup fails, the first
 	 * request reports the error.
 	 */
 	if (host_find(&application.host, HOME_READ, &err) != 0)
@@ -167,8 +167,8 @@ static _Thread_local struct call {
 
 /*
  * Calls the function that is stored in the thread-local variable 'call'. The function can fail
- * because localhsm's database was replaced, for example when a snapshot was restored. In that case,
- * we retry it once with the new database.
+ * because the estate was replaced, for example when a snapshot was restored. In that case, we retry
+ * it once with the new estate.
  */
 static void run_job(void)
 {
@@ -398,9 +398,9 @@ static void advise(struct error *err)
 }
 
 /*
- * Records a failure in localhsm's command history. If the application was started by 'localhsm
- * run', the failure is reported to that process too. Always invoke this function through this
- * file's run() helper, which sets up the OpenSSL context and a large enough stack.
+ * Records a failure in the journal. If the application was started by 'localhsm run', the failure
+ * is reported to that process too. Always invoke this function through this file's run() helper,
+ * which sets up the OpenSSL context and a large enough stack.
  */
 static int report_failure(void *failure, struct error *err UNUSED)
 {
@@ -433,9 +433,9 @@ int hsm_result(int rc, struct error *err)
 	ports_log(&application.host.ports, LOG_LEVEL_ERROR, front_end.log_name, "%s%s%s", err->text,
 	    separator, err->hint);
 	/*
-	 * If localhsm's data directory was deleted, there is no log to write to. Print the error to
-	 * standard error instead, but only once. The OpenSSL error queue isn't enough, because
-	 * servers such as HAProxy don't display it.
+	 * If the estate was deleted, there is no log to write to. Print the error to standard error
+	 * instead, but only once. The OpenSSL error queue isn't enough, because servers such as
+	 * HAProxy don't display it.
 	 */
 	if (should_report_missing_estate && !application.is_usable && !application.host.log) {
 		(void)fprintf(

@@ -149,8 +149,8 @@ static int record_public_key(struct provided_key *key, const OSSL_PARAM *params)
 }
 
 /*
- * Imports a key into this provider. The key might come from a reference PEM file that another
- * provider decoded, so we check whether it refers to a key in the HSM.
+ * Imports a key into this provider. The key might come from a reference file that another provider
+ * decoded, so we check whether it refers to a key in the HSM.
  */
 static int import_key(void *data, int selection, const OSSL_PARAM *params)
 {

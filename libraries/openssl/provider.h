@@ -109,9 +109,9 @@ struct provided_key {
  * Creates a provider key object that refers to a key in the HSM. The public key is taken from
  * 'source'.
  *
- * 'number' points to the HSM key's ID. It can be NULL if 'source' was read from a reference PEM
- * file, which stores the ID in place of the private key. Returns NULL on failure, or if 'source' is
- * an ordinary software key.
+ * 'number' points to the HSM key's ID. It can be NULL if 'source' was read from a reference file,
+ * which stores the ID in place of the private key. Returns NULL on failure, or if 'source' is an
+ * ordinary software key.
  */
 struct provided_key *provided_key_from(
     enum kind kind, const EVP_PKEY *source, const uint64_t *number);

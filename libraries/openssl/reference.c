@@ -19,8 +19,8 @@
 #include <string.h>
 
 /*
- * A cache of recent HSM key lookups. Each entry is valid until localhsm's database changes. The
- * mutex in struct application protects the cache.
+ * A cache of recent HSM key lookups. Each entry is valid until the estate changes. The mutex in
+ * struct application protects the cache.
  */
 static struct lookup {
 	struct reference reference;
@@ -40,7 +40,7 @@ bool reference_read_rsa(const BIGNUM *private_exponent, const BIGNUM *prime, uin
 {
 	/*
 	 * The primes of a real RSA key are odd, so an even value indicates a reference to an HSM
-	 * key. Reference PEM files use the value 0, and Java key store files use 2.
+	 * key. Reference files use the value 0, and Java key store files use 2.
 	 */
 	return (!prime || !BN_is_odd(prime)) && reference_read(private_exponent, number);
 }

@@ -1,7 +1,7 @@
 /*
  * This file caches loaded keys, so that they can be reused by later operations. The cache is
- * cleared whenever localhsm's database changes (see application_enter()), because the change might
- * affect whether a key can be used.
+ * cleared whenever the estate changes (see application_enter()), because the change might affect
+ * whether a key can be used.
  */
 #include "libraries/pkcs11/module.h"
 

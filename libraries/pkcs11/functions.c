@@ -220,9 +220,9 @@ EXPORTED_CALL C_OpenSession(
 /*
  * Implements C_CloseSession.
  *
- * Sessions and logins are lost when localhsm's database is reopened. We count an invalid handle as
- * an attempt to close one of those lost sessions. Closing the last session normally logs the user
- * out, so when no lost sessions remain, we also clear the record of lost logins.
+ * Sessions and logins are lost when the estate is reopened. We count an invalid handle as an
+ * attempt to close one of those lost sessions. Closing the last session normally logs the user out,
+ * so when no lost sessions remain, we also clear the record of lost logins.
  */
 static struct result close_session(CK_SESSION_HANDLE handle)
 {

@@ -45,8 +45,8 @@ static struct table {
 	uint64_t mask;
 	bool is_strict;
 	/*
-	 * The revision of localhsm's database from which the 'is_strict' setting was read. When the
-	 * revision changes, the setting is read again.
+	 * The revision of the estate from which the 'is_strict' setting was read. When the revision
+	 * changes, the setting is read again.
 	 */
 	struct revision revision;
 } table;

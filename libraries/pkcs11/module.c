@@ -22,8 +22,8 @@ static void on_refresh(void)
 
 /*
  * Discards all sessions when the cluster connections close, as if the token had been removed. This
- * happens after fork(), or when localhsm's database is replaced. Session keys are not destroyed,
- * because they belong to the parent process or to the old database.
+ * happens after fork(), or when the estate is replaced. Session keys are not destroyed, because
+ * they belong to the parent process or to the old estate.
  */
 static void on_close(void)
 {

@@ -113,10 +113,10 @@ struct module {
 	struct hash_table open;       /* The open sessions, indexed by slot. */
 	struct hash_table owned_keys; /* The session keys of all sessions, indexed by object ID. */
 	/*
-	 * When localhsm's database is reopened, for example after a snapshot is restored, all
-	 * sessions and logins are lost. We keep track of these logins, because the application
-	 * might assume that it is still logged in. 'n_lost' is the number of logged-in sessions
-	 * that were lost. 'lost_logins' is a bit mask of their slots.
+	 * When the estate is reopened, for example after a snapshot is restored, all sessions and
+	 * logins are lost. We keep track of these logins, because the application might assume that
+	 * it is still logged in. 'n_lost' is the number of logged-in sessions that were lost.
+	 * 'lost_logins' is a bit mask of their slots.
 	 */
 	uint64_t n_lost, lost_logins;
 	struct key_cache last_key;

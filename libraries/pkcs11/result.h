@@ -89,7 +89,7 @@ static inline struct result with_code(struct result result, CK_RV code)
 
 /*
  * Returns the PKCS #11 return code for an internal error. As a side effect, if the connection to
- * localhsm's database was lost, arranges for the next PKCS #11 call to reconnect.
+ * the estate was lost, arranges for the next PKCS #11 call to reconnect.
  */
 CK_RV result_code_for_error(const struct error *err);
 /* Logs an internal error, along with advice for PKCS #11 users. */
@@ -109,15 +109,15 @@ struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_
 struct result refuse_handle(CK_RV code, uint64_t handle);
 
 /*
- * Handles a request that localhsm normally accepts but AWS might reject (see leniencies.def). Fails
- * with 'code' if the user has turned on localhsm's strict mode, and succeeds otherwise.
+ * Handles a leniency (see leniencies.def). Fails with 'code' if the user has turned on localhsm's
+ * strict mode, and succeeds otherwise.
  */
 struct result refuse_if_strict(enum leniency_id leniency, CK_RV code);
 
 /*
  * Logs a call's return code in the format that AWS's library uses. A failed call is also recorded
- * in localhsm's command history. If the application was started by 'localhsm run', the failure is
- * reported to that process too.
+ * in the journal. If the application was started by 'localhsm run', the failure is reported to that
+ * process too.
  */
 void log_return(const char *name, struct result result);
 

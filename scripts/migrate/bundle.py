@@ -1,8 +1,8 @@
-"""Packages the migration runbook. The build runs this script.
+"""Packages the runbook. The build runs this script.
 
 usage: bundle.py table|script OUTPUT DEPFILE
 
-table   Writes the C table from which 'localhsm plan --runbook' writes each route's files.
+table   Writes the C table from which 'localhsm plan --runbook' writes each migration method's files.
 script  Writes the installed migrate.sh: the launcher, followed by a ZIP archive of every module.
 
 Each file gets a line with its own checksum. That line lets later releases tell an unedited file,
@@ -37,7 +37,7 @@ def add_checksum(text: bytes, appendix: bytes = b"") -> bytes:
 
 
 def find_modules(route_module: str) -> List[str]:
-    """Returns the file names of the route's module, of main, and of everything that they import."""
+    """Returns the file names of the migration method's module, of main, and of everything that they import."""
     found: Set[str] = set()
     pending = ["__init__", "main", route_module]
     while pending:
@@ -57,7 +57,7 @@ def make_launcher(modules: Iterable[str]) -> bytes:
 
 
 def route_files(route: str) -> Dict[str, bytes]:
-    """Returns the files of one route by their paths. The launcher is last, so it is written last."""
+    """Returns the files of one migration method by their paths. The launcher is last, so it is written last."""
     modules = find_modules(ROUTES[route])
     files = {f"runbook/{name}": add_checksum((PACKAGE / name).read_bytes()) for name in modules}
     files["migrate.sh"] = add_checksum(make_launcher(modules))
@@ -65,7 +65,7 @@ def route_files(route: str) -> Dict[str, bytes]:
 
 
 def make_table() -> bytes:
-    arrays: Dict[bytes, str] = {}  # Routes share most of their files.
+    arrays: Dict[bytes, str] = {}  # Migration methods share most of their files.
     rows = []
     for route in ROUTES:
         for path, text in route_files(route).items():

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Starts the migration runbook, a Python program that carries out plan.json in this directory.
-# For its options, run: bash migrate.sh --help
+# Starts the runbook, a Python program that carries out plan.json in this directory. For its options, run: bash
+# migrate.sh --help
 #
 # The runbook has run only against localhsm's simulation, never against AWS. Review it and rehearse
 # it before you use --real.

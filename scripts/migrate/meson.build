@@ -1,4 +1,4 @@
-# The migration runbook. bundle.py finds the modules itself, and reports them to Ninja in a depfile.
+# The runbook. bundle.py finds the modules itself, and reports them to Ninja in a depfile.
 
 bundle = [find_program('python3'), '-B', files('bundle.py')]
 

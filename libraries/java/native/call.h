@@ -50,9 +50,8 @@ void call_end_all(void);
  */
 void failure_advise(struct error *err);
 /*
- * Writes a failed operation's error to the client log, and records it in localhsm's command
- * history. The caller must hold the mutex in 'application' if other threads can access that
- * structure.
+ * Writes a failed operation's error to the client log, and records it in the journal. The caller
+ * must hold the mutex in 'application' if other threads can access that structure.
  */
 void failure_report(
     struct application *application, const char *operation, const struct error *err);
@@ -106,7 +105,7 @@ operation_fn run_is_configured, run_open, run_close, run_login, run_logout, run_
 struct application *session_find(uint64_t number);
 void session_close_all(void);
 
-/* Operations that set up a simulated account for a unit test, implemented in test-estate.c. */
+/* Operations that set up an estate for a unit test, implemented in test-estate.c. */
 operation_fn run_make_estate, run_load_estate, run_lacks_user, run_add_user, run_add_first_user,
     run_set_fault, run_clear_faults, run_set_strict;
 

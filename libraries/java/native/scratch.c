@@ -1,6 +1,6 @@
 /*
- * This file manages the temporary directories that store simulated AWS accounts. The directories
- * are removed when the process exits.
+ * This file manages the temporary directories that store estates. The directories are removed when
+ * the process exits.
  */
 #include "libraries/java/native/call.h"
 

@@ -30,7 +30,7 @@ static char *find_prefix(void)
 
 /*
  * Tells the Java code whether the configuration file cloudhsm-jce.cfg exists. The file counts as
- * missing if it refers to a simulated AWS account that has been deleted.
+ * missing if it refers to an estate that has been deleted.
  */
 int run_is_configured(struct call *call)
 {
@@ -156,7 +156,7 @@ static void write_options(struct call *call, const struct config *config)
 
 /*
  * Opens a session, and returns the configuration options that the Java code needs. The first
- * argument is localhsm's data directory, or "" to locate the directory through the environment. The
+ * argument is the estate's directory, or "" to locate the directory through the environment. The
  * remaining arguments are the fields of struct settings.
  */
 int run_open(struct call *call)
@@ -254,9 +254,8 @@ int run_logout(struct call *call)
 }
 
 /*
- * Checks whether to allow something that localhsm normally accepts but AWS might reject, such as
- * creating a second provider. The Java code passes the name of the behavior. The check fails if
- * localhsm's strict mode is on, and succeeds otherwise.
+ * Checks whether to allow a leniency, such as creating a second provider. The Java code passes the
+ * name of the behavior. The check fails if localhsm's strict mode is on, and succeeds otherwise.
  */
 int run_check_leniency(struct call *call)
 {

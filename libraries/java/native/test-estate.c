@@ -1,6 +1,6 @@
 /*
- * This file creates and modifies a simulated AWS account for a Java unit test. The Java code passes
- * the account's directory as the first argument of each operation.
+ * This file creates and modifies an estate for a Java unit test. The Java code passes the estate's
+ * directory as the first argument of each operation.
  */
 #include "libraries/java/native/call.h"
 
@@ -41,8 +41,8 @@ static struct marker marker_of(const char *directory)
 }
 
 /*
- * Validates the call's arguments, and sets up 'host' to use the simulated account in 'directory'.
- * The caller must close 'host' even if this function fails.
+ * Validates the call's arguments, and sets up 'host' to use the estate in 'directory'. The caller
+ * must close 'host' even if this function fails.
  */
 static int begin(struct call *call, const char *directory, struct host *host)
 {
@@ -118,7 +118,7 @@ static int make_cluster(const struct lab *lab, const char *mode, uint64_t hsms, 
 
 /*
  * Creates a cluster for a test, unless a usable cluster already exists. The arguments are the
- * simulated account's directory, the cluster's mode, and the number of HSMs.
+ * estate's directory, the cluster's mode, and the number of HSMs.
  */
 int run_make_estate(struct call *call)
 {
@@ -146,8 +146,8 @@ int run_make_estate(struct call *call)
 }
 
 /*
- * Restores a simulated AWS account from a snapshot file, and configures the client to use the
- * account's first cluster. The arguments are the directory to restore into and the snapshot's path.
+ * Restores an estate from a snapshot file, and configures the client to use the estate's first
+ * cluster. The arguments are the directory to restore into and the snapshot's path.
  */
 int run_load_estate(struct call *call)
 {
@@ -218,8 +218,7 @@ static int add_user(struct call *call, const char *directory)
 }
 
 /*
- * Creates a crypto user. The arguments are the simulated account's directory, the username, and the
- * password.
+ * Creates a crypto user. The arguments are the estate's directory, the username, and the password.
  */
 int run_add_user(struct call *call)
 {
@@ -286,7 +285,7 @@ static int set_fault(void *context, const struct cluster_view *cluster, struct e
 /*
  * Injects a simulated HSM failure. The arguments are:
  *
- * - The directory of the simulated AWS account
+ * - The directory of the estate
  * - The type of failure
  * - The delay in milliseconds (for SLOW), or the number of requests to affect
  * - The number of HSMs to affect
@@ -331,8 +330,7 @@ int run_clear_faults(struct call *call)
 }
 
 /*
- * Turns strict mode on or off. In strict mode, localhsm rejects requests that AWS might reject. The
- * arguments are the simulated account's directory and either "on" or "off".
+ * Turns strict mode on or off. The arguments are the estate's directory and either "on" or "off".
  */
 int run_set_strict(struct call *call)
 {

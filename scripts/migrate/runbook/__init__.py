@@ -22,5 +22,5 @@ The code follows these rules:
 5. Passwords travel only through pipes and the environment of cloudhsm-cli. A rejected password is not tried again.
 6. One failed key doesn't stop the others, and cleanup runs after every exception and signal.
 
-An "inventory" is a directory of command output that the script "collect" saves. A "route" is a migration method.
+The inventory is the directory that the script "collect" saves. Identifiers call a migration method a "route".
 """

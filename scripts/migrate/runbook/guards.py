@@ -1,7 +1,7 @@
 """Finds the required programs, and keeps rehearsals and real runs apart.
 
-A twin (a simulated replica of a cluster) has the same IDs as the real cluster. A rehearsal that reached AWS would
-therefore change production, and a real run that reached the simulator would report a migration that never happened.
+A twin has the same IDs as the real cluster. A rehearsal that reached AWS would therefore change production, and a real
+run that reached the simulator would report a migration that never happened.
 """
 
 from __future__ import annotations

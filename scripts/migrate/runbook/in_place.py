@@ -4,15 +4,15 @@ This method makes one change, in Route._request_change:
 
     aws cloudhsmv2 modify-cluster --cluster-id CLUSTER --hsm-type hsm2m.medium
 
-AWS then replaces the HSMs one at a time. Every other command only reads or logs in. The script doesn't create, change,
+AWS then replaces the HSMs one at a time. Every other command only reads or logs in. The runbook doesn't create, change,
 export, or delete any user or key. It prints the rollback command, but never runs it.
 
 The steps are:
 
 1. Compare the cluster with the plan. No copy of the cluster remains afterward, so every finding stops the run unless an
    option overrides it (judge_preflight, and in_place_checks.py). So does an earlier rollback.
-2. Check the cluster's state again, request the change, and wait for AWS. Stopping the script doesn't stop AWS. The next
-   run resumes the wait, and doesn't repeat the request.
+2. Check the cluster's state again, request the change, and wait for AWS. Stopping the runbook doesn't stop AWS. The
+   next run resumes the wait, and doesn't repeat the request.
 3. Log in as each user again, and compare each key with the plan and with its state before the change.
 """
 

@@ -129,7 +129,7 @@ class KmsKeys:
             return ""
         match = DESCRIPTION.match(kms_key.description)
         if match:
-            # Unlike the tags, an unedited description distinguishes a real cluster from its simulated replicas.
+            # Unlike the tags, an unedited description distinguishes a real cluster from its twins.
             is_ours = (match["cluster"], match["identity"]) == (self._plan.source.cluster_id,
                                                                 self._progress.source_identity)
             return match["reference"] if is_ours else ""

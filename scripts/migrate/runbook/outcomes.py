@@ -95,7 +95,7 @@ class KeyCounter:
         return Outcome.FAILED if is_undecided else Outcome.UNMOVABLE
 
     def _migrated(self, key: Key, row: Row | None) -> Outcome:
-        """Unless the script compared the key material, only a public key or a key check value verifies a key."""
+        """Unless the runbook compared the key material, only a public key or a key check value verifies a key."""
         listed = self.source_keys.get(key.reference, key)
         if row and not (self.keeps_references and row.proof in (EQUAL_LISTS, EARLIER_RUN)):
             is_verified = row.proof != LABEL_ONLY

@@ -1,4 +1,4 @@
-"""Reports the source's protections that the script doesn't set on the destination: MFA, quorum values, and mutual TLS.
+"""Reports the source's protections that the runbook doesn't set on the destination: MFA, quorum values, and mutual TLS.
 
 Only the users themselves can enable MFA, and the other settings would block the rest of the migration.
 """

@@ -19,7 +19,7 @@ FINAL_ATTRIBUTES = {"trusted": True, "destroyable": False, "modifiable": False}
 
 
 def with_final_attributes(original: Key, copy: Key) -> Key:
-    """Returns the copy as it will be after the script has set the original's FINAL_ATTRIBUTES on every HSM."""
+    """Returns the copy as it will be after the runbook has set the original's FINAL_ATTRIBUTES on every HSM."""
     final = {flag: value for flag, value in FINAL_ATTRIBUTES.items() if original.settings[flag] is value}
     repairs_conflict = any(copy.settings[flag] == INCONSISTENT for flag in final)
     return dataclasses.replace(copy, settings={**copy.settings, **final},

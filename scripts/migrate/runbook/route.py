@@ -43,7 +43,8 @@ RESULTS_INTERVAL = 60  # Seconds between updates of the CSV file.
 
 @dataclass(frozen=True)
 class Setup:
-    """What main.py prepares for a route. The route passes each of its steps only the parts that the step needs."""
+    """What main.py prepares for a migration method. The method passes each of its steps only the parts that the step
+    needs."""
 
     options: Options
     plan: Plan
@@ -61,9 +62,9 @@ class Setup:
 
 
 class BaseRoute(abc.ABC):
-    key_methods: Collection[str] = ()  # The values of a key's "route" in the plan that this route can carry out.
+    key_methods: Collection[str] = ()  # The values of a key's "route" in the plan that this migration method can carry out.
     keeps_references = False  # True if keys keep their references, and a KMS key store's keys are migrated too.
-    backup_permission_level = Level.WARNING  # Most routes need to list backups only for the final inventory.
+    backup_permission_level = Level.WARNING  # Most migration methods need to list backups only for the final inventory.
     final_blocking_levels: Collection[Level] = (Level.STOP,)
 
     def __init__(self, setup: Setup) -> None:
@@ -82,7 +83,7 @@ class BaseRoute(abc.ABC):
         self.inventory: FinalInventory | None = None  # Set when the final check begins.
         self._caller_arn = setup.caller_arn
 
-    # What each route must provide
+    # What each migration method must provide
 
     @abc.abstractmethod
     def destination_name(self) -> str:
@@ -94,7 +95,7 @@ class BaseRoute(abc.ABC):
 
     @abc.abstractmethod
     def check_planned_work(self) -> None:
-        """Runs the route's own preflight checks."""
+        """Runs the migration method's own preflight checks."""
 
     @abc.abstractmethod
     def migrate(self) -> None:
@@ -102,9 +103,10 @@ class BaseRoute(abc.ABC):
 
     @abc.abstractmethod
     def check_final_state(self) -> None:
-        """Runs the route's own final checks. The inventory has been saved, and the source has been checked again."""
+        """Runs the migration method's own final checks. The inventory has been saved, and the source has been checked
+        again."""
 
-    # What a route can override
+    # What a migration method can override
 
     def clusters(self) -> list[Cluster]:
         return [self.source]
@@ -113,7 +115,7 @@ class BaseRoute(abc.ABC):
         return []
 
     def accepted_options(self) -> Collection[str]:
-        """Returns the route-specific command-line options that this route accepts."""
+        """Returns the command-line options that are specific to this migration method."""
         return ()
 
     def aws_activity(self) -> list[str]:
@@ -166,7 +168,7 @@ class BaseRoute(abc.ABC):
         self.check_hsm_count()
 
     def await_source(self) -> None:
-        """Runs before the first cloudhsm-cli check, for a route whose source can be briefly unreachable."""
+        """Runs before the first cloudhsm-cli check, for a migration method whose source can be briefly unreachable."""
 
     def check_hsm_count(self) -> None:
         count = len(self.source.description.hsms)

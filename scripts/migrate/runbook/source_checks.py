@@ -1,6 +1,6 @@
 """Compares the users and keys of the source with the plan, before the first change and again after the last.
 
-A route adapts the comparison by overriding the methods in the first section of SourceCheck.
+A migration method adapts the comparison by overriding the methods in the first section of SourceCheck.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class SourceCheck:
         self._client = client
         self._other_labels: dict[str, str] = {}  # The public and shared keys in the lists of non-owners.
 
-    # What a route can override
+    # What a migration method can override
 
     def replan_advice(self) -> str:
         """The next step after the source has changed."""
@@ -241,7 +241,7 @@ class SourceCheck:
     def _check_keys_of_unlisted_users(self) -> None:
         """Looks for new and deleted keys whose owners can't log in, using the key lists of admins and other users.
 
-        It is only an assumption that an admin can list every key, so this check never counts a key as verified.
+        It is only a guess that an admin can list every key, so this check never counts a key as verified.
         """
         for reference, label in self._other_labels.items():
             if self._is_unknown(reference):

@@ -22,7 +22,7 @@ class Ending(enum.Enum):
 
 
 def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> list[str]:
-    """Asks AWS whether it is still changing the clusters. Ending the script doesn't cancel such an operation."""
+    """Asks AWS whether it is still changing the clusters. Ending the runbook doesn't cancel such an operation."""
     sentences = []
     for cluster in clusters:
         if not cluster.id:

@@ -1,6 +1,6 @@
 """The migration to a clone: a cluster that was created from a backup of the source.
 
-If the plan has a new clone, this route does the following:
+If the plan has a new clone, this method does the following:
 - Adds a temporary HSM to the source and deletes it, which triggers a backup, unless --backup-id is specified. It copies
   the backup if the destination is in another Region (backup.py).
 - Creates the cluster from the backup, and adds its HSMs (new_cluster.py).

@@ -1,6 +1,6 @@
 """The migration to an unrelated cluster: one that is not a clone of the source.
 
-If the plan has a new cluster, this route does the following:
+If the plan has a new cluster, this method does the following:
 - Creates the cluster and its HSMs (new_cluster.py).
 - Creates a CA in DIR/ca-MODE unless --ca-key is specified, and initializes and activates the cluster (activation.py).
 

@@ -17,7 +17,7 @@ On the source, for each import:
     key wrap                    Exports the key, encrypted so that only KMS can decrypt it.
     key delete                  Deletes the temporary key, and any that an earlier run left (temporary.py).
 
-The script never deletes or disables a KMS key.
+The runbook never deletes or disables a KMS key.
 """
 
 from __future__ import annotations

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The simulated account (estate) that a provider connects to. This class represents a persistent estate, and {@link
- * ThrowAwayEstate} represents a temporary one.
+ * The estate that a provider connects to. This class represents a persistent estate, and {@link ThrowAwayEstate}
+ * represents a temporary one.
  */
 public class Estate {
     static final String PROPERTY = "localhsm.jce.estate";
@@ -21,7 +21,7 @@ public class Estate {
         this.directory = directory;
     }
 
-    /** Selects the simulated account that a new provider connects to. The rules are documented in docs/java.md. */
+    /** Selects the estate that a new provider connects to. The rules are documented in docs/java.md. */
     public static Estate select(Settings settings) {
         String named = System.getProperty(PROPERTY, "");
         Estate started = ThrowAwayEstate.started();

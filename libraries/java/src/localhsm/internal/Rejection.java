@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Reports the exceptions that the provider throws without calling an HSM, such as for an unsupported key size. They
- * then appear in the log, in the summary that 'localhsm run' prints, and in the command history.
+ * then appear in the log, in the summary that 'localhsm run' prints, and in the journal.
  *
  * <p>Report an exception once, where it is created. Don't report one that has a {@link Refusal} as its cause, because
  * the native library has already reported that error. The exception's message must not contain a secret.

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 
-/** A simulated account (estate) in a temporary directory. The native library removes it when the JVM exits. */
+/** An estate in a temporary directory. The native library removes it when the JVM exits. */
 public final class ThrowAwayEstate extends Estate {
     /**
      * Providers share an instance if they use the same snapshot file and the same HSM addresses, so each configured
@@ -43,7 +43,7 @@ public final class ThrowAwayEstate extends Estate {
         });
     }
 
-    /** Creates a temporary simulated account that all new providers use until stop() is called. */
+    /** Creates a temporary estate that all new providers use until stop() is called. */
     public static synchronized ThrowAwayEstate start() {
         if (started != null) {
             throw new IllegalStateException("A LocalHsm is already running. Close it, or call reset() on it");

@@ -84,8 +84,8 @@ public final class Session {
     }
 
     /**
-     * Registers this provider with its simulated account. In strict mode, throws an exception if this is the second
-     * provider that was created without a CloudHsmProviderConfig.
+     * Registers this provider with its estate. In strict mode, throws an exception if this is the second provider that
+     * was created without a CloudHsmProviderConfig.
      */
     public void countProvider() throws ProviderInitializationException {
         try {
