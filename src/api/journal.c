@@ -1,7 +1,7 @@
 /*
- * Records API calls in the command history (journal). For KMS and CloudHSM Classic calls, the
- * history shows which resource was changed. Each call that arrives over HTTP gets its own history
- * entry, formatted as the equivalent AWS CLI command.
+ * Records API calls in the journal. For KMS and CloudHSM Classic calls, the journal shows which
+ * resource was changed. Each call that arrives over HTTP gets its own journal entry, formatted as
+ * the equivalent AWS CLI command.
  */
 #include "api/private.h"
 
@@ -54,7 +54,7 @@ int journal_note_call(struct estate *estate, const struct trail_call *call, stru
 {
 	/*
 	 * Skip failed and read-only calls, which change nothing. Also skip cloudhsmv2 calls, which
-	 * add their own changes to the command history.
+	 * add their own changes to the journal.
 	 */
 	if (!call->answer || call->operation->is_read_only || call->service == &api_cloudhsmv2)
 		return 0;

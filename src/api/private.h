@@ -51,7 +51,7 @@ MUST_CHECK int input_texts(const struct json *structure, const char *member,
     const char *const **values, size_t *count, struct error *err);
 void input_texts_free(const char *const *values); /* Does nothing if 'values' is NULL. */
 
-/* Describes a completed API call, for the CloudTrail log and the command history. */
+/* Describes a completed API call, for the CloudTrail log and the journal. */
 
 struct trail_call {
 	const struct api_caller *caller;
@@ -82,14 +82,12 @@ struct redaction;
  */
 struct json *trail_input(const struct trail_call *call, struct redaction *redaction);
 
-/* The following two functions do nothing unless the journal (command history) is enabled. */
+/* The following two functions do nothing unless the journal is enabled. */
 
-/*
- * Records in the command history which resource an API call changed. Requires a write transaction.
- */
+/* Records in the journal which resource an API call changed. Requires a write transaction. */
 MUST_CHECK int journal_note_call(
     struct estate *estate, const struct trail_call *call, struct error *err);
-/* Adds an API call to the command history, formatted as an AWS CLI command. */
+/* Adds an API call to the journal, formatted as an AWS CLI command. */
 MUST_CHECK int journal_add_call(
     struct estate *estate, const struct trail_call *call, struct error *err);
 

@@ -2,10 +2,10 @@
  * Dispatches API calls by operation name. Each call goes through these steps:
  *
  * 1. Look up the operation and select the Region.
- * 2. Inject a failure, if a fault-injection test requests one.
+ * 2. Inject a failure, if a drill requests one.
  * 3. Validate the request against the API model, and run the caller's prepare() hook.
  * 4. Run the operation, which manages its own transactions.
- * 5. Add the call to the CloudTrail log. api_call() also adds it to the command history.
+ * 5. Add the call to the CloudTrail log. api_call() also adds it to the journal.
  *
  * The caller receives either a complete response or an error. Partial output from a failed
  * operation is discarded.
@@ -100,7 +100,7 @@ static bool is_guessed(const struct api_service *service, const struct error *er
 
 /*
  * Returns the callbacks that inject failures into this API call, or NULL if the call isn't part of
- * a fault-injection test.
+ * a drill.
  */
 static const struct trial_port *trial_of(struct estate *estate, const struct trail_call *call)
 {
@@ -232,8 +232,8 @@ static int call_with_body(struct estate *estate, const struct trail_call *record
 }
 
 /*
- * Adds the call to the command history. A failure only causes a warning, because the call has
- * already taken effect.
+ * Adds the call to the journal. A failure only causes a warning, because the call has already taken
+ * effect.
  */
 static void add_entry(struct estate *estate, const struct trail_call *record)
 {
@@ -242,15 +242,15 @@ static void add_entry(struct estate *estate, const struct trail_call *record)
 	int rc = 0;
 
 	/*
-	 * Don't add the API call to the command history in two cases. If localhsm's database was
-	 * replaced during the call, the call will be retried. If the database is locked, writing
-	 * the history would mean waiting for the lock a second time.
+	 * Don't add the API call to the journal in two cases. If the estate was replaced during the
+	 * call, the call will be retried. If the database is locked, writing the journal would mean
+	 * waiting for the lock a second time.
 	 */
 	if (code == ERR_ESTATE_REPLACED || code == ERR_ESTATE_BUSY)
 		return;
 	/*
 	 * These two errors occur before the API call loads the settings from the database. Load the
-	 * settings now, because they determine whether the call is added to the command history.
+	 * settings now, because they determine whether the call is added to the journal.
 	 */
 	if (code == ERR_API_UNKNOWN_OPERATION || code == ERR_API_ENDPOINT)
 		rc = estate_settle(estate, &failure);
@@ -267,7 +267,7 @@ int api_call(struct estate *estate, const struct api_caller *caller, const char 
 	    .caller = caller, .service = caller->service ? caller->service : &api_cloudhsmv2};
 	struct json *tree = NULL, *answer = NULL;
 	/*
-	 * Give this API call its own entry in the command history, separate from the entry for the
+	 * Give this API call its own entry in the journal, separate from the entry for the
 	 * 'localhsm serve' command.
 	 */
 	int64_t outer =

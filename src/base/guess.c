@@ -1,4 +1,4 @@
-/* Defines the table of assumptions about AWS, and records which ones each thread has relied on. */
+/* Defines the table of guesses, and records which ones each thread has relied on. */
 #include "base/guess.h"
 
 #include "base/bytes.h"
@@ -30,18 +30,16 @@ static const struct {
 };
 
 /*
- * The size of each thread's array of flags. The first flags record which assumptions about AWS the
- * thread has relied on. The rest record which types of request localhsm has accepted even though
- * AWS might reject them.
+ * The size of each thread's array of flags. The first flags record which guesses the thread has
+ * relied on. The rest record its leniencies.
  */
 #define RECORD_SIZE ((size_t)GUESS_COUNT + LENIENCY_COUNT)
 static_assert(RECORD_SIZE <= sizeof(struct guess_set), "a set has room for each");
 
 /*
- * The names that are stored in the command history. The first names identify localhsm's unconfirmed
- * assumptions about AWS. The rest identify types of request that localhsm accepts but AWS might
- * reject. The strings are fixed-size arrays, because pointers would need relocation at every
- * program start.
+ * The names that are stored in the journal. The names of the guesses come first, followed by those
+ * of the leniencies. The strings are fixed-size arrays, because pointers would need relocation at
+ * every program start.
  */
 static const char names[RECORD_SIZE][48] = {
 #undef STANDING
@@ -115,9 +113,9 @@ bool guess_is_other(enum guess_id id)
 bool guess_holds(enum guess_id id)
 {
 	/*
-	 * Record that the caller relies on this assumption about AWS. An assumption that
-	 * guesses.def marks as STANDING is recorded only so that 'localhsm drill' can test it. Such
-	 * an assumption is skipped in commands that have no AWS equivalent, such as 'localhsm up'.
+	 * Record that the caller relies on this guess. A guess that guesses.def marks as STANDING
+	 * is recorded only so that 'localhsm drill' can test it. Such a guess is skipped in
+	 * commands that have no AWS equivalent, such as 'localhsm up'.
 	 */
 	if (!guesses[id].is_standing || leniency_has_judge())
 		guess_record(id);

@@ -1,6 +1,6 @@
 /*
- * Keeps passwords out of the command history. Decides which command-line arguments are safe to
- * store, and redacts the unsafe ones from error messages.
+ * Keeps passwords out of the journal. Decides which command-line arguments are safe to store, and
+ * redacts the unsafe ones from error messages.
  */
 #include "base/redact.h"
 
@@ -28,7 +28,7 @@
 
 /*
  * Command-line arguments that match these patterns are identifiers or settings, not passwords, so
- * they are safe to store in the command history.
+ * they are safe to store in the journal.
  */
 static const char *const identifiers[] = {
     "^[0-9]{0,6}$", /* a number that is too short to be a password */
@@ -231,8 +231,8 @@ const char *redact_password_at(const char *value)
 }
 
 /*
- * Returns true if an argument of a failed command is safe to store in the command history. An
- * argument is unsafe if it might be a password that the user typed in the wrong place.
+ * Returns true if an argument of a failed command is safe to store in the journal. An argument is
+ * unsafe if it might be a password that the user typed in the wrong place.
  */
 static bool is_safe_to_store(struct redaction *redaction, bool is_named, const char *value)
 {

@@ -39,8 +39,8 @@ void reword_answer(struct error *err)
  * Replaces an API error message if the user is testing whether a script depends on AWS's wording.
  * The user turns on this test by setting LOCALHSM_GUESS to API_MESSAGE or REFUSAL_TEXTS.
  *
- * Only API_MESSAGE is recorded in the command history. 'localhsm drill' runs a test for each
- * recorded name, so recording both would run the same test twice.
+ * Only API_MESSAGE is recorded in the journal. 'localhsm drill' runs a trial for each recorded
+ * name, so recording both would run the same trial twice.
  */
 void reword_exception(struct error *err)
 {

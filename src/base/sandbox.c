@@ -220,9 +220,9 @@ static bool read_description(const char *path, uid_t owner)
 }
 
 /*
- * Reads the sandbox's settings file from the parent directory of 'estate', which is the directory
- * of the simulated AWS account. Anyone can create files in /tmp, so the file is trusted only if it
- * has the same owner as both directories.
+ * Reads the sandbox's settings file from the parent directory of 'estate', which is the estate's
+ * directory. Anyone can create files in /tmp, so the file is trusted only if it has the same owner
+ * as both directories.
  */
 static bool read_description_next_to(const char *estate)
 {

@@ -148,7 +148,7 @@ static bool needs_join(struct client *client, const char *deleted_id)
 
 /*
  * Adds a hint for a cluster that is in the configuration file but doesn't exist. The cluster was
- * either deleted, or created in a different simulated AWS account.
+ * either deleted, or created in a different estate.
  */
 static void advise_absent(const struct connection *connection, struct error *err)
 {

@@ -1,7 +1,6 @@
 /*
  * This file injects failures into client requests: throttling, lost responses, and rejected
- * changes. The failures come from 'localhsm fault', or from the fault-injection test 'localhsm
- * drill'.
+ * changes. The failures come from 'localhsm fault', or from 'localhsm drill'.
  */
 #include "client/private.h"
 
@@ -145,9 +144,8 @@ void connection_add_trial_fault(
 }
 
 /*
- * Sends a change request to the HSMs, and injects the failure that the fault-injection test
- * ('localhsm drill') chose for this request. The failure isn't stored in the database, so it
- * affects no other process or request.
+ * Sends a change request to the HSMs, and injects the failure that the drill chose for this
+ * request. The failure isn't stored in the database, so it affects no other process or request.
  */
 static int send_with_fault(struct connection *connection, struct fan_out *fan_out,
     const struct trial_change *change, struct error *err)
@@ -180,8 +178,8 @@ int connection_send_in_trial(
 	else
 		rc = send_with_fault(connection, fan_out, &change, err);
 	/*
-	 * Tell the fault-injection test whether a persistent change was committed. A request that
-	 * went to only one HSM doesn't count, because it changed a session key.
+	 * Tell the drill whether a persistent change was committed. A request that went to only one
+	 * HSM doesn't count, because it changed a session key.
 	 */
 	trial->end(&change, fan_out->committed && !fan_out->only);
 	return rc;

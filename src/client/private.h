@@ -393,32 +393,32 @@ void connection_count_refusal(struct connection *connection);
 
 /*
  * Applies an injected failure to the newest reachable HSM in 'cluster'. Does nothing unless the
- * fault-injection test ('localhsm drill') has chosen a failure for the current request.
+ * drill has chosen a failure for the current request.
  */
 void connection_add_trial_fault(
     const struct connection *connection, struct topology_cluster *cluster);
 /*
- * Sends a persistent change to the HSMs during a fault-injection test ('localhsm drill'). The test
- * is notified first, and can choose a failure to inject.
+ * Sends a persistent change to the HSMs during a drill. The drill is notified first, and can choose
+ * a failure to inject.
  */
 MUST_CHECK int connection_send_in_trial(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
 
 /*
- * Gives the fault-injection test ('localhsm drill'), if it is running, a chance to fail a read
- * request. Returns ERR_THROTTLED or ERR_HSM_DISCONNECTED if the test injects a failure.
+ * Gives a running drill a chance to fail a read request. Returns ERR_THROTTLED or
+ * ERR_HSM_DISCONNECTED if the drill injects a failure.
  */
 MUST_CHECK int connection_trial_read(
     struct connection *connection, const char *kind, struct error *err);
 /*
- * Lets the fault-injection test ('localhsm drill') inject a failure into a login. Unlike
- * connection_trial_read(), this function doesn't require an earlier call to connection_request().
+ * Lets the drill inject a failure into a login. Unlike connection_trial_read(), this function
+ * doesn't require an earlier call to connection_request().
  */
 MUST_CHECK int connection_trial_login(
     struct connection *connection, const char *username, struct error *err);
 /*
  * Begins a read transaction for a request that lists items such as users or keys. Can fail with an
- * injected error during a fault-injection test ('localhsm drill').
+ * injected error during a drill.
  */
 MUST_CHECK int connection_begin_list(
     struct connection *connection, const char *kind, struct error *err);
@@ -546,8 +546,8 @@ void absences_free(struct absences *absences);
 /*
  * Chooses a random key handle that no reachable HSM is using. Must be called inside a transaction.
  *
- * During a fault-injection test ('localhsm drill'), the handle is only partly random. Most of its
- * bits are then derived from the key's label and class, unless 'key' is NULL.
+ * During a drill, the handle is only partly random. Most of its bits are then derived from the
+ * key's label and class, unless 'key' is NULL.
  */
 MUST_CHECK int make_handle(
     struct connection *connection, const struct key_view *key, uint64_t *handle, struct error *err);

@@ -12,7 +12,7 @@
 
 /*
  * Messages that say why a request didn't reach an HSM. Don't reword "refused the login", because
- * the migration scripts that localhsm generates search for that text.
+ * runbooks search for that text.
  */
 static const char *const reasons[] = {
     [MISS_AWAY] = "cannot be reached",

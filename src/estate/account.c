@@ -1,4 +1,4 @@
-/* This file manages the simulated AWS account ID and the IAM identity of the caller. */
+/* This file manages the estate's account ID and the IAM identity of the caller. */
 #include "estate/private.h"
 
 #include "base/error.h"

@@ -1,6 +1,6 @@
 /*
  * This header declares the internals of the simulated control plane. Outside src/estate, only the
- * code that builds local replicas of real clusters or rehearses migrations may include it.
+ * code that builds twins or rehearses migrations may include it.
  *
  * An API operation validates its request, begins a transaction, updates the rows, and ends with
  * estate_finish_change(). If the operation takes time on AWS, it schedules a task with
@@ -67,9 +67,9 @@ struct estate {
 	struct store *store;
 	char region[REGION_MAX + 1];
 	/*
-	 * A struct estate represents the simulated AWS account in one Region. This field points to
-	 * the primary struct estate, which estate_open() returned. The primary struct stores the
-	 * state that all Regions share.
+	 * A struct estate represents the estate in one Region. This field points to the primary
+	 * struct estate, which estate_open() returned. The primary struct stores the state that all
+	 * Regions share.
 	 */
 	struct estate *whole;
 	/*
@@ -83,8 +83,8 @@ struct estate {
 	 */
 	bool skips_lag;
 	/*
-	 * Caches whether the command history is enabled. estate_journal_look() refreshes this value
-	 * at the start of a transaction.
+	 * Caches whether the journal is enabled. estate_journal_look() refreshes this value at the
+	 * start of a transaction.
 	 */
 	enum journal_state { JOURNAL_UNKNOWN, JOURNAL_OFF, JOURNAL_ON } journal;
 	/*
@@ -112,8 +112,8 @@ struct estate {
 MUST_CHECK int estate_finish(struct estate *estate, int rc, struct error *err);
 
 /*
- * The types of control plane change that are recorded in the command history. These values are
- * stored in the database, so add new ones at the end.
+ * The types of control plane change that are recorded in the journal. These values are stored in
+ * the database, so add new ones at the end.
  */
 enum change {
 	CHANGE_CREATE_CLUSTER,
@@ -146,14 +146,13 @@ struct change_note {
 	const char *cluster_id; /* NULL if the change isn't specific to a cluster. */
 	const char *name;       /* ID of the resource that was changed. */
 	/*
-	 * Number of HSMs that an HSM type migration replaced, or that localhsm created for a local
-	 * replica of a real cluster.
+	 * Number of HSMs that an HSM type migration replaced, or that localhsm created for a twin.
 	 */
 	size_t hsms;
 };
 /*
- * Records a control plane change in the command history, if the history is enabled. Must be called
- * inside a transaction.
+ * Records a control plane change in the journal, if the journal is enabled. Must be called inside a
+ * transaction.
  */
 MUST_CHECK int estate_note_change(
     struct estate *estate, const struct change_note *note, struct error *err);
@@ -513,7 +512,7 @@ MUST_CHECK int estate_begin_rollback(
 
 /*
  * Marks a backup as a placeholder for a real AWS backup whose contents are unknown. Such backups
- * are created when localhsm builds a local replica of a real cluster.
+ * are created when localhsm builds a twin.
  */
 MUST_CHECK int estate_presume_backup(
     struct estate *estate, const char *backup_id, struct error *err);

@@ -1,6 +1,6 @@
 /*
  * Reports errors and warnings from the client libraries, such as PKCS #11. They are sent to
- * 'localhsm run' and saved in the command history.
+ * 'localhsm run' and saved in the journal.
  */
 #include "localhsm/application-report.h"
 
@@ -47,8 +47,8 @@ static void send_to_run(const struct application *application, struct diagnostic
 }
 
 /*
- * Returns true if the error can be written to the command history. Errors from the database itself
- * are skipped, because that write would also fail, possibly after a long wait.
+ * Returns true if the error can be written to the journal. Errors from the database itself are
+ * skipped, because that write would also fail, possibly after a long wait.
  */
 static bool can_write_journal(const struct application *application, enum error_code code)
 {
@@ -60,8 +60,8 @@ static bool can_write_journal(const struct application *application, enum error_
 }
 
 /*
- * Records a failed call in the command history. The entry's output has the return code on its first
- * line, and any suggested fix on its second line.
+ * Records a failed call in the journal. The entry's output has the return code on its first line,
+ * and any suggested fix on its second line.
  */
 static void add_to_journal(struct application *application, const char *call,
     const struct diagnostic *diagnostic, const struct error *err)

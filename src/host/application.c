@@ -109,8 +109,8 @@ void application_begin_exclusive(struct application *application)
 void application_leave(struct application *application)
 {
 	/*
-	 * If this thread relied on any unconfirmed assumptions about AWS, they must be saved in the
-	 * command history. application_unlock() does that, so lock and unlock the mutex once more.
+	 * If this thread relied on any guesses, they must be saved in the journal.
+	 * application_unlock() does that, so lock and unlock the mutex once more.
 	 */
 	if (guess_any_recorded() && application->is_usable && !locked_application) {
 		application_lock(application);
@@ -167,9 +167,8 @@ void application_lock(struct application *application)
 }
 
 /*
- * Adds a command history entry that lists the unconfirmed assumptions about AWS that this thread
- * relied on. A CLI command saves these assumptions in its own entry, but a library call doesn't
- * have one.
+ * Adds a journal entry that lists the guesses that this thread relied on. A CLI command saves its
+ * guesses in its own entry, but a library call doesn't have one.
  */
 static void journal_guesses(struct application *application)
 {

@@ -1,10 +1,10 @@
 /*
- * Grants or revokes a Unix group's access to the simulated account's files.
+ * Grants or revokes a Unix group's access to the estate's files.
  *
- * The order of the changes matters. localhsm refuses to open an account if a group can read its
+ * The order of the changes matters. localhsm refuses to open an estate if a group can read its
  * encryption key file (estate.key) but can't access its directory. We therefore revoke access to
- * the key file first, and grant access to it last. That way, the owner can still open the account
- * if this process is killed partway through.
+ * the key file first, and grant access to it last. That way, the owner can still open the estate if
+ * this process is killed partway through.
  *
  * After a failure, the changes are undone in reverse order.
  */
@@ -181,9 +181,9 @@ static int change_client(struct change *change, const char *client, struct error
 }
 
 /*
- * Applies the new group permissions to the simulated account's directory and the client directory.
- * To change a directory itself, this function passes an empty file name to change_in(). That
- * produces a path with a trailing slash, which works even if the directory is a symbolic link.
+ * Applies the new group permissions to the estate's directory and the client directory. To change a
+ * directory itself, this function passes an empty file name to change_in(). That produces a path
+ * with a trailing slash, which works even if the directory is a symbolic link.
  */
 static int change_home(
     struct change *change, const struct home *home, gid_t group, struct error *err)

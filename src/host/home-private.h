@@ -15,8 +15,8 @@ MUST_CHECK int home_find(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err);
 void home_done(struct home *home);
 /*
- * If the simulated account wasn't found (ERR_ESTATE_MISSING) and the process runs under sudo, adds
- * a hint that explains how to pass LOCALHSM_HOME through sudo.
+ * If the estate wasn't found (ERR_ESTATE_MISSING) and the process runs under sudo, adds a hint that
+ * explains how to pass LOCALHSM_HOME through sudo.
  */
 void home_add_sudo_hint(const struct home *home, struct error *err);
 
@@ -67,8 +67,8 @@ MUST_CHECK int home_find_client(
  */
 MUST_CHECK int home_check_sandbox_access(struct error *err);
 /*
- * Returns the directory of the temporary simulated account that 'localhsm run' or 'localhsm drill'
- * created for this command. Returns NULL if the process should use its usual account directory,
+ * Returns the directory of the temporary estate that 'localhsm run' or 'localhsm drill' created for
+ * this command. Returns NULL if the process should use its usual estate directory,
  * 'default_estate', instead. 'default_estate' may be NULL.
  */
 const char *home_sandbox_estate(const char *default_estate);

@@ -1,6 +1,6 @@
 /*
- * Opens the resources that a program or library needs: the configuration, the log, the simulated
- * account, and the HSM client. host.h describes the call order.
+ * Opens the resources that a program or library needs: the configuration, the log, the estate, and
+ * the HSM client. host.h describes the call order.
  */
 #include "host/home-private.h"
 
@@ -112,9 +112,9 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 void host_begin_entry(struct host *host)
 {
 	/*
-	 * This process's first entry in the command history gets a random ID, and each later entry
-	 * gets the previous ID plus 1. Incrementing is faster than generating a random ID, and is
-	 * no more likely to collide with another process's IDs.
+	 * This process's first entry in the journal gets a random ID, and each later entry gets the
+	 * previous ID plus 1. Incrementing is faster than generating a random ID, and is no more
+	 * likely to collide with another process's IDs.
 	 */
 	host->entry = host->entry > 0 && host->entry < INT64_MAX ? host->entry + 1
 								 : journal_new_number(&host->ports);

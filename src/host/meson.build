@@ -1,4 +1,4 @@
-# Finds localhsm's directories, and opens the configuration, log, and database for a program or library.
+# Finds localhsm's directories, and opens the configuration, log, and estate for a program or library.
 
 sources = files(
   'application.c',

@@ -1,7 +1,7 @@
 /*
- * This file populates a new simulated HSM to match a saved listing of a real cluster's users, keys,
- * and settings. The limits of the HSM type and mode are enforced. As with a restore from a backup,
- * no login or permission is required.
+ * This file populates a new simulated HSM to match the users, keys, and settings in an inventory.
+ * The limits of the HSM type and mode are enforced. As with a restore from a backup, no login or
+ * permission is required.
  */
 #include "base/error.h"
 #include "crypto/crypto.h"

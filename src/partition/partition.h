@@ -148,9 +148,9 @@ MUST_CHECK int partition_find_left_out(
  */
 size_t partition_choose_merge_base(const struct partition *members, size_t count);
 /*
- * The partition_fill functions populate a new HSM from a saved listing of a real cluster's users,
- * keys, and settings. They enforce the limits of the HSM type and mode. They require no login, and
- * write nothing to the audit log.
+ * The partition_fill functions populate a new HSM from the users, keys, and settings in an
+ * inventory. They enforce the limits of the HSM type and mode. They require no login, and write
+ * nothing to the audit log.
  */
 
 /* Replaces all users except the appliance user. Returns ERR_USER_LIMIT if there are too many. */

@@ -1,4 +1,4 @@
-/* Stores the ID of the simulated AWS account and the IAM identity that makes API calls. */
+/* Stores the estate's account ID and the IAM identity that makes API calls. */
 #ifndef LOCALHSM_STORE_ACCOUNT_H
 #define LOCALHSM_STORE_ACCOUNT_H
 
@@ -9,8 +9,8 @@
 #include <stdbool.h>
 
 /*
- * Gets the simulated AWS account ID. Inside a transaction, the value normally comes from the
- * settings cache.
+ * Gets the estate's account ID. Inside a transaction, the value normally comes from the settings
+ * cache.
  */
 MUST_CHECK int store_account(struct store *store, char account[ACCOUNT_SIZE], struct error *err);
 /*

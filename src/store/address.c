@@ -3,7 +3,7 @@
  * database. The file contains, in order:
  *
  * 1. A line with the format version.
- * 2. A line with the name of the simulated AWS account.
+ * 2. A line with the name of the estate.
  * 3. A line with the ID of the tables that an unfinished upload created on the server, or 0.
  * 4. The connection string.
  * 5. The saved libpq environment variables. Each one starts with a NUL byte, so earlier releases of
@@ -53,8 +53,8 @@ bool address_exists(const char *home)
 }
 
 /*
- * Parses the header lines of the connection file, estate.shared. Returns a pointer to the
- * connection string that follows them, or NULL if the header is malformed.
+ * Parses the header lines of the address file, estate.shared. Returns a pointer to the connection
+ * string that follows them, or NULL if the header is malformed.
  */
 static const char *parse(const char *text, struct store_address *address, int64_t *generation)
 {

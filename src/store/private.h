@@ -54,8 +54,8 @@ enum mark_scope {
 	MARK_SETUP, /* Any change other than to keys, logins, or logs */
 	MARK_KEYS,
 	/*
-	 * Changes to logins, audit logs, the command history, and the API call log. Forced logouts
-	 * are an exception, and count as MARK_SETUP changes.
+	 * Changes to logins, audit logs, the journal, and the API call log. Forced logouts are an
+	 * exception, and count as MARK_SETUP changes.
 	 */
 	MARK_LOGS,
 	MARK_SCOPES,
@@ -120,8 +120,8 @@ struct store {
 	struct clock_mark host; /* The uptime and boot ID of this host */
 	int64_t now;            /* Simulated wall-clock time of the current transaction */
 	int64_t clock_skew;     /* How far the monotonic clock is ahead of the wall clock */
-	int64_t entry;          /* ID of the current command in the command history */
-	bool is_journaled;      /* True if the command history is enabled */
+	int64_t entry;          /* ID of the current command in the journal */
+	bool is_journaled;      /* True if the journal is enabled */
 	/*
 	 * Number of rows that this connection has changed in each category, such as keys or logs.
 	 * mark_skip() updates these counts.

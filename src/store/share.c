@@ -240,8 +240,8 @@ static int join_locked(const struct db_location *place, const struct secret *key
 	if (rc == 0)
 		rc = write_key(place, key, err);
 	/*
-	 * Don't rewrite an unchanged connection file, because running programs would conclude that
-	 * the database was replaced.
+	 * Don't rewrite an unchanged address file, because running programs would conclude that the
+	 * database was replaced.
 	 */
 	return rc != 0 || is_same
 		   ? rc

@@ -1,9 +1,8 @@
 /*
- * Lets several hosts share an estate (a simulated AWS account) by storing it in a PostgreSQL
- * schema.
+ * Lets several hosts share an estate by storing it in a PostgreSQL schema.
  *
- * Each host's directory contains the key file estate.key and the connection file estate.shared, but
- * no estate.db. In such a directory, opening, removing, or replacing the estate acts on the server.
+ * Each host's directory contains the key file estate.key and the address file estate.shared, but no
+ * estate.db. In such a directory, opening, removing, or replacing the estate acts on the server.
  * The local database always takes precedence, so deleting estate.db is the atomic step that
  * switches a host to the server.
  *
@@ -27,7 +26,7 @@ struct source;
 
 struct store_address {
 	struct secret database; /* libpq connection string or URI, which may contain a password */
-	char name[STORE_NAME_MAX + 1]; /* Name of the simulated account on the server */
+	char name[STORE_NAME_MAX + 1]; /* Name of the estate on the server */
 	/*
 	 * The libpq environment variables, such as PGHOST, that were set when this host was first
 	 * connected to the shared database. Each variable is preceded by a NUL byte, and a lone NUL
@@ -52,7 +51,7 @@ MUST_CHECK int store_address_set_name(
 void store_address_done(struct store_address *address);
 
 /*
- * Reads the connection file in 'home' without contacting the server. Fills 'address' only if
+ * Reads the address file in 'home' without contacting the server. Fills 'address' only if
  * *is_shared is set to true. The caller must always call store_address_done().
  */
 MUST_CHECK int store_address_read(
@@ -124,7 +123,7 @@ MUST_CHECK int store_join(const char *home, const struct store_address *address,
     struct error *err);
 
 /*
- * Removes the connection file and key file from 'home' without contacting the server. Returns
+ * Removes the address file and key file from 'home' without contacting the server. Returns
  * ERR_SHARE if 'home' doesn't use a shared database.
  */
 MUST_CHECK int store_leave(const char *home, struct error *err);

@@ -1,7 +1,7 @@
 /*
- * The store persists an estate (a simulated AWS account). It manages the database, its encryption
- * key, locks, and transactions. No other layer contains SQL. The headers in rows/ declare the
- * functions for each table.
+ * The store persists an estate. It manages the database, its encryption key, locks, and
+ * transactions. No other layer contains SQL. The headers in rows/ declare the functions for each
+ * table.
  *
  * After store_open(), access rows in one of two ways:
  * - To read, call store_begin_read() and store_end_read(). Readers don't wait for writers.

@@ -17,8 +17,8 @@ static const struct api_shape region_name = {.type = JSON_STRING,
     .regex = "^([a-z]+-){2,3}[0-9]+$"};
 
 /*
- * Sets *other to a handle for the simulated account in another Region. The Region must be in the
- * same AWS partition. The caller must not free the handle.
+ * Sets *other to a handle for the estate in another Region. The Region must be in the same AWS
+ * partition. The caller must not free the handle.
  */
 static int find_region(
     struct estate *estate, const char *region, struct estate **other, struct error *err)
@@ -69,7 +69,7 @@ static int begin(struct estate *estate, const struct json *input, enum kms_actio
  * Describes the internal call that KMS makes in the other Region, for that Region's CloudTrail log.
  */
 struct remote_call {
-	struct estate *estate; /* Borrowed handle for the simulated account in the other Region. */
+	struct estate *estate; /* Borrowed handle for the estate in the other Region. */
 	struct json_writer input, answer;
 };
 

@@ -3,8 +3,8 @@
  * stored as text. Its first line is the ID of the HSM that was copied. Each further line describes
  * an item that the HSM was missing, in the form "<kind> <reference> <length> <name>".
  *
- * Each such backup is also recorded in the command history. Most backups run in the background, so
- * they wouldn't otherwise appear there.
+ * Each such backup is also recorded in the journal. Most backups run in the background, so they
+ * wouldn't otherwise appear there.
  */
 #include "estate/backup/origin.h"
 

@@ -16,13 +16,13 @@ struct backup_origin {
 
 /*
  * Records that a new backup was made from inconsistent HSMs, and reports this in the log and in the
- * command history. 'frozen' is the ID of the partition that contains the backup's data.
+ * journal. 'frozen' is the ID of the partition that contains the backup's data.
  */
 MUST_CHECK int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
     enum copy_kind kind, const struct backup_origin *origin, struct error *err);
 /*
  * Reports that a new HSM was restored from a backup of inconsistent HSMs. The report goes to the
- * log and the command history. Does nothing for other backups. 'made' is the new HSM's partition.
+ * log and the journal. Does nothing for other backups. 'made' is the new HSM's partition.
  */
 MUST_CHECK int origin_record_restore(struct estate *estate, const struct cluster_row *cluster,
     const struct backup_row *backup, const struct partition *made, struct error *err);

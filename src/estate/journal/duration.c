@@ -75,7 +75,7 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		 * Each control plane event stores the net number of HSMs added so far, so use that
 		 * to get the current number of HSMs. Adding up the HSMs that each command created
 		 * could give the wrong total, because a killed command might be missing from the
-		 * command history.
+		 * journal.
 		 */
 		if (event->group == JOURNAL_GROUP_NOTE && event->order >= meter->order) {
 			meter->order = event->order;

@@ -1,4 +1,4 @@
-/* This file starts and stops the journal (the command history), and adds entries to it. */
+/* This file starts and stops the journal, and adds entries to it. */
 #include "estate/journal/private.h"
 
 #include "base/bytes.h"

@@ -1,6 +1,6 @@
 /*
- * This file records control plane changes, such as CreateHsm, in the command history, and reads
- * them back. Each record is called a note.
+ * This file records control plane changes, such as CreateHsm, in the journal, and reads them back.
+ * Each record is called a note.
  */
 #include "estate/journal/private.h"
 
@@ -40,7 +40,7 @@ static const struct {
 };
 
 /*
- * Does nothing unless the command history is enabled. The cached setting is up to date, because
+ * Does nothing unless the journal is enabled. The cached setting is up to date, because
  * estate_journal_look() refreshes it at the start of the transaction.
  */
 int estate_note_change(struct estate *estate, const struct change_note *note, struct error *err)

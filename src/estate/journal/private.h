@@ -1,5 +1,5 @@
 /*
- * This header declares the internals of the journal, which is the command history.
+ * This header declares the internals of the journal.
  *
  * estate_journal_start() counts the existing resources, and saves the counts as a struct census.
  * While the journal is on, each command adds an entry to it. HSMs record their changes as audit

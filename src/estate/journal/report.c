@@ -1,6 +1,6 @@
 /*
- * This file builds a report from the command history. The report lists each command with the
- * changes that it made, and then the net result of all commands.
+ * This file builds a report from the journal. The report lists each command with the changes that
+ * it made, and then the net result of all commands.
  */
 #include "estate/journal/private.h"
 
@@ -96,11 +96,11 @@ static bool has_only_standing_guesses(const char *lines)
 }
 
 /*
- * Removes the command history rows that aren't commands. localhsm's client libraries write such
- * rows only to list the unconfirmed assumptions about AWS that they relied on.
+ * Removes the journal rows that aren't commands. localhsm's client libraries write such rows only
+ * to list the guesses that they relied on.
  *
- * This function saves those assumptions in report->other_guesses. It moves the removed rows to the
- * end of the array, and sets *count to the number of remaining rows.
+ * This function saves those guesses in report->other_guesses. It moves the removed rows to the end
+ * of the array, and sets *count to the number of remaining rows.
  */
 static int remove_guess_only_rows(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)

@@ -1,6 +1,6 @@
 /*
- * This file lets a machine join, leave, inspect, and upgrade a simulated AWS account that several
- * machines share through a PostgreSQL database.
+ * This file lets a machine join, leave, inspect, and upgrade an estate that several machines share
+ * through a PostgreSQL database.
  */
 #include "localhsm/share.h"
 
@@ -68,8 +68,7 @@ static enum share_change change_to(const char *home, const struct store_address 
 
 /*
  * Rewords the errors from an attempt to join a shared database. The default messages assume that
- * this machine has already joined. The new messages tell the user to ask for a new connection file
- * (an invitation).
+ * this machine has already joined. The new messages tell the user to ask for a new invitation.
  */
 static int explain_join_error(const struct share_view *view, struct error *err)
 {

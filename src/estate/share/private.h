@@ -1,6 +1,6 @@
 /*
- * This header declares the internal functions that let several machines share a simulated AWS
- * account through a PostgreSQL database.
+ * This header declares the internal functions that let several machines share an estate through a
+ * PostgreSQL database.
  */
 #ifndef LOCALHSM_ESTATE_SHARE_PRIVATE_H
 #define LOCALHSM_ESTATE_SHARE_PRIVATE_H
@@ -27,16 +27,16 @@ struct invitation {
 void invitation_done(struct invitation *invitation);
 
 /*
- * Reads an invitation (the connection file for a shared database) from 'path', or from standard
- * input if 'path' is "-". Returns ERR_FILE_READ if the file is unreadable, and ERR_JOIN if it is
- * invalid. Error messages never quote the file, because it contains secrets.
+ * Reads an invitation from 'path', or from standard input if 'path' is "-". Returns ERR_FILE_READ
+ * if the file is unreadable, and ERR_JOIN if it is invalid. Error messages never quote the file,
+ * because it contains secrets.
  */
 MUST_CHECK int invitation_read(const char *path, struct invitation *invitation, struct error *err);
 /* Returns true if 'path' is a regular file that contains this invitation. */
 bool invitation_is_at(const struct invitation *invitation, const char *path);
 /*
- * Serializes the invitation (connection file) as JSON, and appends it to 'text'. The JSON contains
- * secrets, so the caller must wipe it.
+ * Serializes the invitation as JSON, and appends it to 'text'. The JSON contains secrets, so the
+ * caller must wipe it.
  */
 MUST_CHECK int invitation_print(
     const struct invitation *invitation, struct bytes *text, struct error *err);

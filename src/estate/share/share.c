@@ -1,6 +1,6 @@
 /*
- * This file moves a simulated AWS account from local storage to a PostgreSQL database. It also
- * writes an invitation, which is the file that other machines use to connect.
+ * This file moves an estate from local storage to a PostgreSQL database. It also writes invitations
+ * for other machines.
  *
  * The invitation is written under a temporary name before the move, and renamed afterward. As a
  * result, a full disk is detected before the move, and an invitation exists only if the move
@@ -29,7 +29,7 @@ struct sharing {
 	struct invitation invitation;
 	bool was_shared;
 	struct estate *estate;
-	bool is_new; /* True if no simulated account existed, so an empty one was created. */
+	bool is_new; /* True if no estate existed, so an empty one was created. */
 	/* The version of the newly created database, used to check later that it is still empty. */
 	struct store_mark empty;
 	struct bytes text; /* The contents of the invitation file. */
@@ -173,9 +173,9 @@ static int move(struct sharing *sharing, struct error *err)
 }
 
 /*
- * Cleans up after a failed attempt to move the simulated account to PostgreSQL. Removes the
- * snapshot file. If this command created an empty local database, removes that too, because it
- * would block a later 'localhsm join'.
+ * Cleans up after a failed attempt to move the estate to PostgreSQL. Removes the snapshot file. If
+ * this command created an empty local database, removes that too, because it would block a later
+ * 'localhsm join'.
  */
 static void undo_sharing(struct sharing *sharing)
 {
@@ -198,7 +198,7 @@ static void undo_sharing(struct sharing *sharing)
 	(void)!estate_destroy(request->home, request->owner, request->ports, &ignored);
 }
 
-/* Writing the invitation (connection file) for other machines */
+/* Writing the invitation for other machines */
 
 static int draft_invitation(struct sharing *sharing, struct error *err)
 {

@@ -1,7 +1,7 @@
 /*
- * This file opens temporary copies of snapshots. A copy contains all secrets of the simulated AWS
- * account, so it must not be left on disk. If a process is killed, the next call to
- * snapshot_copy_open() or estate_destroy() removes its copy.
+ * This file opens temporary copies of snapshots. A copy contains all secrets of the estate, so it
+ * must not be left on disk. If a process is killed, the next call to snapshot_copy_open() or
+ * estate_destroy() removes its copy.
  */
 #include "localhsm/snapshot.h"
 

@@ -1,7 +1,7 @@
 /*
  * A struct key_trace records one event in the life of a token key, such as its creation or export.
- * These records are written only while the command history is enabled. They are kept after the key
- * is deleted, so that a report can show where the key was copied. They contain no key material.
+ * These records are written only while the journal is enabled. They are kept after the key is
+ * deleted, so that a report can show where the key was copied. They contain no key material.
  */
 #ifndef LOCALHSM_PARTITION_KEY_TRACE_H
 #define LOCALHSM_PARTITION_KEY_TRACE_H
@@ -15,7 +15,7 @@
 enum trace_event {
 	/*
 	 * The key already existed when localhsm started tracking keys. This value is also used for
-	 * keys that localhsm creates when it builds a local replica of a real cluster.
+	 * keys that localhsm creates when it builds a twin.
 	 */
 	TRACE_HELD,
 	TRACE_ADDED,
@@ -52,7 +52,7 @@ void key_trace_done(struct key_trace *trace);
 
 /*
  * Computes a truncated MAC that identifies a key's material without revealing it. Fingerprints are
- * comparable only within one simulated account.
+ * comparable only within one estate.
  */
 MUST_CHECK int key_fingerprint(struct store *store, const struct key_object *key,
     unsigned char fingerprint[FINGERPRINT_LEN], struct error *err);
@@ -77,8 +77,7 @@ char *trace_read_text(struct bytes_reader *reader);
 
 /*
  * These two functions record an event in the life of a key, such as its creation or export. They
- * ignore session keys and keys on a Luna appliance, and they do nothing if the command history is
- * disabled.
+ * ignore session keys and keys on a Luna appliance, and they do nothing if the journal is disabled.
  *
  * Record a TRACE_ADDED event before you save the new key. If the key is already stored, the event
  * is recorded as TRACE_CHANGED instead.

@@ -82,7 +82,7 @@ int postgres_open(struct db *handle, struct error *err)
 
 /*
  * Returns true if this host is still configured to use the same database, by checking that its
- * connection file is unchanged. This doesn't contact the server. pg_head_read() detects whether the
+ * address file is unchanged. This doesn't contact the server. pg_head_read() detects whether the
  * tables on the server were replaced.
  */
 bool postgres_is_in_place(struct db *handle)

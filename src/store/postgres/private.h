@@ -115,8 +115,8 @@ struct pg_db {
 	const struct ports *ports;
 	char *home, *address_path;
 	/*
-	 * The result of stat() on the connection file (estate.shared) when the database was opened.
-	 * It is all zeros if the file didn't exist.
+	 * The result of stat() on the address file (estate.shared) when the database was opened. It
+	 * is all zeros if the file didn't exist.
 	 */
 	struct stat address_file;
 	struct store_address address;

@@ -70,8 +70,8 @@ void pg_end(struct pg_db *db)
 }
 
 /*
- * Derives an advisory lock ID by hashing the name of the simulated account. Several accounts can
- * share a database, and each one needs its own lock.
+ * Derives an advisory lock ID by hashing the name of the estate. Several estates can share a
+ * database, and each one needs its own lock.
  */
 static int64_t lock_number(const struct pg_db *db)
 {

@@ -13,8 +13,8 @@
 struct audit_row {
 	int64_t number; /* Event number across all HSMs' logs, assigned by the store */
 	/*
-	 * ID of the command that caused the event, as recorded in the command history, or 0. The
-	 * store sets this field. See store_set_entry().
+	 * ID of the command that caused the event, as recorded in the journal, or 0. The store sets
+	 * this field. See store_set_entry().
 	 */
 	int64_t entry;
 	int64_t partition;

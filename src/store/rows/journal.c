@@ -1,4 +1,4 @@
-/* Reads and writes the command history (journal), including notes on what each command changed. */
+/* Reads and writes the journal, including notes on what each command changed. */
 #include "store/rows/journal.h"
 
 #include "base/bytes.h"
@@ -151,7 +151,7 @@ int store_audit_last(struct store *store, int64_t *number, struct error *err)
 	return rc;
 }
 
-/* Serializes a change record from the command history, so that its MAC can be computed. */
+/* Serializes a change record from the journal, so that its MAC can be computed. */
 
 static void note_fields(struct bytes *data, const struct note_row *row, const char *name)
 {

@@ -1,7 +1,4 @@
-/*
- * Stores the journal, which is the history of commands, their output, and their changes. Each row
- * is protected by a MAC.
- */
+/* Stores the journal: commands, their output, and their changes. Each row is protected by a MAC. */
 #ifndef LOCALHSM_STORE_ROWS_JOURNAL_H
 #define LOCALHSM_STORE_ROWS_JOURNAL_H
 
@@ -13,21 +10,19 @@
 #include <stdint.h>
 
 /*
- * Sets the ID that identifies the current command in the command history, and returns the previous
- * ID. Pass 0 if no command is running. Subsequent audit events and control plane changes are tagged
- * with this ID.
+ * Sets the ID that identifies the current command in the journal, and returns the previous ID. Pass
+ * 0 if no command is running. Subsequent audit events and control plane changes are tagged with
+ * this ID.
  */
 int64_t store_set_entry(struct store *store, int64_t entry);
-/* Returns the ID of the current command in the command history, or 0 if there is none. */
+/* Returns the ID of the current command in the journal, or 0 if there is none. */
 int64_t store_entry(const struct store *store);
 /*
- * Tells the store whether the command history is enabled. While it is disabled, store_note_label()
- * does nothing.
+ * Tells the store whether the journal is enabled. While it is disabled, store_note_label() does
+ * nothing.
  */
 void store_set_journaled(struct store *store, bool is_on);
-/*
- * Adds a command to the command history, with the current time and the ID from store_set_entry().
- */
+/* Adds a command to the journal, with the current time and the ID from store_set_entry(). */
 MUST_CHECK int store_journal_add(
     struct store *store, const struct journal_entry *entry, struct error *err);
 
@@ -49,7 +44,7 @@ MUST_CHECK int store_journal_clear(struct store *store, struct error *err);
 MUST_CHECK int store_audit_last(struct store *store, int64_t *number, struct error *err);
 
 /*
- * A record in the command history for a change that no HSM audit log shows, such as a control plane
+ * A record in the journal for a change that no HSM audit log shows, such as a control plane
  * operation.
  */
 struct note_row {
@@ -62,14 +57,14 @@ struct note_row {
 MUST_CHECK int store_note_add(struct store *store, int kind, const char *cluster_id,
     const char *name, uint64_t count, struct error *err);
 /*
- * Audit events don't include key labels, so the command history saves each label in a separate
- * record of this type. The record's 'name' field contains the label, and its 'count' field contains
- * the number of the audit event.
+ * Audit events don't include key labels, so the journal saves each label in a separate record of
+ * this type. The record's 'name' field contains the label, and its 'count' field contains the
+ * number of the audit event.
  */
 #define NOTE_LABEL 1000
 /*
- * Saves a key's label in the command history, and links the label to the most recent audit event.
- * Does nothing if the command history is disabled.
+ * Saves a key's label in the journal, and links the label to the most recent audit event. Does
+ * nothing if the journal is disabled.
  */
 MUST_CHECK int store_note_label(struct store *store, const char *label, struct error *err);
 /*
@@ -77,8 +72,8 @@ MUST_CHECK int store_note_label(struct store *store, const char *label, struct e
  * - NOTE_MERGE: The backup combined the contents of all HSMs.
  * - NOTE_LACKS: The backup copied one HSM, which was missing some objects.
  *
- * The records are stored in the command history. Their 'name' field is a serialized struct
- * backup_origin, and their 'count' field is an enum copy_kind.
+ * The records are stored in the journal. Their 'name' field is a serialized struct backup_origin,
+ * and their 'count' field is an enum copy_kind.
  */
 #define NOTE_MERGE 1001
 #define NOTE_LACKS 1002

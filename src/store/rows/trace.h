@@ -1,7 +1,6 @@
 /*
  * Stores records of key activity: when keys are saved, exported, or used for wrapping. Activity is
- * recorded only while the command history is enabled. The store treats each record as an opaque
- * blob.
+ * recorded only while the journal is enabled. The store treats each record as an opaque blob.
  */
 #ifndef LOCALHSM_STORE_ROWS_TRACE_H
 #define LOCALHSM_STORE_ROWS_TRACE_H

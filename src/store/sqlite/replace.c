@@ -201,7 +201,7 @@ static int remove_all(struct sqlite_db *db, struct error *err)
 	int rc = replacement_finish(db, err);
 
 	/*
-	 * An interrupted move to PostgreSQL can leave a connection file behind. Remove it first, or
+	 * An interrupted move to PostgreSQL can leave estate.shared behind. Remove it first, or
 	 * this host would switch to the server as soon as the local database is deleted.
 	 */
 	if (!rc)

@@ -140,9 +140,8 @@ static const char version_4[] =
     " region TEXT NOT NULL, record TEXT NOT NULL, mac BLOB NOT NULL) STRICT;";
 
 /*
- * Version 5 adds the journal (the command history). Existing audit events belong to no journal
- * entry. It also drops the key_owner index, which slowed every key write and was used only when
- * deleting a user.
+ * Version 5 adds the journal. Existing audit events belong to no journal entry. It also drops the
+ * key_owner index, which slowed every key write and was used only when deleting a user.
  */
 static const char version_5[] =
     "DROP INDEX key_owner;"

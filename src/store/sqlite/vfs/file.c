@@ -69,8 +69,8 @@ static int vfs_sync(sqlite3_file *base, int flags UNUSED)
 	struct vfs_file *file = (struct vfs_file *)base;
 
 	/*
-	 * Skip the flush during a fault-injection test (drill). The test uses a temporary database,
-	 * which doesn't need to survive a crash.
+	 * Skip the flush during a drill. The drill uses a temporary estate, which doesn't need to
+	 * survive a crash.
 	 */
 	if (sandbox_variable(TRIAL_DIRECTORY))
 		return SQLITE_OK;
