@@ -8,7 +8,7 @@
 struct json;
 
 struct approve {
-	/* The token file, and the directory that stores the simulated account. */
+	/* The token file, and the directory that stores the estate. */
 	const char *path, *home;
 	/* The values of --key and --cluster-id. Either may be NULL. */
 	const char *key_path, *cluster_id;

@@ -146,9 +146,9 @@ struct check_request {
 MUST_CHECK int check_estate(struct estate *estate, const struct check_request *request,
     struct check_report *report, struct error *err);
 /*
- * Checks real clusters, using the listing of their users and keys that is saved in 'directory'.
- * 'now' is in microseconds since 1970. Fails with ERR_FILE_READ if the listing can't be read, or
- * with ERR_LAB if it doesn't contain the requested cluster.
+ * Checks real clusters, using the inventory in 'directory'. 'now' is in microseconds since 1970.
+ * Fails with ERR_FILE_READ if the inventory can't be read, or with ERR_LAB if it doesn't contain
+ * the requested cluster.
  */
 MUST_CHECK int check_lists(const char *directory, int64_t now, const struct check_request *request,
     struct check_report *report, struct error *err);

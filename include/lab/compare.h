@@ -78,8 +78,8 @@ enum difference_kind {
 	DIFFERENCE_MTLS,
 
 	/*
-	 * A property can't be compared, because the inventory of a real cluster doesn't show it.
-	 * 'name' identifies the key, user, or cluster, and 'member' names the property.
+	 * A property can't be compared, because the inventory doesn't show it. 'name' identifies
+	 * the key, user, or cluster, and 'member' names the property.
 	 */
 	DIFFERENCE_UNKNOWN,
 };
@@ -133,8 +133,8 @@ struct difference {
 	const char *owner;
 	/*
 	 * The reason why no repair command is suggested, or NULL if a command is suggested. It can
-	 * also be NULL if the two clusters are in different simulated accounts, because localhsm
-	 * never suggests commands for such clusters.
+	 * also be NULL if the two clusters are in different estates, because localhsm never
+	 * suggests commands for such clusters.
 	 */
 	const char *reason;
 	/* True if the command changes the source cluster instead of the destination cluster. */
@@ -151,8 +151,8 @@ struct comparison {
 	bool by_material;   /* True if keys are matched by key material, not by reference. */
 	size_t paired_keys; /* Number of keys that exist on both clusters. */
 	/*
-	 * True if either cluster is a local replica of a real cluster. In that case, the comparison
-	 * uses only the values that were collected from the real cluster.
+	 * True if either cluster is a twin. In that case, the comparison uses only the values that
+	 * were collected from the real cluster.
 	 */
 	bool by_lists;
 	bool has_passwords; /* True if password hashes were compared. */
@@ -171,8 +171,8 @@ struct compare_summary compare_summary(const struct comparison *comparison);
 struct compare_request {
 	const char *source_id, *destination_id;
 	/*
-	 * The simulated account that contains the source cluster, or NULL if both clusters are in
-	 * the same account. No repair commands are suggested for clusters in different accounts.
+	 * The estate that contains the source cluster, or NULL if both clusters are in the same
+	 * estate. No repair commands are suggested for clusters in different estates.
 	 */
 	struct estate *source_estate;
 	/* If true, a suggested command may delete the only remaining copy of a key. */
@@ -204,11 +204,10 @@ MUST_CHECK int compare_request_configure(struct estate *estate, struct compare_r
  * If the clusters are clones, keys are matched by key reference. Otherwise, they are matched by key
  * material.
  *
- * Special rules apply to a local replica (a copy of a cluster in which the keys are dummies):
- * - If the replica was built from the source cluster, and that cluster is in another simulated
- *   account, keys are matched by reference. Key material, passwords, and signing keys are not
- *   compared.
- * - If the replica was built from a real cluster, some of the real values may be unknown. They are
+ * Special rules apply to a twin:
+ * - If the twin was built from the source cluster, and that cluster is in another estate, keys are
+ *   matched by reference. Key material, passwords, and signing keys are not compared.
+ * - If the twin was built from a real cluster, some of the real values may be unknown. They are
  *   reported as DIFFERENCE_UNKNOWN, and no suggested command depends on them.
  */
 MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_request *request,

@@ -28,8 +28,8 @@ struct covers {
 
 /*
  * Finds the directories to hide from a sandboxed command. 'places' lists the directories of the
- * user's simulated AWS accounts and CloudHSM clients. For an account, the whole directory is
- * hidden. For a client, only the configuration and log directories are hidden.
+ * user's estates and CloudHSM clients. For an estate, the whole directory is hidden. For a client,
+ * only the configuration and log directories are hidden.
  *
  * A directory isn't hidden if it doesn't exist, or if it contains the current directory or one of
  * the paths in 'needed'.

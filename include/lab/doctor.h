@@ -37,7 +37,7 @@ struct doctor_login {
 struct doctor_host {
 	struct home home;
 	struct error home_error; /* Set if the directories in 'home' couldn't be determined. */
-	/* True if the client configuration is stored with the simulated account. */
+	/* True if the client configuration is stored with the estate. */
 	bool is_own_client;
 	bool is_aws_client; /* True if the client configuration belongs to AWS's real Client SDK. */
 	bool has_aws_sdk; /* True if AWS's real Client SDK is installed in DOCTOR_SDK_DIRECTORY. */
@@ -50,10 +50,7 @@ struct doctor_host {
 	char *(*variable)(const char *name);
 	aws_each_line_fn *each_profile_line;
 	int (*complete)(const struct home *home, struct config *config, struct error *err);
-	/*
-	 * Opens the estate (the simulated account) without creating it. The caller of
-	 * doctor_examine() must close it.
-	 */
+	/* Opens the estate without creating it. The caller of doctor_examine() must close it. */
 	int (*open_estate)(void *context, struct estate **estate, struct error *err);
 	void *context;
 };
@@ -72,7 +69,7 @@ struct diagnosis {
 	struct doctor_finding *findings; /* The results, in the order in which the checks ran. */
 	size_t n_findings;
 	size_t counts[DOCTOR_RESULTS];
-	bool has_estate; /* True if the simulated account is readable and writable. */
+	bool has_estate; /* True if the estate is readable and writable. */
 };
 
 /*

@@ -26,7 +26,7 @@ struct error;
 struct json_writer;
 struct ports;
 
-/* The possible results of one fault-injection test of a command, ordered from best to worst. */
+/* The possible results of a trial, ordered from best to worst. */
 enum drill_verdict {
 	DRILL_SAME, /* The command succeeded, with the same outcome as the baseline run. */
 	/* The command failed, but running it again produced the correct final state. */
@@ -398,7 +398,7 @@ void drill_write_json(struct json_writer *out, const struct drill_view *view);
  * come last so that they stay visible. Marks 'out' as failed if memory runs out.
  */
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out);
-/* Writes the report as JUnit XML, with one <testcase> element for each fault-injection test. */
+/* Writes the report as JUnit XML, with one <testcase> element for each trial. */
 void drill_write_junit(const struct drill_view *view, struct bytes *out);
 
 #endif

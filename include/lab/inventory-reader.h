@@ -1,5 +1,5 @@
 /*
- * Reads a saved inventory of real CloudHSM clusters. An inventory is a directory of output from
+ * Reads an inventory of real CloudHSM clusters. An inventory is a directory of output from
  * cloudhsm-cli and the AWS CLI, saved by scripts/collect or by hand. In identifiers, an inventory
  * is called "lists".
  *
@@ -8,8 +8,7 @@
  * not an error. Instead, the reader records each problem as a note. A problem that makes the
  * inventory incomplete is called a gap.
  *
- * The result can be checked for problems, or used to build a twin (a local replica of a cluster,
- * with dummy keys).
+ * The result can be checked for problems, or used to build a twin.
  */
 #ifndef LOCALHSM_LAB_INVENTORY_READER_H
 #define LOCALHSM_LAB_INVENTORY_READER_H
@@ -51,19 +50,18 @@ struct listed_user {
 	bool is_partial;      /* True if the user is missing from some HSMs. */
 	bool mfa_differs, quorum_differs;
 	/*
-	 * True if the saved user listing doesn't show the user's role, lock state, or signing key
+	 * True if the inventory doesn't show the user's role, lock state, or signing key
 	 * registration. localhsm then assumes the missing value.
 	 */
 	bool is_presumed;
-	bool is_unlisted; /* True if no complete listing of this user's keys was saved. */
+	bool is_unlisted; /* True if the inventory has no complete list of this user's keys. */
 	/*
 	 * True if the user registered a signing key for MFA or for quorum approval, respectively.
 	 */
 	bool mfa, quorum;
 	/*
-	 * A local replica of the cluster uses dummy keys in place of the users' signing keys. This
-	 * number selects the user's dummy key, starting at 1. It is 0 if the user has no signing
-	 * key.
+	 * A twin uses dummy keys in place of the users' signing keys. This number selects the
+	 * user's dummy key, starting at 1. It is 0 if the user has no signing key.
 	 */
 	size_t material;
 	/*
@@ -74,7 +72,7 @@ struct listed_user {
 };
 
 /*
- * A key as it was parsed from a saved inventory. To compare keys, first convert them with
+ * A key as it was parsed from an inventory. To compare keys, first convert them with
  * listed_key_record().
  */
 struct listed_key {
@@ -83,33 +81,29 @@ struct listed_key {
 	 * must be first, because compare_references() reads the start of the struct.
 	 */
 	struct key_view view;
-	/*
-	 * Bit mask of the attributes that the saved key listing omits. Default values are used for
-	 * them.
-	 */
+	/* Bit mask of the attributes that the inventory omits. Default values are used for them. */
 	uint64_t absent;
 	/* False for output from clients before version 5.14, which omit key quorum values. */
 	bool has_quorum_values;
 	bool is_inconsistent; /* True if the key differs between HSMs. */
-	/* True if the saved key listings contradict each other about this key. */
+	/* True if the inventory's key lists contradict each other about this key. */
 	bool has_conflict;
-	/* True if the key is left out of the simulated copy of the real cluster. */
+	/* True if the key is left out of the twin. */
 	bool is_omitted;
 	/*
-	 * Fingerprint of the dummy key that represents this key in the cluster's local replica. It
-	 * is all zeros until the dummy key is stored.
+	 * Fingerprint of the dummy key that represents this key in the cluster's twin. It is all
+	 * zeros until the dummy key is stored.
 	 */
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
 	/* The remaining fields are temporary, and aren't saved in the database. */
 	/*
-	 * A local replica of a real cluster uses dummy key material. This number, which starts at
-	 * 1, selects the dummy material for this key. All copies of a key have the same number, as
-	 * do both keys of a key pair.
+	 * A twin uses dummy key material. This number, which starts at 1, selects the dummy
+	 * material for this key. All copies of a key have the same number, as do both keys of a key
+	 * pair.
 	 */
 	size_t material;
 	/*
-	 * The reason why the key can't be added to the cluster's local replica, or NULL if it can
-	 * be added.
+	 * The reason why the key can't be added to the cluster's twin, or NULL if it can be added.
 	 */
 	const char *refusal;
 	/* True if the saved output wrapped the EC point in a DER OCTET STRING. */
@@ -133,8 +127,8 @@ struct unmatched_key_store {
 };
 
 /*
- * Flags for the properties of a real cluster. A flag is set if the saved listing of the cluster
- * shows the property. Otherwise, localhsm assumes a default value.
+ * Flags for the properties of a real cluster. A flag is set if the inventory shows the property.
+ * Otherwise, localhsm assumes a default value.
  */
 enum shown_fact {
 	SHOWN_TYPE = 1U << 0,
@@ -162,7 +156,7 @@ enum shown_fact {
 struct listed_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	char zone[32], eni_id[32], ip[16];
-	/* State of the real HSM. In a local replica of the cluster, every HSM is ACTIVE. */
+	/* State of the real HSM. In a twin, every HSM is ACTIVE. */
 	enum hsm_state state;
 	const char *state_message; /* The HSM's StateMessage, or NULL if it has none. */
 };
@@ -196,19 +190,19 @@ struct listed_cluster {
 	struct listed_key *keys;
 	size_t n_keys;
 	/*
-	 * Number of the real cluster's keys that couldn't be added to its local replica, because
-	 * the simulated HSMs rejected them.
+	 * Number of the real cluster's keys that couldn't be added to its twin, because the
+	 * simulated HSMs rejected them.
 	 */
 	size_t n_refused;
 	/*
-	 * Token keys that the cluster's local replica omits because too little is known about them.
-	 * They are sorted by key reference.
+	 * Token keys that the cluster's twin omits because too little is known about them. They are
+	 * sorted by key reference.
 	 */
 	struct listed_key *omitted;
 	size_t n_omitted;
 	struct listed_backup *backups;
 	size_t n_backups;
-	/* If true, the cluster's backups aren't re-created when its local replica is built. */
+	/* If true, the cluster's backups aren't re-created when its twin is built. */
 	bool skips_backups;
 	/* Number of approvals that each service requires, or QUORUM_OFF. */
 	unsigned quorum[QUORUM_VALUES];
@@ -222,7 +216,7 @@ struct listed_cluster {
 	bool has_key_stores;
 	/* The cluster certificate as PEM with whitespace removed, or NULL if unknown. */
 	const char *certificate;
-	int64_t listed_at; /* When the listing of the real cluster was saved, or 0 if unknown. */
+	int64_t listed_at; /* When the inventory was collected, or 0 if unknown. */
 	/*
 	 * Bit mask (enum shown_fact) of the cluster properties that the inventory contains. It is
 	 * set after all files have been read.
@@ -233,7 +227,7 @@ struct listed_cluster {
 	struct reader_evidence *evidence;
 };
 
-/* The reason why data is missing from a saved inventory. */
+/* The reason why data is missing from an inventory. */
 enum gap_cause {
 	/*
 	 * A saved file is empty, truncated, or inconsistent, or it contains an error from the
@@ -241,19 +235,19 @@ enum gap_cause {
 	 */
 	GAP_DAMAGED,
 	GAP_UNCOLLECTED, /* No command was run to list a user's keys. */
-	GAP_PRESUMED,    /* A value was missing from the saved files, so localhsm assumed one. */
+	GAP_PRESUMED,    /* A value was missing from the inventory, so localhsm assumed one. */
 };
 
 /*
- * A message that reports missing, skipped, or assumed data in a saved inventory. It can also report
- * something that a local replica of the cluster can't reproduce.
+ * A message that reports missing, skipped, or assumed data in an inventory. It can also report
+ * something that a twin can't reproduce.
  */
 struct reader_note {
 	/* The ID of the affected cluster, or "" if the note isn't about one specific cluster. */
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	const char *what;   /* The affected item, such as "key 0x0000000000000107". */
 	const char *reason; /* A sentence that explains the problem. It has no final period. */
-	/* True if the note reports that the saved listing of the cluster is incomplete. */
+	/* True if the note reports that the inventory is incomplete. */
 	bool is_gap;
 	enum gap_cause cause;
 	bool is_about_backups; /* True if the reported problem affects only backups. */
@@ -275,8 +269,8 @@ struct saved_inventory {
 	struct reader_note *notes;
 	size_t n_notes;
 	/*
-	 * True if the replica clusters' dummy keys will never be used for cryptography.
-	 * twin_write() can then skip the slow generation of RSA primes.
+	 * True if the twins' dummy keys will never be used for cryptography. twin_write() can then
+	 * skip the slow generation of RSA primes.
 	 */
 	bool uses_placeholder_keys;
 	/* True if the inventory shows which backups exist, even if there are none. */
@@ -299,9 +293,9 @@ struct saved_inventory {
 	}
 void saved_inventory_done(struct saved_inventory *saved);
 /*
- * These functions record a problem with the saved listing of a real cluster. reader_gap() also
- * marks the listing as incomplete. 'what' names the affected item, and 'reason' is a printf format
- * string. 'cluster' may be NULL.
+ * These functions record a problem with the inventory. reader_gap() also marks the inventory as
+ * incomplete. 'what' names the affected item, and 'reason' is a printf format string. 'cluster' may
+ * be NULL.
  */
 void reader_note(struct saved_inventory *saved, const struct listed_cluster *cluster,
     const char *what, const char *reason, ...) PRINTF_LIKE(4, 5);

@@ -1,10 +1,10 @@
 /*
  * Describes and compares keys for the tools that check clusters and migrations.
  *
- * A struct key_record describes one key. Any of its values can be unknown, because a saved
- * inventory of a real cluster may be incomplete. key_same_material() decides whether two records
- * refer to the same key material. A struct key_index searches many records by that rule, and
- * key_pair_rounds() matches original keys with their copies.
+ * A struct key_record describes one key. Any of its values can be unknown, because an inventory may
+ * be incomplete. key_same_material() decides whether two records refer to the same key material. A
+ * struct key_index searches many records by that rule, and key_pair_rounds() matches original keys
+ * with their copies.
  *
  * Records don't own their strings. The strings are allocated from a pool or borrowed from other
  * records, and must outlive the record.
@@ -59,19 +59,19 @@ enum key_provenance {
 	/* The key was created or imported in the simulator, so all its values are known. */
 	PROVENANCE_OWN,
 	/*
-	 * The key belongs to a real cluster. It was read from a saved inventory, or it is the dummy
-	 * key that represents the real key in a local replica of the cluster.
+	 * The key belongs to a real cluster. It was read from an inventory, or it is the dummy key
+	 * that represents the real key in a twin.
 	 */
 	PROVENANCE_LISTED,
 	/*
 	 * The key is a copy of a dummy key (a stand-in for a real cluster's key). The copy was
-	 * created during a practice migration.
+	 * created during a rehearsal.
 	 */
 	PROVENANCE_COPY,
 	/*
-	 * The key's origin is unknown. The key is in a local replica of a real cluster, but an
-	 * older localhsm release built that replica without recording the real cluster's keys. The
-	 * key may represent a real key, or it may have been added to the replica later.
+	 * The key's origin is unknown. The key is in a twin, but an older localhsm release built
+	 * that twin without recording the real cluster's keys. The key may represent a real key, or
+	 * it may have been added to the twin later.
 	 */
 	PROVENANCE_UNRECORDED,
 };
@@ -88,8 +88,8 @@ struct key_record {
 	uint64_t reference;
 	uint64_t known;
 	/*
-	 * Bit mask of the attributes that are missing from the real cluster's saved inventory.
-	 * Default values are assumed for them.
+	 * Bit mask of the attributes that are missing from the real cluster's inventory. Default
+	 * values are assumed for them.
 	 */
 	uint64_t presumed;
 	/* Bit mask of the attributes whose values differ between the HSMs of the real cluster. */
@@ -111,8 +111,8 @@ struct key_record {
 	const char *label, *owner;
 	/*
 	 * The key's label. If the key has no label, this is its key reference as a string. The
-	 * migration script uses the same string as the label when it copies such a key, so the key
-	 * and its copy can be matched by name.
+	 * runbook uses the same string as the label when it copies such a key, so the key and its
+	 * copy can be matched by name.
 	 */
 	const char *name;
 	/* Sorted, NULL-terminated names of the users that the key is shared with. */
@@ -123,8 +123,7 @@ struct key_record {
 	bool is_inconsistent; /* True if the key differs between the cluster's HSMs. */
 	bool has_conflict;    /* True if the saved inventory files disagree about the key. */
 	/*
-	 * True if the key exists on the real cluster, but couldn't be added to the cluster's local
-	 * replica.
+	 * True if the key exists on the real cluster, but couldn't be added to the cluster's twin.
 	 */
 	bool is_omitted;
 	/*
@@ -133,8 +132,8 @@ struct key_record {
 	 */
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
 	/*
-	 * A local replica of a real cluster contains dummy keys. If this key is such a dummy key or
-	 * a copy of one, the field points to the real key's record. Otherwise, it is NULL.
+	 * A twin contains dummy keys. If this key is such a dummy key or a copy of one, the field
+	 * points to the real key's record. Otherwise, it is NULL.
 	 */
 	const struct key_record *listed;
 	/* These fields are private. Read them with key_value() and key_evidence(). */

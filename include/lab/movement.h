@@ -1,12 +1,11 @@
 /*
- * Analyzes a practice migration to find out where each token key was copied, and which security
- * settings were weakened. The analysis covers the period since the user turned on the command
- * history. Keys are identified by their key material, so it doesn't matter which program migrated
- * them.
+ * Analyzes a rehearsal to find out where each token key was copied, and which security settings
+ * were weakened. The analysis covers the period since the user turned on the journal. Keys are
+ * identified by their key material, so it doesn't matter which program migrated them.
  *
  * A cluster counts as a migration source if a key was copied from it, or if one of its backups was
  * restored. The analysis includes every key that existed on a source cluster during that period,
- * except for temporary wrapping keys.
+ * except for transport keys.
  */
 #ifndef LOCALHSM_LAB_MOVEMENT_H
 #define LOCALHSM_LAB_MOVEMENT_H
@@ -25,11 +24,11 @@ enum movement_outcome {
 	OUTCOME_DELETED, /* No cluster or KMS key has the key material anymore. */
 	OUTCOME_LEFT,    /* The key wasn't copied from its source cluster to any destination. */
 	OUTCOME_MOVED,
-	OUTCOME_ARRIVED,   /* The key was imported from outside the simulated account. */
-	OUTCOME_LEFT_OVER, /* The key is a temporary wrapping key that wasn't deleted. */
+	OUTCOME_ARRIVED,   /* The key was imported from outside the estate. */
+	OUTCOME_LEFT_OVER, /* The key is a transport key that wasn't deleted. */
 	/*
-	 * The destination cluster might already have the key, but the saved listing of that cluster
-	 * has too little data to tell.
+	 * The destination cluster might already have the key, but the inventory of that cluster has
+	 * too little data to tell.
 	 */
 	OUTCOME_UNKNOWN,
 	OUTCOMES
@@ -44,8 +43,8 @@ enum movement_route {
 	MOVED_TO_KMS,
 	MOVED_EARLIER, /* The destination cluster already had the key before the migration. */
 	/*
-	 * The migration method is unknown, because the command history was turned off when the key
-	 * was copied.
+	 * The migration method is unknown, because the journal was turned off when the key was
+	 * copied.
 	 */
 	MOVED_UNTRACED,
 	MOVEMENT_ROUTES
@@ -76,15 +75,15 @@ struct rollback {
 	char backup_id[RESOURCE_ID_MAX + 1];
 	int64_t backup_until; /* When backup 'backup_id' expires, or 0 if it never expires. */
 	/*
-	 * The saved listing of a real cluster may omit details of a backup. These fields are true
-	 * if localhsm had to assume the backup's contents or its retention period, respectively.
+	 * The inventory may omit details of a backup. These fields are true if localhsm had to
+	 * assume the backup's contents or its retention period, respectively.
 	 */
 	bool presumes_contents, presumes_retention;
 };
 
 /*
- * The cluster properties that the migration report may have to assume, because the saved listing of
- * a real cluster can omit them. Each row is X(constant, JSON name, display text).
+ * The cluster properties that the migration report may have to assume, because the inventory can
+ * omit them. Each row is X(constant, JSON name, display text).
  */
 #define EACH_PRESUMPTION(X)                                                                        \
 	X(PRESUMED_ALL, "facts", "what an earlier localhsm version assumed")                       \
@@ -125,8 +124,8 @@ struct movement_key {
 	enum movement_outcome outcome;
 	const struct movement_site
 	    /*
-	     * The key's source cluster in the migration. Imported keys and temporary wrapping keys
-	     * have no source cluster, so their current location is used instead.
+	     * The key's source cluster in the migration. Imported keys and transport keys have no
+	     * source cluster, so their current location is used instead.
 	     */
 	    *site;
 	uint64_t reference;
@@ -159,7 +158,7 @@ struct movement_copy {
 
 /* A group of keys that have the same source, destination, outcome, and migration method. */
 struct movement_flow {
-	/* The keys' source, or NULL if they were imported from outside the simulated account. */
+	/* The keys' source, or NULL if they were imported from outside the estate. */
 	const struct movement_site *from;
 	/* The keys' destination, or NULL if no copies of the keys are known. */
 	const struct movement_site *to;
@@ -255,8 +254,8 @@ struct movement {
 	struct pool pool;
 	enum movement_verdict verdict;
 	/*
-	 * Number of items that are missing from the saved listings of the real clusters. If it is
-	 * not 0, the analysis of the migration is incomplete.
+	 * Number of items that are missing from the inventory. If it is not 0, the analysis of the
+	 * migration is incomplete.
 	 */
 	size_t gaps;
 	/*
@@ -306,7 +305,7 @@ struct movement {
 };
 
 /*
- * Analyzes how keys were migrated. 'began' is the time when command recording started, taken from
+ * Analyzes how keys were migrated. 'began' is the time when the journal was turned on, taken from
  * struct journal_report. The caller must call movement_done(), even after a failure.
  */
 MUST_CHECK int movement_read(
@@ -315,9 +314,9 @@ void movement_done(struct movement *movement);
 
 struct journal_report;
 /*
- * Sets 'signed_with_twin_keys' if a command in the history used a dummy signing key for a quorum
- * approval, a key registration, or a login. A local replica of a real cluster has such dummy keys
- * in place of the users' real signing keys.
+ * Sets 'signed_with_twin_keys' if a command in the journal used a dummy signing key for a quorum
+ * approval, a key registration, or a login. A twin has such dummy keys in place of the users' real
+ * signing keys.
  */
 void movement_find_twin_signatures(struct movement *movement, const struct journal_report *journal);
 

@@ -30,10 +30,7 @@ typedef void network_warn_fn(void *context, const char *text);
  */
 MUST_CHECK int network_guard(
     enum network_policy policy, network_warn_fn *warn, void *context, struct error *err);
-/*
- * Fails with ERR_RUN if the simulated account in 'home' uses a database that requires network
- * access.
- */
+/* Fails with ERR_RUN if the estate in 'home' uses a database that requires network access. */
 MUST_CHECK int network_check_estate(const char *home, struct error *err);
 
 #endif

@@ -49,8 +49,7 @@ void recording_done(struct recording *recording);
  * function fails.
  *
  * Fails with ERR_LAB if the two runs have no test steps that can be compared. Fails with
- * ERR_INTERNAL if the command history in 'journal' doesn't match 'local'. Can also fail with
- * ERR_MEMORY.
+ * ERR_INTERNAL if the journal in 'journal' doesn't match 'local'. Can also fail with ERR_MEMORY.
  */
 MUST_CHECK int parity_compare(const struct recording *local, const struct journal_report *journal,
     const struct recording *recorded, struct json **report, struct error *err);

@@ -1,6 +1,6 @@
 /*
  * The planner works out how to migrate a cluster's keys and users to another cluster or to KMS. It
- * assigns a migration method (a route) to each key and user, or explains why none is possible.
+ * assigns a migration method to each key and user, or explains why none is possible.
  *
  * Call plan_make(), write the result with the plan_write functions, and then call plan_done().
  * Planning doesn't log in to a cluster or change it. The planner doesn't duplicate the rules of
@@ -26,19 +26,16 @@
 #include <string.h>
 
 /*
- * The migration script tags the clusters that it creates with this key. The labels of its temporary
- * wrapping keys (transport keys) also start with this string.
+ * The runbook tags the clusters that it creates with this key. The labels of its transport keys
+ * also start with this string.
  */
 #define RUNBOOK_MARK "localhsm-migrate"
-/*
- * Minimum length, in bytes, of the 'id' attribute of the migration script's temporary wrapping
- * keys.
- */
+/* Minimum length, in bytes, of the 'id' attribute of the runbook's transport keys. */
 #define TRANSPORT_ID_BYTES 16
 
 /*
- * Returns true if the key has the label that the migration script gives to its temporary wrapping
- * keys: "localhsm-migrate-" followed by the owner's name.
+ * Returns true if the key has the label that the runbook gives to its transport keys:
+ * "localhsm-migrate-" followed by the owner's name.
  */
 static inline bool plan_has_transport_label(const struct key_record *key)
 {
@@ -49,7 +46,7 @@ static inline bool plan_has_transport_label(const struct key_record *key)
 	       strcmp(key->label + sizeof(prefix) - 1, key->owner) == 0;
 }
 
-/* Returns true if the key looks like a temporary wrapping key from the migration script. */
+/* Returns true if the key looks like a transport key from the runbook. */
 static inline bool plan_is_transport_key(const struct key_record *key)
 {
 	const char *id = key_value(key, ATTR_ID);
@@ -134,7 +131,7 @@ struct plan_request {
 	const char *const *excluded_users, *const *excluded_keys;
 	size_t n_excluded_users, n_excluded_keys;
 	const struct config *config; /* The CloudHSM client's configuration, or NULL. */
-	/* The inventory of the real clusters if --inventory was specified, or NULL. */
+	/* The inventory if --inventory was specified, or NULL. */
 	const struct saved_inventory *saved;
 
 	/* The following fields apply only if the destination is a new cluster. */
@@ -157,10 +154,7 @@ struct plan_request {
 struct plan_decision {
 	enum route route;
 	const char *reason; /* Why the method was chosen, in one or more complete sentences. */
-	/*
-	 * The unconfirmed assumption about AWS that this decision relies on, or NULL. The string
-	 * comes from guess_text().
-	 */
+	/* The guess that this decision relies on, or NULL. The string comes from guess_text(). */
 	const char *guess;
 	size_t n_keys;
 	bool is_exclusion; /* True if --leave-key excludes these keys from the migration. */
@@ -172,10 +166,7 @@ enum key_outcome {
 	OUTCOME_IMPOSSIBLE,
 	OUTCOME_EXCLUDED,
 	OUTCOME_UNDECIDED,
-	/*
-	 * The saved listing of the cluster has too little data to tell whether the key can be
-	 * migrated.
-	 */
+	/* The inventory has too little data to tell whether the key can be migrated. */
 	OUTCOME_UNKNOWN,
 	OUTCOMES
 };
@@ -197,7 +188,7 @@ struct plan_user {
 	 */
 	bool logs_in, approves, needs_password;
 	bool is_excluded, is_locked;
-	bool is_unlisted; /* True if no complete listing of this user's keys was saved. */
+	bool is_unlisted; /* True if the inventory has no complete list of this user's keys. */
 };
 
 /*
@@ -215,7 +206,7 @@ struct plan_key {
 	uint64_t copy;
 	/*
 	 * The reference of a key in the migration's other cluster that might be a copy of this key,
-	 * or 0 if there is none. The saved key listings have too little data to confirm the match.
+	 * or 0 if there is none. The inventory has too little data to confirm the match.
 	 */
 	uint64_t possible_copy;
 	enum waiver waiver; /* Whether --filter or --leave-key excludes the key. */
@@ -272,7 +263,7 @@ enum note_kind {
 	NOTE_DOWNTIME,
 	NOTE_ROLLBACK,
 	NOTE_ASSUMPTION,
-	NOTE_UNKNOWN, /* A value that is missing from the saved listing of a real cluster. */
+	NOTE_UNKNOWN, /* A value that is missing from the inventory. */
 	NOTE_GUESS,
 	NOTE_UNCHECKED,
 	NOTE_CUTOVER, /* A step to perform after the migration. */
@@ -334,18 +325,18 @@ struct plan_endpoint {
 	enum cluster_mode mode;
 	bool is_dual_stack;
 	/*
-	 * False if the network type is unknown. The migration script then looks up the source
-	 * cluster's network type at run time.
+	 * False if the network type is unknown. The runbook then looks up the source cluster's
+	 * network type at run time.
 	 */
 	bool knows_network_type;
 	size_t n_hsms;
 	/* The quorum value of each service. Valid only if the cluster already exists. */
 	unsigned quorum[QUORUM_VALUES];
 	bool is_twin;
-	int64_t listed_at; /* When the listing of the real cluster was saved, or 0 if unknown. */
+	int64_t listed_at; /* When the inventory was collected, or 0 if unknown. */
 	/*
-	 * Bit mask (enum shown_fact) of the cluster settings that are missing from the saved
-	 * listing of the real cluster. The plan assumes default values for them.
+	 * Bit mask (enum shown_fact) of the cluster settings that are missing from the inventory.
+	 * The plan assumes default values for them.
 	 */
 	unsigned presumed;
 	/* The real cluster certificate's SHA-256 hash in hex, or an empty string if unknown. */
@@ -431,8 +422,8 @@ struct plan {
 	const char *risks;
 	const char *summary; /* The 'headline' string followed by the 'risks' string. */
 	/*
-	 * 'is_from_lists' is true if the plan is based on a saved listing of real clusters. In that
-	 * case, 'inventory_notes' reports the data that was missing from the listing or had to be
+	 * 'is_from_lists' is true if the plan is based on an inventory. In that case,
+	 * 'inventory_notes' reports the data that was missing from the inventory or had to be
 	 * assumed. The notes borrow their strings from plan_request.saved.
 	 */
 	bool is_from_lists;
@@ -447,13 +438,12 @@ bool plan_uses_existing_cluster(const struct plan *plan);
 bool plan_changes_region(const struct plan *plan);
 /*
  * Returns true if the plan migrates all keys, apart from those that the user excluded. Returns
- * false if the saved listing of the clusters is incomplete, or if the source cluster must be
- * repaired first.
+ * false if the inventory is incomplete, or if the source cluster must be repaired first.
  */
 bool plan_moves_all(const struct plan *plan);
 /*
  * Returns true if the migration plan needs a warning for one of these reasons:
- * - The saved listing of the real clusters is incomplete.
+ * - The inventory is incomplete.
  * - The source cluster must be repaired before the migration.
  * - No key matches --filter, which probably means that the filter has a typo.
  * - No migration method could be chosen yet for one of the HSM users.
@@ -466,8 +456,8 @@ bool plan_needs_warning(const struct plan *plan);
 bool plan_passes(const struct plan *plan);
 
 /*
- * Creates a plan from a consistent view of the simulated AWS account. The caller must call
- * plan_done(), even on failure.
+ * Creates a plan from a consistent view of the estate. The caller must call plan_done(), even on
+ * failure.
  *
  * Returns ERR_PLAN if the destination can't be created, or if an excluded key or user doesn't
  * exist. Returns ERR_LAB if the Region is unknown, or if a cluster doesn't exist, is not ACTIVE, or
@@ -481,8 +471,8 @@ MUST_CHECK int plan_write_file(
     const struct plan *plan, struct file_draft *draft, struct error *err);
 /*
  * Returns true if 'script' is an unmodified copy of a script that localhsm generated. The function
- * recognizes the migration script (migrate.sh), its Python modules, and the 'collect' script from
- * earlier localhsm releases.
+ * recognizes migrate.sh, its Python modules, and the 'collect' script from earlier localhsm
+ * releases.
  */
 bool plan_is_unedited_script(const struct bytes *script);
 

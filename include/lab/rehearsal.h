@@ -1,6 +1,6 @@
 /*
- * Builds the output of 'localhsm report', which summarizes a rehearsal (a practice migration). The
- * report lists the recorded commands, and shows where each key was copied.
+ * Builds the output of 'localhsm report', which summarizes a rehearsal. The report lists the
+ * recorded commands, and shows where each key was copied.
  */
 #ifndef LOCALHSM_LAB_REHEARSAL_H
 #define LOCALHSM_LAB_REHEARSAL_H
@@ -36,8 +36,7 @@ struct rehearsal_options {
 
 /*
  * Describes one way in which localhsm might differ from AWS, and counts the commands that were
- * affected. Either localhsm relied on an unconfirmed assumption about AWS, or it accepted a request
- * that AWS may reject.
+ * affected. Either localhsm relied on a guess, or it accepted a request that AWS may reject.
  */
 struct guess_usage {
 	const char *text;
@@ -53,18 +52,18 @@ struct guess_usage {
 };
 
 struct guess_usages {
-	/* The possible differences from AWS, in order of first occurrence. */
+	/* The guesses and accepted requests, in order of first occurrence. */
 	struct guess_usage *at;
 	size_t count;
 };
 
-/* The data for a report on everything that happened since command recording was started. */
+/* The data for a report on everything that happened since the journal was turned on. */
 struct rehearsal {
 	struct pool pool;
 	struct rehearsal_options options;
 	struct journal_report full_journal;
 	/*
-	 * The command history without localhsm's read-only commands. This is a shallow copy of
+	 * The journal without localhsm's read-only commands. This is a shallow copy of
 	 * 'full_journal'.
 	 */
 	struct journal_report journal;
@@ -80,8 +79,8 @@ struct rehearsal {
 	double cost; /* Estimated cost of the HSM-hours on AWS. */
 };
 /*
- * Collects the data for 'localhsm report', which summarizes a practice migration. Returns the same
- * errors as estate_journal_read(). The caller must call rehearsal_done(), even after a failure.
+ * Collects the data for 'localhsm report'. Returns the same errors as estate_journal_read(). The
+ * caller must call rehearsal_done(), even after a failure.
  */
 MUST_CHECK int rehearsal_read(struct estate *estate, const struct rehearsal_options *options,
     struct rehearsal *rehearsal, struct error *err);

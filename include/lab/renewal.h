@@ -18,14 +18,14 @@ struct lab;
 
 struct renewal {
 	/*
-	 * True if this host's client configuration belongs to a single simulated AWS account. If
-	 * the configuration lists a cluster that the account doesn't have, localhsm then assumes
-	 * that the cluster was deleted.
+	 * True if this host's client configuration belongs to a single estate. If the configuration
+	 * lists a cluster that the estate doesn't have, localhsm then assumes that the cluster was
+	 * deleted.
 	 */
 	bool is_own_host;
 	/*
-	 * True if the simulated account was just restored from a snapshot. A cluster ID in the
-	 * client configuration might then refer to a different cluster than before.
+	 * True if the estate was just restored from a snapshot. A cluster ID in the client
+	 * configuration might then refer to a different cluster than before.
 	 */
 	bool is_loaded;
 	/*

@@ -1,6 +1,6 @@
 /*
- * Renders the status page, a self-contained HTML document that describes the simulated account. The
- * page contains no secrets.
+ * Renders the status page, a self-contained HTML document that describes the estate. The page
+ * contains no secrets.
  */
 #ifndef LOCALHSM_LAB_STATUS_PAGE_H
 #define LOCALHSM_LAB_STATUS_PAGE_H
@@ -40,7 +40,7 @@ struct status_page_session {
 };
 
 struct status_page_options {
-	const char *location;        /* The directory of the simulated account. */
+	const char *location;        /* The directory of the estate. */
 	const struct config *config; /* This host's client configuration, or NULL. */
 	/* The settings for serving the page over HTTP, or NULL if the page is saved to a file. */
 	const struct status_page_session *session;

@@ -1,6 +1,6 @@
 /*
- * Describes a consistent view of the estate (the simulated AWS account) in all Regions, for
- * 'localhsm status' and the status page.
+ * Describes a consistent view of the estate in all Regions, for 'localhsm status' and the status
+ * page.
  *
  * The data contains no secrets. Names, labels, and tags are chosen by users, so escape them in any
  * output. Times are microseconds since 1970 on the simulated clock. Missing strings are empty.
@@ -270,9 +270,9 @@ struct status_query {
 };
 
 /*
- * Reads the status of the simulated AWS account in one transaction. Background operations that are
- * due, such as the creation of an HSM, are completed, but nothing else is changed. Free the result
- * with status_done(), even after a failure.
+ * Reads the status of the estate in one transaction. Background operations that are due, such as
+ * the creation of an HSM, are completed, but nothing else is changed. Free the result with
+ * status_done(), even after a failure.
  */
 MUST_CHECK int status_read(struct estate *estate, const struct status_query *query,
     struct status *status, struct error *err);

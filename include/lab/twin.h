@@ -1,6 +1,6 @@
 /*
- * Creates twins. A twin is a local replica of a real cluster, built from a saved inventory. It has
- * the real cluster's IDs, users, and key attributes, but dummy key material.
+ * Creates twins. A twin is a local replica of a real cluster, built from an inventory. It has the
+ * real cluster's IDs, users, and key attributes, but dummy key material.
  *
  * To create twins, call saved_inventory_read(), twin_assign_passwords(), and twin_write(), in that
  * order. twin_write() also records which values were real and which were assumed. Other tools read
@@ -56,34 +56,34 @@ MUST_CHECK int twin_assign_passwords(
     struct saved_inventory *twin, const struct twin_passwords *passwords, struct error *err);
 
 /*
- * A local replica of a real cluster uses dummy key material. This function assigns each key a
- * number that selects its dummy material. The numbers are consecutive and start at 1. twin_write()
- * calls this function automatically.
+ * A twin uses dummy key material. This function assigns each key a number that selects its dummy
+ * material. The numbers are consecutive and start at 1. twin_write() calls this function
+ * automatically.
  */
 MUST_CHECK int twin_number_materials(struct saved_inventory *saved, struct error *err);
 /*
- * Creates local replicas of the real clusters in 'twin', and adds them to the client configuration.
- * The users' signing keys are saved as described in localhsm/kept-key.h. If the simulated HSMs
- * reject an item, a note about it is added to 'twin'.
+ * Creates twins of the real clusters in 'twin', and adds them to the client configuration. The
+ * users' signing keys are saved as described in localhsm/kept-key.h. If the simulated HSMs reject
+ * an item, a note about it is added to 'twin'.
  *
  * If any cluster can't be created, all changes are rolled back. The last step replaces the
  * configuration file. If only that step fails, the clusters are kept.
  */
 MUST_CHECK int twin_write(const struct lab *lab, struct saved_inventory *twin, struct error *err);
 /*
- * Appends a report about the newly created replica clusters to 'out'. 'config' is the path of the
- * client configuration. 'user_keys' is the directory of signing keys, or NULL.
+ * Appends a report about the newly created twins to 'out'. 'config' is the path of the client
+ * configuration. 'user_keys' is the directory of signing keys, or NULL.
  */
 void twin_write_page(struct bytes *out, const struct saved_inventory *twin, const char *user_keys,
     const char *config, struct page_medium medium);
 
 /*
- * Records how a local replica differs from the real cluster. Differences arise if the cluster's
- * saved inventory was incomplete or its HSMs were inconsistent.
+ * Records how a twin differs from the real cluster. Differences arise if the cluster's inventory
+ * was incomplete or its HSMs were inconsistent.
  */
 struct twin_gaps {
 	bool is_twin;
-	/* Number of items that were missing from the saved listing of the real cluster. */
+	/* Number of items that were missing from the inventory. */
 	size_t count;
 	/* The remaining fields are private. Use the twin_gaps functions to query them. */
 	uint64_t *keys;
@@ -97,8 +97,8 @@ struct twin_gaps {
 MUST_CHECK int twin_write_gaps(
     struct estate *estate, const struct listed_cluster *cluster, size_t gaps, struct error *err);
 /*
- * Reads the saved differences between a local replica and its real cluster. Call this function
- * inside a transaction. The caller must call twin_gaps_done(), even on failure.
+ * Reads the saved differences between a twin and its real cluster. Call this function inside a
+ * transaction. The caller must call twin_gaps_done(), even on failure.
  */
 MUST_CHECK int twin_gaps_read(
     struct store *store, const char *cluster_id, struct twin_gaps *gaps, struct error *err);
@@ -108,31 +108,31 @@ bool twin_gaps_key_is_inconsistent(const struct twin_gaps *gaps, uint64_t refere
 bool twin_gaps_user_is_inconsistent(const struct twin_gaps *gaps, const char *name);
 /*
  * Returns true if the user's role, lock state, or signing key registration had to be assumed,
- * because the real cluster's saved inventory was incomplete or contradictory.
+ * because the real cluster's inventory was incomplete or contradictory.
  */
 bool twin_gaps_user_is_presumed(const struct twin_gaps *gaps, const char *name);
-/* Returns true if the real cluster's saved inventory may be missing some of the user's keys. */
+/* Returns true if the real cluster's inventory may be missing some of the user's keys. */
 bool twin_gaps_user_is_unlisted(const struct twin_gaps *gaps, const char *name);
 
 /*
- * The following types describe a real cluster from which a local replica was built. The replica
- * mixes real values with defaults and dummy keys. Code that reports on the real cluster must
- * therefore read these records, not the replica.
+ * The following types describe a real cluster from which a twin was built. The twin mixes real
+ * values with defaults and dummy keys. Code that reports on the real cluster must therefore read
+ * these records, not the twin.
  *
- * The records never change. They are kept after the replica is deleted, because backups and other
- * clusters may still contain the replica's keys.
+ * The records never change. They are kept after the twin is deleted, because backups and other
+ * clusters may still contain the twin's keys.
  */
 
 /* Size of a SHA-256 digest in hexadecimal, including the terminating NUL. */
 #define TWIN_SHA256_SIZE 65
 
-/* The values of a real cluster, saved when its local replica was built. */
+/* The values of a real cluster, saved when its twin was built. */
 struct twin_record {
 	char cluster_id[RESOURCE_ID_MAX + 1];
-	/* Number of items that were missing from the saved listing of the real cluster. */
+	/* Number of items that were missing from the inventory. */
 	size_t gaps;
 	/*
-	 * False if the replica was built by an older localhsm release, which didn't save the real
+	 * False if the twin was built by an older localhsm release, which didn't save the real
 	 * cluster's properties. The remaining fields are then zero.
 	 */
 	bool has_facts;
@@ -147,8 +147,8 @@ struct twin_record {
 	/* Expiration time of the real cluster's certificate, or 0 if unknown. */
 	int64_t certificate_expires;
 	/*
-	 * The real cluster's mutual TLS enforcement level. The local replica never enforces mutual
-	 * TLS, because its clients don't have the real certificates.
+	 * The real cluster's mutual TLS enforcement level. The twin never enforces mutual TLS,
+	 * because its clients don't have the real certificates.
 	 */
 	enum mtls_level mtls_level;
 	/* The real cluster's KMS custom key stores. They aren't re-created in the simulator. */
@@ -156,15 +156,15 @@ struct twin_record {
 	size_t n_key_stores;
 	/*
 	 * Every token key in the real cluster's inventory, sorted by key reference. This includes
-	 * keys that couldn't be added to the local replica. EC points keep their original encoding.
+	 * keys that couldn't be added to the twin. EC points keep their original encoding.
 	 */
 	struct key_record *keys;
 	size_t n_keys;
 };
 
 /*
- * The saved properties and keys of all real clusters that have a local replica in the simulator.
- * The struct is all zeros if there are no replicas.
+ * The saved properties and keys of all real clusters that have a twin. The struct is all zeros if
+ * there are no twins.
  */
 struct twin_facts {
 	struct twin_record *records;
@@ -174,23 +174,23 @@ struct twin_facts {
 	size_t n_fingerprints;
 };
 /*
- * Saves a real cluster's properties and key list in the database. Create the cluster's local
- * replica first, because this function also saves the fingerprints of the replica's dummy keys.
+ * Saves a real cluster's properties and key list in the database. Create the cluster's twin first,
+ * because this function also saves the fingerprints of the twin's dummy keys.
  */
 MUST_CHECK int twin_write_facts(
     struct estate *estate, const struct listed_cluster *cluster, struct error *err);
 /*
- * Reads the saved properties and key lists of all real clusters that have a local replica. Call
- * this inside a transaction. The records are allocated from 'pool'.
+ * Reads the saved properties and key lists of all real clusters that have a twin. Call this inside
+ * a transaction. The records are allocated from 'pool'.
  */
 MUST_CHECK int twin_facts_read(
     struct store *store, struct pool *pool, struct twin_facts *facts, struct error *err);
-/* Returns the cluster's record, or NULL if the cluster is not a local replica of a real cluster. */
+/* Returns the cluster's record, or NULL if the cluster is not a twin. */
 const struct twin_record *twin_record_of(const struct twin_facts *facts, const char *cluster_id);
 /*
  * Returns true if all the cluster properties in 'shown' (a bit mask of enum shown_fact) are known
- * rather than assumed. Pass NULL for 'record' if the cluster isn't a replica of a real cluster. All
- * properties of such a cluster are known.
+ * rather than assumed. Pass NULL for 'record' if the cluster isn't a twin. All properties of such a
+ * cluster are known.
  */
 bool twin_record_shows(const struct twin_record *record, unsigned shown);
 /*

@@ -28,7 +28,7 @@ struct lab {
 	/* The owner of new client files, or NULL for the current user. */
 	const struct file_owner *owner;
 	const struct ports *ports; /* Callbacks for reporting progress and detecting interrupts. */
-	/* The directory of the simulated account, where users' signing keys are saved. */
+	/* The directory of the estate, where users' signing keys are saved. */
 	const char *home;
 };
 
@@ -75,7 +75,7 @@ void lab_admin_name(unsigned number, char name[USERNAME_MAX + 1]);
 /*
  * Checks that another cluster can be added to the client configuration. Returns the same errors as
  * config_add_cluster(). lab_make_cluster() performs this check too. Call this function to detect
- * the problem earlier, before the simulated account is created.
+ * the problem earlier, before the estate is created.
  */
 MUST_CHECK int lab_check_config(const struct config *config, struct error *err);
 

@@ -22,8 +22,8 @@ struct verify_request {
 	const char *plan;  /* Path of plan.json. */
 	const char *lists; /* Path of the inventory directory for both clusters. */
 	/*
-	 * Path of the CSV file in which the migration script recorded its results, or NULL to look
-	 * for that file next to plan.json.
+	 * Path of the CSV file in which the runbook recorded its results, or NULL to look for that
+	 * file next to plan.json.
 	 */
 	const char *results;
 	/* The destination cluster's ID, or NULL to determine it from the input files. */

@@ -118,13 +118,13 @@ const struct key_record *access_dependent_key(
     const struct inventory *cluster, const struct inventory_user *user);
 
 /*
- * Returns true if a saved listing of a real cluster shows the key's label as "inconsistent". That
- * word might be the actual label, or it might mean that the label differs between HSMs.
+ * Returns true if an inventory shows the key's label as "inconsistent". That word might be the
+ * actual label, or it might mean that the label differs between HSMs.
  */
 bool check_has_ambiguous_label(const struct inventory *cluster, const struct key_record *key);
 /*
- * Returns a description of which HSMs have the key. A saved listing of a real cluster doesn't
- * include this information, so its keys are assumed to be on all HSMs.
+ * Returns a description of which HSMs have the key. An inventory doesn't include this information,
+ * so its keys are assumed to be on all HSMs.
  */
 const struct spread *check_key_spread(
     const struct inventory *cluster, const struct key_record *key);

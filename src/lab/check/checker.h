@@ -36,7 +36,7 @@ struct repair_context {
 	struct spread *user_repairs;
 };
 
-/* Describes data that a rule needs but can't find in the saved listing of a real cluster. */
+/* Describes data that a rule needs but can't find in the inventory. */
 struct missing_data {
 	const char *subject, *reason;
 };
@@ -157,7 +157,7 @@ void check_omit(struct check_report *report, enum rule_id rule, const char *clus
 void checker_note_missing(struct checker *checker, const char *subject, const char *reason);
 /*
  * Records that the current rule couldn't be fully applied because of a limitation of the input. For
- * example, a saved listing of a real cluster never shows each HSM's own quorum value.
+ * example, an inventory never shows each HSM's own quorum value.
  */
 void checker_note_limit(struct checker *checker, const char *reason);
 /*
@@ -172,7 +172,7 @@ bool checker_require(struct checker *checker, unsigned facts);
 bool check_key_is_known(const struct key_record *key, uint64_t attributes);
 /*
  * Returns true if the key's details are unknown because the key belongs to a KMS key store. Only
- * kmsuser can see such keys, so a listing of a real cluster may not include their details.
+ * kmsuser can see such keys, so an inventory may not include their details.
  */
 bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key);
 void checker_note_unknown_keys(struct checker *checker, size_t count);

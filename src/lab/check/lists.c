@@ -1,4 +1,4 @@
-/* Runs the rules of 'localhsm check' on an inventory, which is a saved listing of real clusters. */
+/* Runs the rules of 'localhsm check' on an inventory. */
 #include "lab/check/checker.h"
 
 #include "base/error.h"

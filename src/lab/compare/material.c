@@ -103,8 +103,7 @@ int compare_index_keys(struct compare *compare, enum side side, struct error *er
 	for (size_t i = 0; i < indexed->cluster.n_keys; i++) {
 		/*
 		 * The index is used to search for possible copies of a key. Omit the destination
-		 * keys that a practice migration copied, because their source keys are already
-		 * known.
+		 * keys that a rehearsal copied, because their source keys are already known.
 		 */
 		if (side == SIDE_SOURCE || keys[i].provenance != PROVENANCE_COPY)
 			key_index_add(&compare->pool, &indexed->index, &keys[i]);

@@ -93,9 +93,8 @@ static void compare_enforcement(struct compare *compare)
 	};
 
 	/*
-	 * A local replica of a cluster never enforces mutual TLS, even if the original cluster
-	 * does. To avoid a false difference, don't compare a replica with its original or with its
-	 * own simulated clone.
+	 * A twin never enforces mutual TLS, even if the original cluster does. To avoid a false
+	 * difference, don't compare a twin with its original or with its own simulated clone.
 	 */
 	if (compare->has_other_keys || compare_has_rehearsed_clone(compare) ||
 	    !compare_knows(compare, SHOWN_MTLS))

@@ -6,9 +6,8 @@
  * commands from earlier steps have run. For example, it can suggest replicating a key whose owner
  * will be created by an earlier command.
  *
- * Either cluster can be a twin, which is a local replica built from a saved listing of a real
- * cluster. A twin uses assumed values for anything that the listing omits. No suggested command may
- * depend on an assumed value.
+ * Either cluster can be a twin. A twin uses assumed values for anything that the inventory omits.
+ * No suggested command may depend on an assumed value.
  */
 #ifndef LOCALHSM_COMPARE_PRIVATE_H
 #define LOCALHSM_COMPARE_PRIVATE_H
@@ -66,24 +65,21 @@ struct compare {
 	struct compared_cluster sides[SIDES];
 	bool clones;
 	/*
-	 * True if the source and destination clusters are in different simulated accounts. Keys and
-	 * users can't be replicated between such clusters.
+	 * True if the source and destination clusters are in different estates. Keys and users
+	 * can't be replicated between such clusters.
 	 */
 	bool is_apart;
 	/*
-	 * True if the destination cluster is a local replica of the source cluster. A replica has
-	 * dummy keys, so none of its key material matches the source.
+	 * True if the destination cluster is a twin of the source cluster. A twin has dummy keys,
+	 * so none of its key material matches the source.
 	 */
 	bool has_other_keys;
 	bool by_material; /* True if keys are matched by key material, not by reference. */
-	/* True if at least one of the two clusters is a local replica of a real AWS cluster. */
+	/* True if at least one of the two clusters is a twin. */
 	bool by_lists;
 	bool has_passwords; /* True if password hashes are compared. */
 
-	/*
-	 * The data that was collected from the real clusters, for each side that is a local
-	 * replica.
-	 */
+	/* The real clusters' values, for each side that is a twin. */
 	struct twin_facts facts[SIDES];
 	struct key_pairs pairs;
 
@@ -123,14 +119,13 @@ struct compare {
 void compare_add(struct compare *compare, const struct difference *difference);
 
 /*
- * A local replica is built from data that was collected from a real cluster, and that data may be
- * incomplete. The following functions, in twins.c and twin-keys.c, handle the missing values, which
- * can't be compared. They report nothing unless 'by_lists' is true.
+ * A twin's inventory may be incomplete. The following functions, in twins.c and twin-keys.c, handle
+ * the missing values, which can't be compared. They report nothing unless 'by_lists' is true.
  */
 
 /*
- * Checks whether either cluster is a local replica of a real cluster. If so, sets 'by_lists' and
- * loads the data that was collected from the real cluster.
+ * Checks whether either cluster is a twin. If so, sets 'by_lists' and loads the real cluster's
+ * values.
  */
 MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
 /*
@@ -139,19 +134,19 @@ MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
  */
 void compare_tell_gaps(struct compare *compare);
 /*
- * Returns true if the cluster is a local replica that might be missing some of the real cluster's
- * users or keys.
+ * Returns true if the cluster is a twin that might be missing some of the real cluster's users or
+ * keys.
  */
 bool compare_has_gaps(const struct compare *compare, enum side side);
 /*
  * Returns true if a setting can be compared between the two clusters. This normally requires both
- * values to be known. The exception is a local replica and its simulated clone, which share the
- * same assumed value.
+ * values to be known. The exception is a twin and its simulated clone, which share the same assumed
+ * value.
  */
 bool compare_knows(const struct compare *compare, enum shown_fact setting);
 /*
- * Returns true if one cluster is a local replica of a real cluster, and the other is a simulated
- * clone of that replica. Any value that was assumed for the replica is then the same in the clone.
+ * Returns true if one cluster is a twin, and the other is a simulated clone of that twin. Any value
+ * that was assumed for the twin is then the same in the clone.
  */
 bool compare_has_rehearsed_clone(const struct compare *compare);
 /*
@@ -160,8 +155,8 @@ bool compare_has_rehearsed_clone(const struct compare *compare);
  */
 const char *compare_doubt_fix(const struct compare *compare, enum fix fix);
 /*
- * Returns NULL if the data that was collected from the real cluster reliably describes this user,
- * or proves that the user doesn't exist. Otherwise, returns an explanation of the problem.
+ * Returns NULL if the inventory reliably describes this user, or proves that the user doesn't
+ * exist. Otherwise, returns an explanation of the problem.
  */
 const char *compare_doubt_user(const struct compare *compare, enum side side, const char *name);
 

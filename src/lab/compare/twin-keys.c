@@ -8,8 +8,8 @@
 #include "localhsm/key-difference.h"
 
 /*
- * Returns an explanation if the data that was collected about a real key is contradictory or
- * differs between HSMs. Otherwise, returns NULL.
+ * Returns an explanation if the inventory's data about a real key is contradictory or differs
+ * between HSMs. Otherwise, returns NULL.
  */
 static const char *explain_unreliable_key(const struct key_record *key)
 {

@@ -1,6 +1,6 @@
 /*
- * Supports comparisons that involve a local replica of a real cluster. Users and settings that
- * weren't collected from the real cluster can't be compared, and this file identifies them.
+ * Supports comparisons that involve a twin. Users and settings that weren't collected from the real
+ * cluster can't be compared, and this file identifies them.
  */
 #include "base/error.h"
 #include "lab/compare/private.h"
@@ -15,9 +15,9 @@ int compare_open_twins(struct compare *compare, struct error *err)
 	int rc;
 
 	/*
-	 * A local replica normally represents a real cluster. The exception is when both clusters
-	 * have the same ID. The other cluster is then a snapshot of the replica, or the simulated
-	 * cluster that the replica was built from, so compare the simulated contents directly.
+	 * A twin normally represents a real cluster. The exception is when both clusters have the
+	 * same ID. The other cluster is then a snapshot of the twin, or the simulated cluster that
+	 * the twin was built from, so compare the simulated contents directly.
 	 */
 	compare->by_lists = (source->is_twin || destination->is_twin) &&
 			    strcmp(source->cluster_id, destination->cluster_id) != 0;
@@ -34,10 +34,7 @@ int compare_open_twins(struct compare *compare, struct error *err)
 	return rc;
 }
 
-/*
- * If the cluster is a local replica of a real cluster, returns the data that was collected from the
- * real cluster. Otherwise, returns NULL.
- */
+/* If the cluster is a twin, returns the real cluster's values. Otherwise, returns NULL. */
 static const struct twin_record *record_of(const struct compare *compare, enum side side)
 {
 	return compare->by_lists ? compare->sides[side].cluster.twin : NULL;
@@ -152,7 +149,7 @@ static void report_unknown_property(
 
 /*
  * Reports that a setting can't be compared, because it wasn't collected from the real cluster.
- * Skips local replicas from older versions of localhsm, which get one general warning from
+ * Skips twins from older versions of localhsm, which get one general warning from
  * compare_tell_gaps() instead.
  */
 static void report_unknown_setting(

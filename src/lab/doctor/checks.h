@@ -44,19 +44,13 @@ struct doctor_target {
 	struct cluster_view view;
 };
 
-/*
- * Checks that the estate (the simulated account) is usable. If it is, opens it as 'doctor->estate'.
- */
+/* Checks that the estate is usable. If it is, opens it as 'doctor->estate'. */
 void doctor_check_estate(struct doctor *doctor);
 /*
- * Reports an error that occurred while 'check' was reading the simulated account, and adds a repair
- * command.
+ * Reports an error that occurred while 'check' was reading the estate, and adds a repair command.
  */
 void doctor_report_unreadable(struct doctor *doctor, const char *check, const struct error *error);
-/*
- * Checks the PostgreSQL database of a shared simulated account. Call this after trying to open the
- * account.
- */
+/* Checks the PostgreSQL database of a shared estate. Call this after trying to open the estate. */
 void doctor_check_database(struct doctor *doctor, const struct share_view *view);
 /* Checks the configuration file, connections, and log file of each Client SDK 5 component. */
 void doctor_check_components(struct doctor *doctor);

@@ -1,6 +1,6 @@
 /*
- * Checks the PostgreSQL environment variables and tables of a simulated account that several hosts
- * share. Messages never include the value of a variable.
+ * Checks the PostgreSQL environment variables and tables of an estate that several hosts share.
+ * Messages never include the value of a variable.
  */
 #include "lab/doctor/checks.h"
 #include "localhsm/share.h"

@@ -1,6 +1,4 @@
-/*
- * Checks that the current user can find, open, and write to the estate (the simulated AWS account).
- */
+/* Checks that the current user can find, open, and write to the estate. */
 #include "lab/doctor/checks.h"
 #include "localhsm/config.h"
 #include "localhsm/fault.h"
@@ -36,8 +34,7 @@ static void repair_by_group(struct doctor *doctor)
 }
 
 /*
- * Checks the permissions of the simulated account's files. Returns true if every existing file is
- * accessible.
+ * Checks the permissions of the estate's files. Returns true if every existing file is accessible.
  */
 static bool check_permissions(struct doctor *doctor, bool is_shared)
 {
@@ -71,9 +68,9 @@ static bool check_permissions(struct doctor *doctor, bool is_shared)
 }
 
 /*
- * Adds repair steps that create a new simulated account with 'localhsm up'. If the client
- * configuration is in a custom location, 'localhsm up' doesn't remove the old clusters from it. In
- * that case, we first add steps that remove them.
+ * Adds repair steps that create a new estate with 'localhsm up'. If the client configuration is in
+ * a custom location, 'localhsm up' doesn't remove the old clusters from it. In that case, we first
+ * add steps that remove them.
  */
 static void repair_by_new_estate(struct doctor *doctor)
 {

@@ -1,11 +1,10 @@
 /*
  * Runs the checks of 'localhsm doctor', and counts their results.
  *
- * The order of the checks matters. The first check opens the estate (the simulated AWS account),
- * and later checks skip their connection tests if that fails. The component checks read each
- * cluster's users, which the credential check needs. A check adds a finding with doctor_report(),
- * and then appends the steps of its repair command. No check logs in or changes the host's
- * configuration.
+ * The order of the checks matters. The first check opens the estate, and later checks skip their
+ * connection tests if that fails. The component checks read each cluster's users, which the
+ * credential check needs. A check adds a finding with doctor_report(), and then appends the steps
+ * of its repair command. No check logs in or changes the host's configuration.
  */
 #include "lab/doctor.h"
 

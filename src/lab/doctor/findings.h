@@ -38,8 +38,8 @@ struct known_cluster {
 
 struct doctor {
 	const struct doctor_host *host;
-	struct estate *estate; /* The open simulated account, or NULL if it is unusable. */
-	bool is_shared;        /* True if the account is stored in PostgreSQL. */
+	struct estate *estate; /* The open estate, or NULL if it is unusable. */
+	bool is_shared;        /* True if the estate is stored in PostgreSQL. */
 	struct doctor_finding *findings;
 	size_t n_findings;
 	struct bytes command; /* The repair command being built for the most recent finding. */

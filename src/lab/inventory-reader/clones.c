@@ -79,9 +79,9 @@ static bool has_certificate_of(
 
 /*
  * Marks two clusters as clones after the caller finds a key with the same reference and key check
- * value in both. This is only an assumption: a key that was imported into both clusters could get
- * the same reference by chance. Does nothing if both cluster certificates are known, because
- * comparing them is conclusive.
+ * value in both. This isn't certain: a key that was imported into both clusters could get the same
+ * reference by chance. Does nothing if both cluster certificates are known, because comparing them
+ * is conclusive.
  */
 static void assume_clones(
     struct saved_inventory *saved, const struct item *one, const struct item *other)

@@ -339,7 +339,7 @@ static struct listed_backup read_backup(
 
 /*
  * Records a backup that is being created or is pending deletion. Such backups aren't added to the
- * local replica, but 'localhsm check' reports them.
+ * twin, but 'localhsm check' reports them.
  */
 static void note_backup(
     struct saved_inventory *saved, const struct listed_cluster *cluster, const struct json *object)

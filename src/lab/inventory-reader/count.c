@@ -3,7 +3,7 @@
  *
  * 'key list' shows a crypto user all public keys, plus the keys that the user owns or that are
  * shared with the user. Every page of output includes the total number of those keys. A user's list
- * is therefore complete if the saved files contain that many keys that the user can see. The order
+ * is therefore complete if the inventory contains that many keys that the user can see. The order
  * and overlap of the pages don't matter.
  *
  * An admin may be able to list the keys of all users, but AWS documents this only for public keys.

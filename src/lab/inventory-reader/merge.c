@@ -82,10 +82,7 @@ void reader_merge_keys(struct listed_cluster *cluster)
 	cluster->n_keys = kept;
 }
 
-/*
- * Reports any problems with a key. Returns true if the key can be added to a local replica of the
- * cluster.
- */
+/* Reports any problems with a key. Returns true if the key can be added to a twin. */
 static bool check_key(struct saved_inventory *saved, const struct listed_cluster *cluster,
     const struct listed_key *key)
 {

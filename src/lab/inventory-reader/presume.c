@@ -128,8 +128,8 @@ static void assume_policies(struct saved_inventory *saved, const struct listed_c
 }
 
 /*
- * Adds notes for the user if the real cluster enforces mutual TLS or has a KMS key store. A local
- * replica of the cluster does neither, so that it works without real client certificates or KMS.
+ * Adds notes for the user if the real cluster enforces mutual TLS or has a KMS key store. A twin
+ * does neither, so that it works without real client certificates or KMS.
  */
 static void note_mtls_and_key_stores(
     struct saved_inventory *saved, const struct listed_cluster *cluster)
@@ -162,8 +162,8 @@ static bool shows_quorum(const struct listed_cluster *cluster)
 }
 
 /*
- * Records which cluster properties were found in the saved output. Call this function before
- * filling in default values.
+ * Records which cluster properties were found in the inventory. Call this function before filling
+ * in default values.
  */
 static void find_shown(struct listed_cluster *cluster)
 {

@@ -234,8 +234,8 @@ void reader_parse_cluster(struct saved_inventory *saved, const struct json *obje
 void reader_parse_backup(struct saved_inventory *saved, const struct json *object);
 
 /*
- * Adds an empty cluster. If 'cluster_id' is empty, an ID is generated when the local replica is
- * created. Returns NULL if memory runs out.
+ * Adds an empty cluster. If 'cluster_id' is empty, an ID is generated when the twin is created.
+ * Returns NULL if memory runs out.
  */
 struct listed_cluster *reader_add_cluster(struct saved_inventory *saved, const char *cluster_id);
 /*

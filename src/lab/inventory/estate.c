@@ -1,6 +1,5 @@
 /*
- * Reads a simulated cluster's control plane data and client configuration into a struct inventory,
- * which is the in-memory description of a cluster.
+ * Reads a simulated cluster's control plane data and client configuration into a struct inventory.
  */
 #include "lab/inventory/private.h"
 

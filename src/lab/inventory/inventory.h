@@ -2,7 +2,7 @@
  * A struct inventory describes one cluster: its HSMs, users, keys, and settings. It also records
  * which values are unknown.
  *
- * For a real cluster, inventory_from_saved() fills the struct from saved CLI output. A simulated
+ * For a real cluster, inventory_from_saved() fills the struct from inventory files. A simulated
  * cluster is read in steps within one transaction, so that callers can skip the data that they
  * don't need. Call the following functions in order. Only the first step is required.
  *
@@ -11,9 +11,9 @@
  * 3. inventory_use_facts()
  * 4. inventory_read_keys(), then optionally inventory_read_history()
  *
- * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved CLI output doesn't show
- * which HSMs have a user or key. For a real cluster, a mask can therefore mean only "none", "some",
- * or "all" (see LISTED_HSMS).
+ * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. An inventory doesn't show which
+ * HSMs have a user or key. For a real cluster, a mask can therefore mean only "none", "some", or
+ * "all" (see LISTED_HSMS).
  *
  * Times are in microseconds since 1970.
  */
@@ -37,9 +37,8 @@ struct cluster_row;
 	((void)snprintf((array), sizeof(array), "%.*s", (int)sizeof(array) - 1, (text)))
 
 /*
- * Saved CLI output from a real cluster doesn't say which HSMs have a user or key. These placeholder
- * masks are used instead: SOME_LISTED_HSMS means "some of the HSMs", and LISTED_HSMS means "all of
- * the HSMs".
+ * An inventory doesn't say which HSMs have a user or key. These placeholder masks are used instead:
+ * SOME_LISTED_HSMS means "some of the HSMs", and LISTED_HSMS means "all of the HSMs".
  */
 #define SOME_LISTED_HSMS (UINT64_C(1) << 62)
 #define LISTED_HSMS (UINT64_C(3) << 62)
@@ -126,14 +125,14 @@ struct inventory_user {
 	bool is_inconsistent; /* True if 'user list' would report the user as inconsistent. */
 	/* True if the user's password differs between HSMs, but all other properties match. */
 	bool password_differs;
-	/* True if the real cluster's saved CLI output reports the user as inconsistent. */
+	/* True if the inventory reports the user as inconsistent. */
 	bool is_disputed;
 	/*
 	 * True if the user's role, lock state, or signing key registration had to be assumed,
-	 * because the real cluster's saved CLI output doesn't show it.
+	 * because the inventory doesn't show it.
 	 */
 	bool is_presumed;
-	/* True if the saved CLI output doesn't include a complete list of this user's keys. */
+	/* True if the inventory doesn't include a complete list of this user's keys. */
 	bool is_unlisted;
 	uint64_t admin_on, crypto_user_on, locked_on, mfa_on, quorum_on;
 	/*
@@ -196,7 +195,7 @@ struct inventory_client_certificate {
 	int64_t ca_expires; /* The earliest expiration time of the CA certificates in the file. */
 };
 
-/* Describes how and when the CLI output of a real cluster was collected and saved. */
+/* Describes how and when the inventory was collected. */
 struct inventory_saved {
 	int64_t saved_at; /* When the output was collected, or 0 if unknown. */
 	/* Serial numbers of the HSMs that the client could connect to during collection. */
@@ -217,15 +216,15 @@ struct inventory_saved {
 	/* True if the 'user list' output is truncated or unexpectedly missing. */
 	bool lacks_users;
 	/*
-	 * Problems that were found while parsing the saved CLI output, which may cover several
-	 * clusters. A problem that isn't specific to one cluster is reported only if
-	 * 'is_first_cluster' is true, so that it appears only once.
+	 * Problems that were found while parsing the inventory, which may cover several clusters. A
+	 * problem that isn't specific to one cluster is reported only if 'is_first_cluster' is
+	 * true, so that it appears only once.
 	 */
 	const struct reader_note *notes;
 	size_t n_notes;
 	bool is_first_cluster;
 	bool is_from_sdk3; /* True if the users were listed with the Client SDK 3 tools. */
-	/* The modification time of the newest file of saved CLI output, or 0 if unknown. */
+	/* The modification time of the newest inventory file, or 0 if unknown. */
 	int64_t modified;
 };
 
@@ -233,7 +232,7 @@ struct inventory_saved {
 enum inventory_step {
 	/*
 	 * No step has been started. A real cluster stays in this state, because its data is loaded
-	 * all at once from saved CLI output.
+	 * all at once from inventory files.
 	 */
 	INVENTORY_NOT_OPEN,
 	INVENTORY_OPENED,
@@ -254,14 +253,14 @@ struct inventory {
 	size_t n_hsms;
 
 	/*
-	 * 'is_from_lists' is true if the data comes from a real cluster's saved CLI output.
-	 * 'is_twin' is true if the cluster is a local replica of a real cluster.
+	 * 'is_from_lists' is true if the data comes from an inventory. 'is_twin' is true if the
+	 * cluster is a twin.
 	 */
 	bool is_from_lists, is_twin;
 	struct inventory_saved saved;
 	/*
-	 * If the cluster is a local replica of a real cluster, this record contains the real
-	 * cluster's values. Otherwise, it is NULL. Set by inventory_use_facts().
+	 * If the cluster is a twin, this record contains the real cluster's values. Otherwise, it
+	 * is NULL. Set by inventory_use_facts().
 	 */
 	const struct twin_record *twin;
 	/* Bit mask (enum shown_fact) of the cluster properties whose values are known. */
@@ -273,13 +272,13 @@ struct inventory {
 	size_t n_users;
 	/*
 	 * The cluster's keys. The first 'n_keys' entries are sorted by key reference. If the
-	 * cluster is a local replica of a real cluster, 'n_omitted' more entries follow for the
-	 * real keys that the replica doesn't contain.
+	 * cluster is a twin, 'n_omitted' more entries follow for the real keys that the twin
+	 * doesn't contain.
 	 */
 	struct key_record *keys;
 	/*
-	 * Records which HSMs have each key. NULL for a real cluster, because its saved CLI output
-	 * doesn't show that.
+	 * Records which HSMs have each key. NULL for a real cluster, because its inventory doesn't
+	 * show that.
 	 */
 	struct spread *key_spreads;
 	size_t n_keys, n_omitted;
@@ -316,8 +315,7 @@ struct inventory {
 	const char *certificate, *ca_certificate;
 	/*
 	 * The SHA-256 digest of the cluster certificate, or an empty string if unknown. If this
-	 * cluster is a local replica of a real cluster, inventory_use_facts() stores the real
-	 * certificate's digest here.
+	 * cluster is a twin, inventory_use_facts() stores the real certificate's digest here.
 	 */
 	char certificate_sha256[TWIN_SHA256_SIZE];
 	int64_t certificate_expires, ca_expires; /* Expiration times, or 0 if unknown. */
@@ -373,10 +371,7 @@ void inventory_done(struct inventory *inventory);
 
 /* Returns the bit mask of the HSMs that are in the given state. */
 uint64_t inventory_hsms(const struct inventory *inventory, enum hsm_state state);
-/*
- * Returns true if some ACTIVE HSMs were unreachable when the real cluster's CLI output was
- * collected.
- */
+/* Returns true if some ACTIVE HSMs were unreachable when the inventory was collected. */
 bool inventory_is_partly_listed(const struct inventory *inventory);
 /*
  * Returns the first ACTIVE HSM that is configured to simulate a failure by rejecting or losing
@@ -402,7 +397,7 @@ bool inventory_shows(const struct inventory *inventory, unsigned facts);
 bool inventory_are_clones(const struct inventory *a, const struct inventory *b);
 
 /*
- * Builds an inventory from the saved output of a real cluster. The inventory borrows data from
+ * Fills in 'inventory' from the inventory files of a real cluster. The inventory borrows data from
  * 'lists', which must outlive it. Fails if memory runs out.
  */
 MUST_CHECK int inventory_from_saved(struct pool *pool, const struct saved_inventory *saved,
@@ -430,12 +425,12 @@ MUST_CHECK int inventory_open_active(struct pool *pool, struct estate *estate, c
 MUST_CHECK int inventory_read_settings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err);
 /*
- * If the cluster is a local replica of a real cluster, updates 'inventory' to describe the real
- * cluster instead. The update adds any inconsistencies between the real HSMs, and marks the values
- * that weren't collected as unknown.
+ * If the cluster is a twin, updates 'inventory' to describe the real cluster instead. The update
+ * adds any inconsistencies between the real HSMs, and marks the values that weren't collected as
+ * unknown.
  *
  * For any other cluster, this call lets inventory_read_keys() recognize keys that were copied from
- * a replica.
+ * a twin.
  */
 void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts);
 /*
@@ -443,8 +438,8 @@ void inventory_use_facts(struct inventory *inventory, const struct twin_facts *f
  * that is identical in both is then decrypted only once, and isn't fingerprinted. Call this
  * function before reading the keys. Both inventories must use the same database and memory pool.
  *
- * Does nothing if the simulated account contains a local replica of a real cluster. Replicas have
- * dummy keys, which can be identical even though the real keys differ.
+ * Does nothing if the estate contains a twin. Twins have dummy keys, which can be identical even
+ * though the real keys differ.
  */
 void inventory_share_keys(struct inventory *a, struct inventory *b);
 /*
@@ -480,7 +475,7 @@ MUST_CHECK int inventory_read_orphaned_stores(struct pool *pool, struct store *s
 MUST_CHECK int inventory_read_history(struct inventory *inventory, struct error *err);
 /*
  * Reads all the data of a simulated cluster, by calling each of the reading functions above except
- * inventory_use_facts(). Set 'is_only_cluster' if the account has no other cluster. Commands that
+ * inventory_use_facts(). Set 'is_only_cluster' if the estate has no other cluster. Commands that
  * localhsm suggests to the user can then omit --cluster-id.
  */
 MUST_CHECK int inventory_read(struct pool *pool, struct estate *estate,

@@ -1,6 +1,6 @@
 /*
- * Reads a cluster's keys from its ACTIVE HSMs. If the cluster is a local replica of a real cluster,
- * its keys are dummies, so this module reports the attributes of the real keys instead.
+ * Reads a cluster's keys from its ACTIVE HSMs. If the cluster is a twin, its keys are dummies, so
+ * this module reports the attributes of the real keys instead.
  */
 #include "lab/inventory/private.h"
 
@@ -13,8 +13,8 @@
 #include <string.h>
 
 /*
- * A local replica of a real cluster uses dummy keys. These properties depend on the key material,
- * so they differ between a dummy key and the real key.
+ * A twin uses dummy keys. These properties depend on the key material, so they differ between a
+ * dummy key and the real key.
  */
 #define DUMMY_MATERIAL_FACTS (MATERIAL_FACTS | FACT(ATTR_KEY_LENGTH_BYTES))
 /*

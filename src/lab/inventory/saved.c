@@ -1,6 +1,6 @@
 /*
- * Builds a struct inventory, which describes a cluster, from the saved CLI output of a real
- * cluster. Values that aren't in the output and had to be assumed are marked as unknown.
+ * Builds a struct inventory, which describes a cluster, from the inventory. Values that aren't in
+ * the output and had to be assumed are marked as unknown.
  */
 #include "lab/inventory/private.h"
 
@@ -173,7 +173,7 @@ static void record_source_backup(
 	}
 }
 
-/* Assumes AWS's default quotas, because the saved CLI output doesn't show the actual ones. */
+/* Assumes AWS's default quotas, because the inventory doesn't show the actual ones. */
 static void assume_quotas(
     struct inventory *inventory, const struct saved_inventory *saved, const char *region)
 {

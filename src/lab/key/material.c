@@ -72,9 +72,9 @@ bool key_has_fingerprint(const struct key_record *key)
 /*
  * Returns true if the fingerprints of two keys prove that the keys are the same.
  *
- * Equal fingerprints aren't always enough. A local replica of a real cluster contains dummy keys,
- * and two dummy keys can be identical even if the real keys differ. This happens when keys in two
- * cloned clusters have the same key reference.
+ * Equal fingerprints aren't always enough. A twin contains dummy keys, and two dummy keys can be
+ * identical even if the real keys differ. This happens when keys in two cloned clusters have the
+ * same key reference.
  */
 static bool fingerprints_prove_match(const struct key_record *a, const struct key_record *b)
 {

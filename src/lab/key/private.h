@@ -5,8 +5,8 @@
 #include "lab/key.h"
 
 /*
- * A local replica of a real cluster contains dummy keys. If 'key' is such a dummy key or a copy of
- * one, returns the real key's record. Otherwise, returns 'key' itself.
+ * A twin contains dummy keys. If 'key' is such a dummy key or a copy of one, returns the real key's
+ * record. Otherwise, returns 'key' itself.
  */
 static inline const struct key_record *key_real_record(const struct key_record *key)
 {

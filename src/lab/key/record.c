@@ -448,7 +448,7 @@ void key_link_pairs(struct pool *pool, struct key_record *keys, size_t count)
  *
  * An RSA key pair counts as one key, because its public key wraps and its private key decrypts.
  *
- * Keep these rules in sync with stricter_settings() in the migration script.
+ * Keep these rules in sync with stricter_settings() in the runbook.
  */
 static uint64_t optional_usage(const struct key_record *copy)
 {

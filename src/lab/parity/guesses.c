@@ -1,7 +1,7 @@
 /*
  * Determines whether the recorded output of a real cluster confirms or refutes each of localhsm's
- * assumptions about AWS. If AWS words an error message differently, this file suggests a corrected
- * line for errors.def.
+ * guesses. If AWS words an error message differently, this file suggests a corrected line for
+ * errors.def.
  */
 #include "lab/parity/private.h"
 
@@ -16,8 +16,8 @@
 #define ARGUMENT "\x01"
 
 /*
- * The order matters. If several steps test the same assumption about AWS, the result that comes
- * last in this list is reported.
+ * The order matters. If several steps test the same guess, the result that comes last in this list
+ * is reported.
  */
 enum guess_result { UNTESTED, CONFIRMED, OPEN, REFUTED };
 static const char *const results[] = {"open", "confirmed", "open", "refuted"};
@@ -25,8 +25,8 @@ static const char *const results[] = {"open", "confirmed", "open", "refuted"};
 struct guess {
 	const char *name, *kind, *text;
 	/*
-	 * Identifies one of localhsm's assumptions about AWS (see guess_find_line()). The ID is -1
-	 * for the assumed wording of an error message.
+	 * Identifies a guess (see guess_find_line()). The ID is -1 for the assumed wording of an
+	 * error message.
 	 */
 	int id;
 	/*
@@ -36,20 +36,20 @@ struct guess {
 };
 
 /*
- * For each assumption about AWS, lists the parts of a command's output that would differ if the
- * assumption were wrong. Success or failure is always compared, so it isn't listed.
+ * For each guess, lists the parts of a command's output that would differ if the guess were wrong.
+ * Success or failure is always compared, so it isn't listed.
  */
 static const struct guess_scope {
 	const char *paths[4]; /* fnmatch() patterns for the affected JSON fields. */
 	/*
-	 * The names of the steps in scripts/probe that test this assumption about AWS. Most
-	 * assumptions need no list, because localhsm logs which commands relied on them.
+	 * The names of the steps in scripts/probe that test this guess. Most guesses need no list,
+	 * because localhsm logs which commands relied on them.
 	 */
 	const char *steps[3];
 	bool wording, file, extra_output;
 	/*
-	 * True if scripts/probe tests only part of this assumption about AWS. Its results can then
-	 * refute the assumption, but can't confirm it.
+	 * True if scripts/probe tests only part of this guess. Its results can then refute the
+	 * guess, but can't confirm it.
 	 */
 	bool is_partly_tested;
 } scopes[GUESS_COUNT + LENIENCY_COUNT] = {
@@ -136,8 +136,8 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 	const struct guess_scope *scope = guess->id < 0 ? &text : &scopes[guess->id];
 	/*
 	 * Some test steps deliberately send a request that localhsm allows but AWS is expected to
-	 * reject. Such a step can also test assumptions about AWS. The rejection is expected, so it
-	 * doesn't count as evidence against those assumptions.
+	 * reject. Such a step can also test guesses. The rejection is expected, so it doesn't count
+	 * as evidence against those guesses.
 	 */
 	const bool is_explained =
 	    guess->id < GUESS_COUNT && step->guesses && strstr(step->guesses, GUESS_LENIENCY_MARK);
@@ -291,8 +291,8 @@ static void write_line(
 }
 
 /*
- * Writes whether the real cluster confirmed or refuted one assumption about AWS. Writes nothing if
- * no step tests the assumption.
+ * Writes whether the real cluster confirmed or refuted one guess. Writes nothing if no step tests
+ * the guess.
  */
 static void write_guess(
     struct json_writer *out, const struct parity_comparison *comparison, const struct guess *guess)

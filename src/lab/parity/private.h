@@ -87,8 +87,8 @@ struct step {
 	struct bytes extra_output;
 	/*
 	 * The known ways in which localhsm might differ from AWS in this test step, one per line,
-	 * or NULL. Each line names either an unconfirmed assumption about AWS, or a request that
-	 * localhsm allows but AWS may reject.
+	 * or NULL. Each line names either a guess, or a request that localhsm allows but AWS may
+	 * reject.
 	 */
 	const char *guesses;
 	enum error_code error; /* The error code that the step's command returned on localhsm. */

@@ -13,12 +13,12 @@
 #include <string.h>
 
 /*
- * Matches localhsm's command history to one record of the test script's output. '*next' is the
- * index of the next unread history entry, and is advanced past the record's commands. If the
- * history has too few entries, '*next' ends up greater than the number of entries.
+ * Matches localhsm's journal to one record of the test script's output. '*next' is the index of the
+ * next unread journal entry, and is advanced past the record's commands. If the journal has too few
+ * entries, '*next' ends up greater than the number of entries.
  *
  * If 'step' isn't NULL, this function also copies two fields from the last entry into it: the error
- * code, and the assumptions about AWS that the command relied on.
+ * code, and the guesses that the command relied on.
  */
 static void consume_entries(const struct journal_report *journal, size_t *next,
     const struct json *record, struct step *step)
@@ -38,9 +38,9 @@ static void consume_entries(const struct journal_report *journal, size_t *next,
 
 /*
  * Pairs each test step that ran on localhsm with the step of the same name that ran on the real
- * cluster. Also finds each step's commands in localhsm's command history, based on their order.
- * Returns false if the history doesn't have the expected number of commands, because they may then
- * have been matched to the wrong steps.
+ * cluster. Also finds each step's commands in localhsm's journal, based on their order. Returns
+ * false if the journal doesn't have the expected number of commands, because they may then have
+ * been matched to the wrong steps.
  */
 static bool list_steps(struct parity_comparison *comparison, const struct recording *local,
     const struct journal_report *journal, const struct recording *recorded)

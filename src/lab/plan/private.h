@@ -44,8 +44,8 @@ struct plan_side {
 	struct inventory cluster;
 	struct check_report checks;
 	/*
-	 * The results of 'localhsm check' for the data that was collected from the real cluster.
-	 * That data is more detailed than the local replica that was built from it.
+	 * The results of 'localhsm check' for the inventory. That data is more detailed than the
+	 * twin that was built from it.
 	 */
 	struct check_report listed_checks;
 	bool has_no_admin;
@@ -84,10 +84,7 @@ struct plan_tally {
 };
 
 struct planner {
-	/*
-	 * The simulated AWS account. If the plan creates a cluster, this is set to that cluster's
-	 * Region.
-	 */
+	/* The estate. If the plan creates a cluster, this is set to that cluster's Region. */
 	struct estate *estate;
 	const struct plan_request *request;
 	struct plan *plan;
@@ -102,10 +99,7 @@ struct planner {
 	struct error in_place_refusal; /* Set if AWS would reject an in-place migration. */
 	/* True if the HSM type, mode, and Region allow an in-place migration. */
 	bool could_be_in_place;
-	/*
-	 * True if the plan's advice relies on the unconfirmed assumption that FIPS clusters reject
-	 * 3DES keys.
-	 */
+	/* True if the plan's advice relies on the guess that FIPS clusters reject 3DES keys. */
 	bool assumes_des3_rejection;
 
 	/* For each source user, true if a migrated key is owned by or shared with the user. */
@@ -154,7 +148,7 @@ void plan_count_outcomes(struct plan *plan);
 void plan_write_summary(struct plan *plan);
 
 /*
- * Adds a migration method ('route') and the reason for choosing it to plan->decisions, unless an
+ * Adds the migration method 'route' and the reason for choosing it to plan->decisions, unless an
  * identical entry exists. Returns the index of the entry.
  */
 size_t plan_decide(struct planner *planner, enum route route, const char *guess, const char *format,
@@ -222,7 +216,7 @@ const struct merged_user *plan_find_user(const struct plan_side *side, const cha
 /* Returns true if the user has the same role and lock state on every HSM in the cluster. */
 bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user);
 enum route plan_user_route(const struct plan *plan, const struct plan_user *user);
-/* Returns true if the migration script creates or replicates the user. */
+/* Returns true if the runbook creates or replicates the user. */
 bool plan_adds_user(const struct plan *plan, const struct plan_user *user);
 size_t plan_count_users(const struct plan *plan, enum route route);
 typedef bool plan_user_test(const struct planner *planner, const struct plan_user *user);

@@ -127,8 +127,8 @@ static bool needs_fingerprints(const struct planner *planner)
 }
 
 /*
- * Replaces a local replica's trust anchors with those of the real cluster. The replica omits any
- * certificate that a simulated HSM rejects, although the real cluster has that certificate.
+ * Replaces a twin's trust anchors with those of the real cluster. The twin omits any certificate
+ * that a simulated HSM rejects, although the real cluster has that certificate.
  */
 static void use_real_anchors(struct inventory *replica, const struct inventory *real)
 {
@@ -139,9 +139,8 @@ static void use_real_anchors(struct inventory *replica, const struct inventory *
 }
 
 /*
- * Runs the 'localhsm check' rules on the data that was collected from the real cluster. The
- * temporary local replica isn't sufficient, because it doesn't have the real cluster's states,
- * backups, or certificates.
+ * Runs the 'localhsm check' rules on the inventory. The temporary twin isn't sufficient, because it
+ * doesn't have the real cluster's states, backups, or certificates.
  */
 static int check_listed(const struct planner *planner, struct plan_side *side, struct error *err)
 {

@@ -1,6 +1,6 @@
 /*
- * Decides which commands from the command history are counted by 'localhsm report'. Read-only
- * localhsm commands are omitted, because they have no equivalent on AWS.
+ * Decides which commands from the journal are counted by 'localhsm report'. Read-only localhsm
+ * commands are omitted, because they have no equivalent on AWS.
  */
 #include "lab/rehearsal/private.h"
 
@@ -12,7 +12,7 @@
 static const char *const services[] = {"cloudhsmv2", "cloudhsm", "kms"};
 /*
  * The report always includes these localhsm commands. They modify the simulation, even if the
- * command history shows no changes for them.
+ * journal shows no changes for them.
  */
 static const char *const actions[] = {"up", "down", "twin", "fault set", "fault clear", "clock set",
     "clock advance", "clock reset", "snapshot load", "share", "join", "leave", "upgrade"};

@@ -1,6 +1,6 @@
 /*
- * Parses the warnings that the command history stores with each command. A warning describes either
- * an unconfirmed assumption about AWS, or a request that localhsm accepted but AWS may reject.
+ * Parses the warnings that the journal stores with each command. A warning describes either a
+ * guess, or a request that localhsm accepted but AWS may reject.
  *
  * Warnings are stored by name. Older versions stored the full text, which is displayed unchanged.
  */
@@ -15,7 +15,7 @@
 
 /*
  * localhsm accepts some requests that AWS rejects. If the rejection hasn't been confirmed on AWS,
- * the report lists it as an assumption, using the text in this table. The entries for confirmed
+ * the report lists it as a guess, using the text in this table. The entries for confirmed
  * rejections are NULL.
  */
 static const char *const assumption_texts[LENIENCY_COUNT] = {
@@ -25,9 +25,8 @@ static const char *const assumption_texts[LENIENCY_COUNT] = {
 };
 
 /*
- * Older versions stored the full text of each warning in the command history, instead of its name.
- * These hashes identify the warnings by their old text, so don't update them when a warning is
- * reworded.
+ * Older versions stored the full text of each warning in the journal, instead of its name. These
+ * hashes identify the warnings by their old text, so don't update them when a warning is reworded.
  */
 static const uint32_t old_text_hashes[] = {
     [LENIENCY_DES3_IN_FIPS] = 0xd6864bce,
@@ -99,8 +98,8 @@ static const struct leniency *find_by_old_text(const char *sentence, size_t len)
 
 /*
  * Looks up a warning by its ID. If 'of_leniencies' is true, searches the warnings about requests
- * that localhsm accepts but AWS may reject. Otherwise, searches the warnings about unconfirmed
- * assumptions about AWS. If no warning is found, the result's 'text' field is NULL.
+ * that localhsm accepts but AWS may reject. Otherwise, searches the warnings about guesses. If no
+ * warning is found, the result's 'text' field is NULL.
  */
 
 static struct journal_line warning_from_id(int id, bool of_leniencies)
@@ -121,8 +120,8 @@ static struct journal_line warning_from_id(int id, bool of_leniencies)
 }
 
 /*
- * Parses a warning from the command history that isn't a known warning name. Older versions of
- * localhsm stored the full text instead of a name, and newer versions may add names.
+ * Parses a warning from the journal that isn't a known warning name. Older versions of localhsm
+ * stored the full text instead of a name, and newer versions may add names.
  */
 static struct journal_line warning_from_text(const char *text, size_t len, bool of_leniencies)
 {

@@ -129,10 +129,7 @@ static bool is_complete(const struct movement *movement)
 	X(LIST, "keys", EACH(all->n_keys), put_key, &all->keys[i])
 JSON_ROW(put_movement, MOVEMENT_COLUMNS, const struct movement *all)
 
-/*
- * The following definitions write the command history, including the changes that each command
- * made.
- */
+/* The following definitions write the journal, including the changes that each command made. */
 
 #define CHANGE_COLUMNS(X, IF)                                                                      \
 	X(TEXT, "what", change->what)                                                              \

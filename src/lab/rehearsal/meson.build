@@ -1,4 +1,4 @@
-# Summarizes a practice migration and where its keys were copied, for 'localhsm report'.
+# Summarizes a rehearsal and where its keys were copied, for 'localhsm report'.
 
 sources = files(
   'counted.c',

@@ -77,8 +77,8 @@ bool rehearsal_counts(const struct journal_command *command);
 bool rehearsal_is_library_call(const struct journal_command *command);
 
 /*
- * A warning that the command history stores with a command. It describes either an unconfirmed
- * assumption about AWS, or a request that localhsm accepted but AWS may reject.
+ * A warning that the journal stores with a command. It describes either a guess, or a request that
+ * localhsm accepted but AWS may reject.
  */
 struct journal_line {
 	const char *text;
@@ -92,11 +92,11 @@ struct journal_line {
 	bool is_guessed_message; /* True if AWS may word the command's error message differently. */
 };
 /*
- * Reads the next warning that the command history stores for a command, and advances *at. Returns
- * false if no warnings remain.
+ * Reads the next warning that the journal stores for a command, and advances *at. Returns false if
+ * no warnings remain.
  *
  * If 'of_leniencies' is true, reads only the warnings about requests that localhsm accepted but AWS
- * may reject. Otherwise, reads only those about unconfirmed assumptions about AWS.
+ * may reject. Otherwise, reads only those about guesses.
  */
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line);
 

@@ -1,6 +1,6 @@
 /*
- * Collects the data for 'localhsm report' from the journal (command history): the failed commands,
- * the assumptions about AWS, the migrated keys, and the cost.
+ * Collects the data for 'localhsm report' from the journal: the failed commands, the guesses, the
+ * migrated keys, and the cost.
  *
  * Call rehearsal_read(), then rehearsal_write_page() or rehearsal_write_json(), and finally
  * rehearsal_done(). The writers use only struct rehearsal, so they don't access the database.
@@ -56,8 +56,8 @@ static void add_others(struct pool *pool, struct guess_usages *list, const char 
 }
 
 /*
- * Adds to 'list' the unconfirmed assumptions about AWS that affected a command. If AWS might word
- * the command's error message differently, that message is added too.
+ * Adds to 'list' the guesses that affected a command. If AWS might word the command's error message
+ * differently, that message is added too.
  */
 static void add_guesses(
     struct pool *pool, struct guess_usages *list, const struct journal_command *command)

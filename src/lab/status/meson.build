@@ -1,4 +1,4 @@
-# Builds the code that reads a simulated account's status and renders it as JSON or HTML.
+# Builds the code that reads an estate's status and renders it as JSON or HTML.
 
 sources = files(
   'json.c',

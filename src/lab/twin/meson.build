@@ -1,4 +1,4 @@
-# Creates local replicas of real clusters, and stores the real values that they were built from.
+# Creates twins, and stores the real values that they were built from.
 
 sources = files(
   'page.c',

@@ -1,6 +1,6 @@
 /*
- * Writes the report of 'localhsm twin', which lists the new replica clusters and how they differ
- * from the real ones.
+ * Writes the report of 'localhsm twin', which lists the new twins and how they differ from the real
+ * ones.
  */
 #include "lab/twin.h"
 

@@ -1,7 +1,4 @@
-/*
- * Reads a credentials file, and assigns its passwords to the users in local replicas of real
- * clusters.
- */
+/* Reads a credentials file, and assigns its passwords to the users in twins. */
 #include "lab/twin.h"
 
 #include "base/array.h"

@@ -105,9 +105,9 @@ static int retire_ca_file(const struct lab *lab, struct error *err)
 int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err)
 {
 	/*
-	 * The client configuration may list clusters that never existed in this simulated account.
-	 * Don't remove those clusters if the account was just restored from a snapshot, because
-	 * they may exist in another snapshot that the user loads later.
+	 * The client configuration may list clusters that never existed in this estate. Don't
+	 * remove those clusters if the estate was just restored from a snapshot, because they may
+	 * exist in another snapshot that the user loads later.
 	 */
 	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
 	/*

@@ -23,8 +23,8 @@ struct config *lab_tool_load(const struct lab *lab, const struct tool *tool);
 
 /*
  * Returns true if the CA certificate file is missing, or if it contains a CA that localhsm
- * generated and that no cluster uses anymore. Pass NULL as 'estate' (the simulated account) to
- * assume that no clusters exist.
+ * generated and that no cluster uses anymore. Pass NULL as 'estate' to assume that no clusters
+ * exist.
  */
 bool lab_is_ca_stale(struct estate *estate, const char *path);
 

@@ -1,6 +1,6 @@
 /*
- * Finds the migration's source and destination clusters in the collected data, and checks that they
- * are the clusters that the plan describes.
+ * Finds the migration's source and destination clusters in the inventory, and checks that they are
+ * the clusters that the plan describes.
  */
 #include "lab/verify/private.h"
 
@@ -12,8 +12,8 @@
 enum identity { IDENTITY_UNKNOWN, IDENTITY_SAME, IDENTITY_OTHER };
 
 /*
- * Compares the cluster's certificate with the plan. Comparing IDs is not enough, because a local
- * replica (twin) has the same ID as the real cluster.
+ * Compares the cluster's certificate with the plan. Comparing IDs is not enough, because a twin has
+ * the same ID as the real cluster.
  */
 static enum identity identify(const struct verify_side *side)
 {
@@ -35,7 +35,7 @@ static void report_other_cluster(struct verification *verification, const struct
 
 /*
  * Returns true if any key still has the key material that the migration plan recorded. That proves
- * that the data was collected from the real cluster, because a local replica has only dummy keys.
+ * that the data was collected from the real cluster, because a twin has only dummy keys.
  */
 static bool has_planned_material(
     const struct verification *verification, const struct verify_side *side)
@@ -86,8 +86,8 @@ static bool has_runbook_tag(const struct listed_cluster *cluster)
 }
 
 /*
- * If the collected data describes exactly one cluster besides the source, returns that cluster's
- * ID. Otherwise, returns NULL. If 'needs_tag' is true, only clusters that migrate.sh tagged are
+ * If the inventory describes exactly one cluster besides the source, returns that cluster's ID.
+ * Otherwise, returns NULL. If 'needs_tag' is true, only clusters that migrate.sh tagged are
  * considered.
  */
 static const char *find_only_other(const struct verification *verification, bool needs_tag)
@@ -214,7 +214,7 @@ static void check_destination(struct verification *verification)
 }
 
 /*
- * An in-place migration keeps the cluster ID, so the data that was collected under the source's ID
+ * An in-place migration keeps the cluster ID, so the inventory's entry for the source's ID
  * describes the migrated cluster. This function moves that data to 'destination'.
  */
 static void move_source_to_destination(struct verification *verification)

@@ -53,8 +53,8 @@ static void decide_if_required(const struct migration_plan *plan, struct planned
 		key->reason = KEY_STORE_NOT_MIGRATED;
 	}
 	/*
-	 * A plan that was created after an interrupted migration may list leftover temporary
-	 * wrapping keys. Those keys don't need to be migrated.
+	 * A plan that was created after an interrupted migration may list leftover transport keys.
+	 * Those keys don't need to be migrated.
 	 */
 	key->is_transport_key = plan_is_transport_key(&key->wanted);
 	key->is_required = !key->is_transport_key && key->waiver == WAIVER_NONE &&
@@ -262,7 +262,7 @@ static void judge_copy(struct verification *verification, const struct planned_k
 }
 
 /*
- * Returns true if migrate.sh compared the key material of a key and its copy. The script may have
+ * Returns true if migrate.sh compared the key material of a key and its copy. The runbook may have
  * done so even if it then marked the key as failed, for example because the key's quorum approvers
  * had no signing keys.
  */
@@ -274,8 +274,8 @@ static bool has_compared(const struct runbook_result *runbook_result)
 
 /*
  * Returns true if 'localhsm plan' already confirmed that the key and its copy have the same key
- * material. A plan that was created from a local replica can't confirm this, because a replica has
- * only dummy keys.
+ * material. A plan that was created from a twin can't confirm this, because a twin has only dummy
+ * keys.
  */
 static bool plan_has_compared(
     const struct verification *verification, const struct planned_key *key)
@@ -301,10 +301,9 @@ static enum final_state judge_exact_copy(
 		return STATE_UNVERIFIABLE;
 	}
 	/*
-	 * A practice migration uses dummy keys, so they can't be compared with the real keys in the
-	 * plan. If it was an in-place migration, rely on migrate.sh instead, which compared the
-	 * keys before and after. If 'detail' isn't empty, the script was resumed and couldn't
-	 * compare them.
+	 * A rehearsal uses dummy keys, so they can't be compared with the real keys in the plan. If
+	 * it was an in-place migration, rely on migrate.sh instead, which compared the keys before
+	 * and after. If 'detail' isn't empty, the runbook was resumed and couldn't compare them.
 	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
 		       key_evidence(key->copy).digits &&

@@ -57,8 +57,8 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 		return true;
 	/*
 	 * The destination already had this key before the migration, so it might not be a copy.
-	 * Accept it only if the plan lists it as a possible copy. If migrate.sh wrote a results
-	 * file, rely on that file instead, because the script compares the keys.
+	 * Accept it only if the plan lists it as a possible copy. If the runbook wrote a results
+	 * file, rely on that file instead, because the runbook compares the keys.
 	 */
 	return find_preexisting(verification, key)->may_be_copy &&
 	       verification->n_runbook_results == 0;
@@ -116,9 +116,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 }
 
 /*
- * Prevents two types of destination keys from being matched with migrated keys: temporary wrapping
- * keys, and existing copies of keys that the plan doesn't migrate. An existing copy is paired
- * directly with its original, unless the user excluded the original from the migration.
+ * Prevents two types of destination keys from being matched with migrated keys: transport keys, and
+ * existing copies of keys that the plan doesn't migrate. An existing copy is paired directly with
+ * its original, unless the user excluded the original from the migration.
  */
 static void exclude_from_matching(
     const struct verification *verification, struct key_pairing *pairing)

@@ -74,7 +74,7 @@ struct planned_key {
 				  created. */
 	/*
 	 * 'is_required' is true if the destination must have a copy of the key. 'is_transport_key'
-	 * is true for a temporary wrapping key that an earlier migration left behind.
+	 * is true for a transport key that an earlier migration left behind.
 	 */
 	bool is_required, is_transport_key;
 	struct label_clash clash;
@@ -109,7 +109,7 @@ struct verify_side {
 	/* These values come from the plan, and are NULL if the plan omits them. */
 	const char *id, *region, *hsm_type, *mode;
 	const char *certificate; /* SHA-256 hash of the cluster certificate in the plan, or NULL. */
-	bool is_twin; /* True if the plan was created from a local replica (twin) of the cluster. */
+	bool is_twin;            /* True if the plan was created from a twin. */
 	/* Time when the cluster data in the plan was collected, or 0 if unknown. */
 	int64_t listed_at;
 	/* The cluster's current state, or NULL if no data was collected from the cluster. */
@@ -182,7 +182,7 @@ enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RES
 enum final_state {
 	STATE_MISSING_DATA, /* The input files are missing required data. */
 	STATE_FAILED, /* The input files show that the key or user wasn't migrated correctly. */
-	/* The data collected from the destination confirms that the copy is correct. */
+	/* The destination's inventory confirms that the copy is correct. */
 	STATE_VERIFIED,
 	/* The attributes match, and migrate.sh or 'localhsm plan' compared the key material. */
 	STATE_VERIFIED_BY_RUNBOOK,
@@ -291,11 +291,11 @@ struct verification {
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
-	/* True for a practice migration, which runs on a local replica of the source cluster. */
+	/* True for a rehearsal, which runs on a twin of the source cluster. */
 	bool is_rehearsal;
 	/*
 	 * True if the current keys can be compared with the public keys and key check values in the
-	 * migration plan. False in a practice migration, which uses dummy keys.
+	 * migration plan. False in a rehearsal, which uses dummy keys.
 	 */
 	bool knows_material;
 
@@ -394,13 +394,13 @@ bool verify_is_plain_word(const char *text);
 MUST_CHECK int verify_read_plan(struct verification *verification, struct error *err);
 MUST_CHECK int verify_read_lists(struct verification *verification, struct error *err);
 /*
- * Finds the source cluster in the collected data, and checks that it is the cluster that the plan
+ * Finds the source cluster in the inventory, and checks that it is the cluster that the plan
  * describes.
  */
 void verify_find_source(struct verification *verification);
 /*
- * Reads the results file from migrate.sh. Sets *new_cluster to the ID of the cluster that
- * migrate.sh created, or to NULL.
+ * Reads the results file from migrate.sh. Sets *new_cluster to the ID of the cluster that the
+ * runbook created, or to NULL.
  */
 MUST_CHECK int verify_read_results(
     struct verification *verification, const char **new_cluster, struct error *err);
@@ -438,10 +438,7 @@ void verify_find_label_clashes(struct verification *verification);
 /* Adds a result row for each key that exists on either cluster but isn't in the migration plan. */
 void verify_add_unplanned_keys(struct verification *verification);
 
-/*
- * Returns the data that was collected from a cluster, or NULL if neither its users nor its keys
- * were collected.
- */
+/* Returns a cluster's inventory, or NULL if neither its users nor its keys were collected. */
 const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id);
 /*

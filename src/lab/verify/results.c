@@ -142,7 +142,7 @@ static const char *path_in_plan_directory(
 	    plan, name, mode, extension);
 }
 
-/* Returns the ID of the cluster that migrate.sh created, or NULL if no ID was saved. */
+/* Returns the ID of the cluster that the runbook created, or NULL if no ID was saved. */
 static const char *read_new_cluster(struct verification *verification, const char *mode)
 {
 	const char *path = path_in_plan_directory(verification, "destination", mode, "txt"),
@@ -171,8 +171,8 @@ static bool has_name(const char *path, const char *name)
 }
 
 /*
- * Decides whether to read the results of the real migration or of a practice migration, because the
- * plan's directory can contain both. Returns "real" or "rehearsal".
+ * Decides whether to read the results of the real migration or of a rehearsal, because the plan's
+ * directory can contain both. Returns "real" or "rehearsal".
  */
 static const char *choose_mode(struct verification *verification)
 {

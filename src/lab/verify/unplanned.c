@@ -12,9 +12,9 @@ static struct row begin_extra_row(const struct key_record *key)
 }
 
 /*
- * Returns true if a key might be a temporary wrapping key: it has a reserved label, and didn't
- * exist when the migration plan was created. Always returns false for the oldest plan format, which
- * doesn't record the keys that already existed.
+ * Returns true if a key might be a transport key: it has a reserved label, and didn't exist when
+ * the migration plan was created. Always returns false for the oldest plan format, which doesn't
+ * record the keys that already existed.
  */
 static bool may_be_transport_key(
     const struct verification *verification, const struct key_record *key)

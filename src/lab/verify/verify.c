@@ -1,6 +1,6 @@
 /*
- * Verifies a migration by comparing the plan, the data collected from both clusters, and the
- * results that migrate.sh recorded.
+ * Verifies a migration by comparing the plan, the inventories of both clusters, and the runbook's
+ * results.
  *
  * run_steps() reads the inputs, identifies the clusters, and then checks the keys, users, quorum
  * values, and mutual TLS settings. Each key and user of the source cluster gets exactly one result.

@@ -1,7 +1,4 @@
-/*
- * Implements the rules that detect a damaged, outdated, or incomplete inventory. An inventory is
- * the saved listing of a real cluster.
- */
+/* Implements the rules that detect a damaged, outdated, or incomplete inventory. */
 #include "lab/check/checker.h"
 
 #include "base/time.h"
@@ -10,8 +7,8 @@
 #include <string.h>
 
 /*
- * The maximum number of problems in the saved listing that are reported for each cluster. The limit
- * is needed because one damaged file can cause a problem for every key.
+ * The maximum number of problems in the inventory that are reported for each cluster. The limit is
+ * needed because one damaged file can cause a problem for every key.
  */
 #define PROBLEMS_SHOWN_MAX 10
 #define AGE_MAX (30 * USEC_PER_DAY)
@@ -27,8 +24,8 @@ static bool is_gap(
 }
 
 /*
- * Finishes a finding about a damaged file in the saved listing of a cluster. Also notes in the
- * report that the results of all rules may be incomplete.
+ * Finishes a finding about a damaged file in the inventory. Also notes in the report that the
+ * results of all rules may be incomplete.
  */
 static void finish_damage_finding(struct checker *checker)
 {
@@ -71,8 +68,8 @@ void rule_old_list(struct checker *checker)
 	const struct inventory_saved *saved = &checker->cluster->saved;
 	const int64_t saved_at = saved->saved_at != 0 ? saved->saved_at : saved->modified;
 	/*
-	 * Compute how old the cluster's saved listing is at the time of the report. Don't use
-	 * cluster->now as the current time, because it may have been estimated from the listing
+	 * Compute how old the cluster's inventory is at the time of the report. Don't use
+	 * cluster->now as the current time, because it may have been estimated from the inventory
 	 * itself.
 	 */
 	const int64_t age = checker->report->now - saved_at;

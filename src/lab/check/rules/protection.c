@@ -252,8 +252,7 @@ static bool allows_irreversible_repair(
 /*
  * Returns true if the key is a trusted wrapping key that will remain usable for exporting
  * 'wrap-with-trusted' keys. RSA keys don't qualify, because we haven't confirmed that AWS supports
- * them for this purpose. Temporary wrapping keys from a key migration don't qualify either, because
- * they will be deleted.
+ * them for this purpose. Transport keys don't qualify either, because they will be deleted.
  */
 static bool is_lasting_trusted_key(const struct inventory *cluster, const struct key_record *key)
 {

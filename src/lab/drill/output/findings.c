@@ -1,6 +1,6 @@
 /*
- * Describes each problem that a fault-injection test found: which fault was injected, what the
- * command did, what went wrong, and how to fix it.
+ * Describes each problem that a drill found: which fault was injected, what the command did, what
+ * went wrong, and how to fix it.
  */
 #include "lab/drill/output/private.h"
 

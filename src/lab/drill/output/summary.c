@@ -1,6 +1,5 @@
 /*
- * Computes the overall result of a fault-injection test, and builds the sentences that all output
- * formats share.
+ * Computes the overall result of a drill, and builds the sentences that all output formats share.
  */
 #include "lab/drill/output/private.h"
 

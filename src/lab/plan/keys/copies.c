@@ -24,7 +24,7 @@ static const struct key_round possible_rounds[] = {
 
 /*
  * Returns a bit mask of the attributes that migrate.sh could still change on a copied key. The
- * script sets these attributes last, so an interrupted migration may have left them with their
+ * runbook sets these attributes last, so an interrupted migration may have left them with their
  * initial values.
  */
 static uint64_t unfinished_flags(const struct key_record *copy)

@@ -86,7 +86,7 @@ int plan_step_transport_key(struct candidate *candidate, struct error *err UNUSE
 	/*
 	 * The source cluster must have room for a temporary public wrapping key. To migrate a
 	 * generic secret to another cluster, it also needs room for a second temporary key, which
-	 * migrate.sh uses to verify the copy.
+	 * the runbook uses to verify the copy.
 	 */
 	const bool needs_verification_key = candidate->key->view.type == KEY_GENERIC_SECRET &&
 					    candidate->planner->plan->kind != DESTINATION_KMS;

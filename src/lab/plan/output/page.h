@@ -17,8 +17,8 @@ void plan_put_users(struct page *page, const struct plan *plan);
 void plan_put_destination_users(struct page *page, const struct plan *plan);
 void plan_put_tags(struct page *page, const struct plan *plan);
 /*
- * Lists the problems in the saved cluster data that the plan is based on. If 'gaps' is true, lists
- * the missing data. Otherwise, lists the skipped entries and assumed values.
+ * Lists the problems in the inventory that the plan is based on. If 'gaps' is true, lists the
+ * missing data. Otherwise, lists the skipped entries and assumed values.
  */
 void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool gaps);
 void plan_put_permissions(struct page *page, const struct plan *plan);

@@ -117,8 +117,8 @@ static void note_unknown(struct planner *planner)
 }
 
 /*
- * Adds a note for an assumption about AWS, unless it is already in the NULL-terminated array
- * 'noted'. Comparing pointers is sufficient, because guess_text() returns static strings.
+ * Adds a note for a guess, unless it is already in the NULL-terminated array 'noted'. Comparing
+ * pointers is sufficient, because guess_text() returns static strings.
  */
 static void note_guess(struct planner *planner, const char **noted, const char *guess)
 {

@@ -6,7 +6,7 @@
 
 /*
  * Returns true if migrate.sh logs in as this user to list keys. Only a key's owner can see all of
- * its attributes, so the script logs in as every crypto user.
+ * its attributes, so the runbook logs in as every crypto user.
  */
 static bool lists_keys(const struct planner *planner UNUSED, const struct plan_user *user)
 {

@@ -221,8 +221,8 @@ static void note_inexact_labels(struct planner *planner)
 }
 
 /*
- * If the plan is based on a local replica of a real cluster, reminds the user to configure the real
- * CloudHSM client. The planner can't check that client's configuration itself.
+ * If the plan is based on a twin, reminds the user to configure the real CloudHSM client. The
+ * planner can't check that client's configuration itself.
  */
 static void note_client(struct planner *planner, const struct plan_side *side)
 {
@@ -265,9 +265,8 @@ static void note_in_place(struct planner *planner)
 }
 
 /*
- * Returns the AWS quota that the migration plan should assume. Creating a local replica of a
- * cluster can raise the simulated quotas. For a replica, the result is therefore capped at the AWS
- * default.
+ * Returns the AWS quota that the migration plan should assume. Creating a twin can raise the
+ * simulated quotas. For a twin, the result is therefore capped at the AWS default.
  */
 static uint64_t effective_quota(const struct planner *planner, uint64_t quota, uint64_t aws_default)
 {

@@ -1,10 +1,10 @@
 /*
- * Determines the result of a practice migration by tracking where each key's material was copied.
+ * Determines the result of a rehearsal by tracking where each key's material was copied.
  *
  * analyze() runs these steps in one read transaction, and each step depends on the earlier ones:
  * 1. Read the current clusters and keys, and then the recorded key events.
  * 2. Find in-place migrations and lost data.
- * 3. Group the events by key, and find the sources, destinations, and temporary wrapping keys.
+ * 3. Group the events by key, and find the sources, destinations, and transport keys.
  * 4. Determine each key's outcome, the weakened security settings, and the rollback options.
  *
  * A site is a location of keys, either a cluster or a KMS Region. The array of sites can grow only

@@ -1,7 +1,4 @@
-/*
- * Determines which cluster each key came from, and which keys are temporary wrapping keys
- * (transport keys).
- */
+/* Determines which cluster each key came from, and which keys are transport keys. */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
@@ -89,8 +86,8 @@ bool survey_is_copy(
 
 /*
  * Determines which of the keys with the same key material are originals rather than copies. A key
- * is an original if it existed before the practice migration, or if it is in the first cluster that
- * had the key material.
+ * is an original if it existed before the rehearsal, or if it is in the first cluster that had the
+ * key material.
  */
 static void mark_originals(const struct survey *survey, const struct material *material)
 {
@@ -210,9 +207,9 @@ static struct traits find_traits(const struct survey *survey, const struct mater
 }
 
 /*
- * Returns true if the key material might belong to a temporary wrapping key. Such a key is usually
- * copied from the destination to the source, so it must not be used to determine the direction of
- * the migration.
+ * Returns true if the key material might belong to a transport key. Such a key is usually copied
+ * from the destination to the source, so it must not be used to determine the direction of the
+ * migration.
  */
 static bool may_be_transport(const struct traits *traits)
 {
@@ -223,8 +220,8 @@ static bool may_be_transport(const struct traits *traits)
 }
 
 /*
- * Returns true if a key that was created during the practice migration is a temporary wrapping key.
- * Call this function only after the source clusters have been identified from the other keys.
+ * Returns true if a key that was created during the rehearsal is a transport key. Call this
+ * function only after the source clusters have been identified from the other keys.
  */
 static bool is_transport(
     const struct survey *survey, const struct traits *traits, const struct key_copy *copy)
@@ -257,7 +254,7 @@ static void mark_transport(const struct survey *survey, const struct material *m
 
 /*
  * Records which clusters keys were copied from and to. If 'possible_transport' is true, processes
- * only the keys that might be temporary wrapping keys. Otherwise, processes all other keys.
+ * only the keys that might be transport keys. Otherwise, processes all other keys.
  */
 static void link_materials(struct survey *survey, bool possible_transport)
 {

@@ -236,8 +236,8 @@ static void add_unmoved(struct survey *survey, const struct material *material,
 }
 
 /*
- * Returns true if the key was imported from an external source during the practice migration.
- * Returns false if any cluster generated the key material or already had it.
+ * Returns true if the key was imported from an external source during the rehearsal. Returns false
+ * if any cluster generated the key material or already had it.
  */
 static bool was_imported(const struct material *material, const struct key_copy *key)
 {
@@ -261,7 +261,7 @@ static void add_imported_key(struct survey *survey, const struct key_copy *key)
 
 	/*
 	 * If the key's 'local' attribute is true and there is no record of its creation, it was
-	 * probably generated while the command history was disabled. Don't report it as imported.
+	 * probably generated while the journal was disabled. Don't report it as imported.
 	 */
 	if (flow.route == MOVED_UNTRACED && trace_flag(key->last, ATTR_LOCAL))
 		return;

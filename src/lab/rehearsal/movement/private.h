@@ -1,6 +1,6 @@
 /*
- * Declares the internal functions that track where a practice migration copied each key. Call them
- * inside a database transaction, in the order that movement.c describes.
+ * Declares the internal functions that track where a rehearsal copied each key. Call them inside a
+ * database transaction, in the order that movement.c describes.
  */
 #ifndef LOCALHSM_LAB_REHEARSAL_MOVEMENT_PRIVATE_H
 #define LOCALHSM_LAB_REHEARSAL_MOVEMENT_PRIVATE_H
@@ -33,18 +33,18 @@ struct protections {
 struct site_facts {
 	unsigned char lineage[16];
 	/*
-	 * The security settings before the practice migration ('first') and now ('last'). If the
-	 * cluster has no HSMs, 'last' comes from its latest backup.
+	 * The security settings before the rehearsal ('first') and now ('last'). If the cluster has
+	 * no HSMs, 'last' comes from its latest backup.
 	 */
 	struct protections first, last;
-	/* True if the cluster had HSMs or a backup before the practice migration. */
+	/* True if the cluster had HSMs or a backup before the rehearsal. */
 	bool is_preexisting;
 	bool has_contents;
-	/* NULL unless the cluster is a local replica of a real cluster. */
+	/* NULL unless the cluster is a twin. */
 	const struct twin_record *twin;
 	/*
 	 * True if this cluster would enforce mutual TLS on AWS. The value comes from the real
-	 * cluster, and applies both to its local replica and to clones of that replica.
+	 * cluster, and applies both to its twin and to clones of that twin.
 	 */
 	bool inherits_mtls;
 	/*
@@ -71,13 +71,13 @@ struct occurrence {
 /* The history of one key in one cluster or KMS Region, combined from all of the key's events. */
 struct key_copy {
 	/*
-	 * A local replica of a real cluster contains dummy keys. If this key is a dummy key or a
-	 * copy of one, this field describes the real key. Otherwise, it is NULL.
+	 * A twin contains dummy keys. If this key is a dummy key or a copy of one, this field
+	 * describes the real key. Otherwise, it is NULL.
 	 */
 	const struct key_record *listed;
 	/*
-	 * The real key's record, if this key is the dummy key that replaces it in a local replica
-	 * of the real cluster. NULL for all other keys, including copies of the dummy key.
+	 * The real key's record, if this key is the dummy key that replaces it in a twin. NULL for
+	 * all other keys, including copies of the dummy key.
 	 */
 	const struct key_record *record;
 	const struct key_trace *first, *last;
@@ -86,7 +86,7 @@ struct key_copy {
 	size_t site, order;
 	int64_t since;
 	bool is_preexisting, is_present, was_exported, was_wrapping_key;
-	/* True if the key is an original, not a copy created during the practice migration. */
+	/* True if the key is an original, not a copy created during the rehearsal. */
 	bool is_original;
 	bool is_transport;
 };
@@ -100,13 +100,13 @@ struct material {
 	size_t count;
 };
 
-/* The working state for analyzing where a practice migration copied each key. */
+/* The working state for analyzing where a rehearsal copied each key. */
 struct survey {
 	struct estate *estate;
 	struct movement *movement;
 	struct twin_facts twins;
 	struct site_facts *facts; /* This array is parallel to movement->sites. */
-	/* Start time of the practice migration, on the store_monotonic_now() clock. */
+	/* Start time of the rehearsal, on the store_monotonic_now() clock. */
 	int64_t began;
 	bool has_initial_state;
 	struct occurrence *occurrences;
@@ -147,8 +147,8 @@ static inline bool *survey_link(const struct survey *survey, size_t source, size
 }
 
 /*
- * Loads all clusters and KMS Regions of the simulated account into 'survey'. For each of their
- * keys, adds an event of type 'event' to the key's history.
+ * Loads all clusters and KMS Regions of the estate into 'survey'. For each of their keys, adds an
+ * event of type 'event' to the key's history.
  */
 MUST_CHECK int survey_estate(struct survey *survey, enum trace_event event, struct error *err);
 /*
@@ -163,14 +163,14 @@ MUST_CHECK int survey_add(
 
 /*
  * Reads the stored key history, which consists of an initial state and later key events. 'began' is
- * the time when command recording started. Sets 'has_initial_state' only if the stored history has
+ * the time when the journal was turned on. Sets 'has_initial_state' only if the stored history has
  * the same start time.
  */
 MUST_CHECK int survey_read_records(struct survey *survey, int64_t began, struct error *err);
 
 /*
  * Groups the recorded events by key. Then determines which clusters are the migration's sources and
- * destinations, and which keys are temporary wrapping keys.
+ * destinations, and which keys are transport keys.
  */
 MUST_CHECK int survey_find_origins(struct survey *survey, struct error *err);
 /*
@@ -181,19 +181,19 @@ bool survey_is_copy(
     const struct survey *survey, const struct key_copy *key, const struct key_copy *copy);
 
 /*
- * If the most recently added cluster is a local replica of a real cluster, records which of its
- * values were assumed rather than collected. The cluster's 'parent' field must already be set.
+ * If the most recently added cluster is a twin, records which of its values were assumed rather
+ * than collected. The cluster's 'parent' field must already be set.
  */
 MUST_CHECK int survey_describe_twin(struct survey *survey, struct error *err);
 /*
- * Links each dummy key in a local replica to the data that was collected about the real key that it
- * represents. Call this function after survey_find_origins().
+ * Links each dummy key in a twin to the inventory's record of the real key that it represents. Call
+ * this function after survey_find_origins().
  */
 MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
 /*
  * Returns true if one of two keys with the same key material is known to be a copy of the other.
- * Equal material doesn't always prove this. Local replicas of real clusters contain dummy keys,
- * which can be identical even if the real keys differ.
+ * Equal material doesn't always prove this. Twins contain dummy keys, which can be identical even
+ * if the real keys differ.
  */
 bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy *copy);
 /*

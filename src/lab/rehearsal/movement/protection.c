@@ -1,6 +1,4 @@
-/*
- * Finds the security settings of keys and clusters that were weakened during a practice migration.
- */
+/* Finds the security settings of keys and clusters that were weakened during a rehearsal. */
 #include "lab/rehearsal/movement/private.h"
 
 #include <stdio.h>
@@ -86,7 +84,7 @@ static void describe_quorum(
 
 /*
  * Three states of a migrated key. 'first' and 'last' are the original key's states before and after
- * the practice migration. 'now' is the current state of the copy.
+ * the rehearsal. 'now' is the current state of the copy.
  */
 struct versions {
 	const struct key_trace *first, *last, *now;
@@ -133,8 +131,8 @@ static void describe(enum downgrade_kind kind, const struct versions *key, struc
 }
 
 /*
- * Reports a temporary wrapping key as a security risk if it is marked as trusted. Its other
- * attributes aren't checked, because a new key has no earlier values to compare with.
+ * Reports a transport key as a security risk if it is marked as trusted. Its other attributes
+ * aren't checked, because a new key has no earlier values to compare with.
  */
 static void check_transport(struct survey *survey, const struct key_copy *key)
 {
@@ -155,8 +153,8 @@ void survey_compare_key(
 	 */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
 	/*
-	 * If the key was created during the practice migration, ignore its initial attributes. A
-	 * script may create a key first and set its final attributes afterward.
+	 * If the key was created during the rehearsal, ignore its initial attributes. A script may
+	 * create a key first and set its final attributes afterward.
 	 */
 	const struct versions versions = {
 	    key->is_preexisting ? key->first : last, last, copy->last, key->listed};
@@ -199,9 +197,9 @@ static void compare_users(
 }
 
 /*
- * The security settings that a cluster is expected to have after a practice migration. Each field
- * is the strictest value that was seen before or after the migration, either on this cluster or on
- * a cluster that its keys came from.
+ * The security settings that a cluster is expected to have after a rehearsal. Each field is the
+ * strictest value that was seen before or after the migration, either on this cluster or on a
+ * cluster that its keys came from.
  */
 struct baseline {
 	unsigned quorum[QUORUM_VALUES];

@@ -1,6 +1,6 @@
 /*
  * Writes and reads the stored history of keys. The first record describes all clusters and keys at
- * the start of a practice migration. Each later record describes one event for one key.
+ * the start of a rehearsal. Each later record describes one event for one key.
  */
 #include "lab/rehearsal/movement/private.h"
 
@@ -111,8 +111,8 @@ static int read_record(void *context, int64_t at, const struct bytes *blob, stru
 		reading->is_first = false;
 		/*
 		 * The stored key history may be outdated, because older versions of localhsm didn't
-		 * delete it when the user restarted command recording. Use it only if its start
-		 * time matches that of the current recording.
+		 * delete it when the user restarted the journal. Use it only if its start time
+		 * matches that of the current recording.
 		 */
 		survey->has_initial_state = (int64_t)bytes_read_u64(&reader) == reading->began;
 		survey->began = at;

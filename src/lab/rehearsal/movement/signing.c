@@ -1,7 +1,7 @@
 /*
- * Detects whether a practice migration used the dummy signing keys that 'localhsm twin' generates.
- * With those keys, a script can approve operations unattended. The real migration needs each user's
- * own private key, so the report must warn about the difference.
+ * Detects whether a rehearsal used the dummy signing keys that 'localhsm twin' generates. With
+ * those keys, a script can approve operations unattended. The real migration needs each user's own
+ * private key, so the report must warn about the difference.
  */
 #include "base/text.h"
 #include "lab/rehearsal/movement/private.h"

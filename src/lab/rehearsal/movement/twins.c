@@ -1,6 +1,6 @@
 /*
- * Distinguishes the values that were collected from a real cluster from the values that its local
- * replica (twin) had to assume.
+ * Distinguishes the values that were collected from a real cluster from the values that its twin
+ * had to assume.
  */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
@@ -66,8 +66,8 @@ int survey_describe_twin(struct survey *survey, struct error *err)
 }
 
 /*
- * Links a simulated key to the data that was collected about the real key. Older versions of
- * localhsm didn't store that data, so for their keys only the type and class are known.
+ * Links a simulated key to the inventory's record of the real key. Older versions of localhsm
+ * didn't store that data, so for their keys only the type and class are known.
  */
 static void identify(struct survey *survey, struct key_copy *copy)
 {

@@ -1,6 +1,6 @@
 /*
- * Writes the report on a practice migration as text, Markdown, or HTML. A one-page summary for a
- * change review comes first, followed by the details and the command log.
+ * Writes the report on a rehearsal as text, Markdown, or HTML. A one-page summary for a change
+ * review comes first, followed by the details and the command log.
  */
 #include "base/bytes.h"
 #include "base/leniency.h"

@@ -246,8 +246,8 @@ static void put_location_and_time(
 }
 
 /*
- * Writes a notice for each twin (a local replica of a real cluster). A twin has the real cluster's
- * ID and name, so a reader could confuse the two.
+ * Writes a notice for each twin. A twin has the real cluster's ID and name, so a reader could
+ * confuse the two.
  */
 static void put_twins(struct page *page, const struct status *status)
 {

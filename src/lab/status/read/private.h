@@ -15,7 +15,7 @@ struct collector {
 	struct store *store;
 	const struct status_query *query;
 	struct status *status;
-	/* True if the account has only one cluster, counting deleted clusters. */
+	/* True if the estate has only one cluster, counting deleted clusters. */
 	bool has_one_cluster;
 };
 

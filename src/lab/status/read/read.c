@@ -1,5 +1,5 @@
 /*
- * Reads the status of the estate (the simulated AWS account).
+ * Reads the status of the estate.
  *
  * status_read() reads all parts in one transaction, so they are consistent with each other. A
  * cluster's health is derived from the rules of 'localhsm check', so the two commands always agree.

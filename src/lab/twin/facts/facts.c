@@ -1,10 +1,10 @@
 /*
- * Stores and loads the data that was collected from a real cluster to build its local replica. The
- * data is a Base64-encoded binary record in the database setting "twin-facts:<cluster ID>".
+ * Stores and loads the real cluster's values from which a twin was built. The data is a
+ * Base64-encoded binary record in the database setting "twin-facts:<cluster ID>".
  *
- * twin_write() saves the record when it creates the replica, and the record never changes
- * afterward. Other commands call twin_facts_read() to distinguish collected values from assumed
- * defaults. gaps.c separately records which data wasn't collected.
+ * twin_write() saves the record when it creates the twin, and the record never changes afterward.
+ * Other commands call twin_facts_read() to distinguish collected values from assumed defaults.
+ * gaps.c separately records which data wasn't collected.
  */
 #include "lab/twin.h"
 
@@ -248,8 +248,8 @@ static void get_cluster(struct bytes_reader *in, struct pool *pool, struct twin_
 }
 
 /*
- * Reads the stored record of one replica cluster. A record with an unknown format version is
- * treated as missing.
+ * Reads the stored record of one twin. A record with an unknown format version is treated as
+ * missing.
  */
 static int read_record(
     struct store *store, struct pool *pool, struct twin_record *record, struct error *err)

@@ -1,7 +1,7 @@
 /*
- * Stores and loads the known limitations of a real cluster's local replica: data that wasn't
- * collected, and inconsistencies between HSMs that the replica doesn't reproduce. Each category is
- * kept in a database setting named "<category>:<cluster ID>".
+ * Stores and loads the known limitations of a real cluster's twin: data that wasn't collected, and
+ * inconsistencies between HSMs that the twin doesn't reproduce. Each category is kept in a database
+ * setting named "<category>:<cluster ID>".
  */
 #include "lab/twin.h"
 
@@ -16,8 +16,8 @@
 #include <string.h>
 
 /*
- * The categories of missing or inconsistent data that are stored for a cluster's local replica.
- * FACT_GAPS is stored as a number. The others are stored as lists, such as " alice bob ".
+ * The categories of missing or inconsistent data that are stored for a cluster's twin. FACT_GAPS is
+ * stored as a number. The others are stored as lists, such as " alice bob ".
  */
 enum fact { FACT_GAPS, FACT_KEYS, FACT_USERS, FACT_UNLISTED, FACT_PRESUMED, FACTS };
 

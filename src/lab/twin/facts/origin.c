@@ -1,6 +1,6 @@
 /*
- * A local replica of a cluster has a dummy key in place of each real key. This file uses a dummy
- * key's fingerprint to find the real key that it represents.
+ * A twin has a dummy key in place of each real key. This file uses a dummy key's fingerprint to
+ * find the real key that it represents.
  */
 #include "lab/twin.h"
 

@@ -1,6 +1,6 @@
 /*
- * Creates a local replica of one real cluster in the database. The replica gets the IDs, IP
- * addresses, users, keys, and backups that were collected from the real cluster.
+ * Creates a twin of one real cluster in the database. The twin gets the IDs, IP addresses, users,
+ * keys, and backups that were collected from the real cluster.
  */
 #include "lab/twin/write/private.h"
 
@@ -520,7 +520,7 @@ static int add(struct cluster_builder *builder, const char *clone_of, struct hsm
 	if (rc == 0 && !builder->listed->skips_backups)
 		rc = add_backups(builder, err);
 	/*
-	 * Mark the replica as having had a client connection. The real cluster must have had one,
+	 * Mark the twin as having had a client connection. The real cluster must have had one,
 	 * because its users and keys were listed.
 	 */
 	if (rc == 0)

@@ -1,6 +1,6 @@
 /*
- * Generates the dummy key material for replica clusters. Keys that share material on the real
- * clusters also share their dummy material.
+ * Generates the dummy key material for twins. Keys that share material on the real clusters also
+ * share their dummy material.
  */
 #include "lab/twin/write/private.h"
 

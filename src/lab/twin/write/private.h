@@ -1,6 +1,6 @@
 /*
- * Declares the internals that create replica clusters. These files write database rows directly,
- * because the control plane operations would generate new IDs and IP addresses.
+ * Declares the internals that create twins. These files write database rows directly, because the
+ * control plane operations would generate new IDs and IP addresses.
  */
 #ifndef LOCALHSM_TWIN_WRITE_PRIVATE_H
 #define LOCALHSM_TWIN_WRITE_PRIVATE_H
@@ -35,8 +35,8 @@ MUST_CHECK int twin_make_materials(struct estate *estate, struct saved_inventory
     struct twin_materials *materials, struct error *err);
 
 /*
- * A callback that reports anything that the simulated HSMs reject while a cluster's local replica
- * is created, such as an unsupported key.
+ * A callback that reports anything that the simulated HSMs reject while a cluster's twin is
+ * created, such as an unsupported key.
  */
 struct twin_rejections {
 	void (*report_rejection)(void *context, const struct listed_cluster *cluster,
@@ -45,9 +45,9 @@ struct twin_rejections {
 };
 
 /*
- * Creates a cluster with its HSMs and backups in the simulated account's current Region. If the
- * cluster has no ID, one is generated. If the cluster is a clone of one that was already created,
- * 'clone_of' is that cluster's ID. Otherwise, it is NULL.
+ * Creates a cluster with its HSMs and backups in the estate's current Region. If the cluster has no
+ * ID, one is generated. If the cluster is a clone of one that was already created, 'clone_of' is
+ * that cluster's ID. Otherwise, it is NULL.
  *
  * Items that the HSMs reject are skipped and reported to 'rejections'. Returns ERR_LAB if the
  * cluster already exists.

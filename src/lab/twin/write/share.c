@@ -1,6 +1,6 @@
 /*
- * Determines which keys in the local replicas of real clusters must get the same dummy key
- * material. These are the public and private keys of a pair, and all copies of one key.
+ * Determines which keys in the twins must get the same dummy key material. These are the public and
+ * private keys of a pair, and all copies of one key.
  */
 #include "lab/twin.h"
 
@@ -34,10 +34,7 @@ static int by_evidence(const struct key_record *a, const struct key_record *b)
 			  : strcmp(one.digits ? one.digits : "", other.digits ? other.digits : "");
 }
 
-/*
- * Sorts keys for a local replica. Two keys compare as equal if they must get the same dummy key
- * material.
- */
+/* Sorts keys for a twin. Two keys compare as equal if they must get the same dummy key material. */
 static int by_material(const void *left, const void *right)
 {
 	const struct shared_key *a = left, *b = right;

@@ -1,5 +1,5 @@
 /*
- * Creates all replica clusters in one transaction, and adds them to the client configuration.
+ * Creates all twins in one transaction, and adds them to the client configuration.
  *
  * The dummy keys are generated before the transaction begins. The configuration file is replaced
  * after the transaction commits. If the transaction fails, the certificate and key files that were
@@ -58,8 +58,8 @@ static int keep_file(struct twin_builder *builder, char *path, struct error *err
 }
 
 /*
- * Raises the simulated account's quotas if the replica of a real cluster wouldn't fit. The real
- * cluster exists, so the real account's quotas must be high enough.
+ * Raises the estate's quotas if a twin wouldn't fit. The real cluster exists, so the real account's
+ * quotas must be high enough.
  */
 static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 {
@@ -118,7 +118,7 @@ static int write_user_keys(
 
 /*
  * Removes the signing key files that this run wrote. Their directories may also contain keys of
- * other replica clusters, which must be kept.
+ * other twins, which must be kept.
  */
 static void remove_user_keys(struct twin_builder *builder)
 {
