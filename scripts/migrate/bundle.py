@@ -30,7 +30,7 @@ CHECKSUM_PREFIX = b"# SHA-256 of this file without this line: "
 
 def add_checksum(text: bytes, appendix: bytes = b"") -> bytes:
     if CHECKSUM_PREFIX in text:  # localhsm reads the first occurrence, so it would treat the file as edited.
-        raise ValueError(f"Remove the text {CHECKSUM_PREFIX.decode()!r} from the migration script's source files. "
+        raise ValueError(f"Remove the text {CHECKSUM_PREFIX.decode()!r} from the runbook's source files. "
                          "That text is reserved for the checksum line.")
     checksum = hashlib.sha256(text + appendix).hexdigest().encode()
     return text + CHECKSUM_PREFIX + checksum + b"\n" + appendix

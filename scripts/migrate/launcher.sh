@@ -33,7 +33,7 @@ find_python() {
 			return
 		fi
 	done
-	fail "This script needs Python 3.7 or later, but didn't find it on the PATH. Install Python, for example" \
+	fail "The runbook needs Python 3.7 or later, but didn't find it on the PATH. Install Python, for example" \
 		"with 'apt install python3' or 'dnf install python3.12'. Then run the same command again."
 }
 
@@ -44,7 +44,7 @@ check_package() {
 		for name in $modules; do
 			[ "$path" != "$1/$name" ] || continue 2
 		done
-		fail "The script's code directory contains an unexpected file or directory: $path." \
+		fail "The runbook's code directory contains an unexpected file or directory: $path." \
 			"Python might load it instead of the code that you reviewed." \
 			"Move or delete $path, and run the same command again."
 	done

@@ -116,8 +116,7 @@ static int raise_unreachable(
     struct estate *estate, const struct api_service *service, struct error *err)
 {
 	error_raise(err, ERR_API_ENDPOINT, service->name, estate_chosen_region(estate));
-	error_advise(
-	    err, "A fault-injection test (drill) made the endpoint unreachable for this call.");
+	error_advise(err, "The drill made the endpoint unreachable for this call.");
 	return error_classify(err, ERR_API_ENDPOINT, CAUSE_NO_MESSAGE, 0);
 }
 
@@ -256,7 +255,7 @@ static void add_entry(struct estate *estate, const struct trail_call *record)
 		rc = estate_settle(estate, &failure);
 	if (rc != 0 || journal_add_call(estate, record, &failure) != 0)
 		ports_log(store_ports(estate_store(estate)), LOG_LEVEL_WARN, "api",
-		    "Could not add an API call to the command history: %s", failure.text);
+		    "Could not add an API call to the journal: %s", failure.text);
 }
 
 int api_call(struct estate *estate, const struct api_caller *caller, const char *operation,

@@ -76,7 +76,7 @@ static int check_caller(const char *text, const char *account, struct error *err
 		    text[0] != '\0' ? text : "''", account);
 	if (strcmp(arn.account, account) != 0)
 		return error_raisef(err, ERR_LAB,
-		    "The caller must belong to the simulated account, %s. To change the account "
+		    "The caller must belong to the estate's account, %s. To change the account "
 		    "ID, run 'localhsm set account-id --id %s' first",
 		    account, arn.account);
 	return 0;

@@ -22,7 +22,7 @@ int handle_health(struct host *host, const struct server_access *access UNUSED,
 	answer->status = rc == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
 	bytes_append_text(&answer->body,
 	    rc == 0 ? "{\"status\":\"ok\"}\n"
-		    : "{\"status\":\"unavailable\",\"message\":\"The simulated account cannot be "
-		      "read. Run 'localhsm status' for details.\"}\n");
+		    : "{\"status\":\"unavailable\",\"message\":\"The estate cannot be read. Run "
+		      "'localhsm status' for details.\"}\n");
 	return rc;
 }

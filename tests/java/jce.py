@@ -113,7 +113,7 @@ class Estates(JavaTest):
             with self.subTest(end):
                 done = self.java(f"-Dend={end}", "Life")
                 self.assertEqual(printed, done.stdout)
-                self.assertIn(f"temporary estate (simulated AWS account) in {self.temporary}/", done.stderr)
+                self.assertIn(f"temporary estate in {self.temporary}/", done.stderr)
                 self.assertEqual([], os.listdir(self.temporary) + os.listdir(self.home))
 
     def waiting(self):

@@ -91,7 +91,7 @@ class Account:
             if token in ("", previous_token):
                 break
         if totals - {len(references)} or len(set(references)) != len(references):
-            raise Failure(f"The keys of user {self.name} on the {self.cluster.side} cluster changed while the script "
+            raise Failure(f"The keys of user {self.name} on the {self.cluster.side} cluster changed while the runbook "
                           "was listing them.")
 
     def list_labels(self, *options: str) -> dict[str, str]:
@@ -165,13 +165,13 @@ class Account:
             raise Failure("The credentials file has no password for this user. Add the line "
                           f"'{user.role} {self.name}:PASSWORD'.")
         if not user.is_on_every_hsm:
-            raise Failure("The user is missing from some HSMs. The script didn't try to log in, because a failed login "
-                          "counts toward a lockout.")
+            raise Failure("The user is missing from some HSMs. The runbook didn't try to log in, because a failed "
+                          "login counts toward a lockout.")
         if user.is_locked:
             raise Failure("The user is locked out. An admin can unlock the user with 'user change-password'.")
         if tools.rejected.contains(self.cluster.id, self.name, self._fingerprint()):
             self.was_rejected = True
-            raise Failure("The login failed in an earlier run. To avoid a lockout, the script won't try again until "
+            raise Failure("The login failed in an earlier run. To avoid a lockout, the runbook won't try again until "
                           "you correct the password in the credentials file. To try the same password again, delete "
                           f"the file that records the failed login: {tools.rejected.path(self.cluster.id, self.name)}.")
         mfa_key = self._mfa_key()
@@ -221,7 +221,7 @@ class Account:
             if not (self.can_log_in or self.user.has_conflicts or isinstance(cause, (Throttled, Silence))):
                 self._remember_rejection()
         self.can_log_in, self.was_rejected = False, True
-        self.obstacle = f"The login failed. To avoid a lockout, the script won't retry the login. {cause} {advice}"
+        self.obstacle = f"The login failed. To avoid a lockout, the runbook won't retry the login. {cause} {advice}"
         self.require_login()
 
     def _outage_ends(self) -> bool:
@@ -257,7 +257,7 @@ class Account:
             self._tools.rejected.add(self.cluster.id, self.name, self._fingerprint())
         except OSError as error:
             self._tools.report.warn(
-                f"Can't write {self._tools.rejected.path(self.cluster.id, self.name)}: {error.strerror}. The script "
+                f"Can't write {self._tools.rejected.path(self.cluster.id, self.name)}: {error.strerror}. The runbook "
                 f"uses that file to remember that the password for user {self.name} was rejected. Without the file, "
                 "the next run will try the same password again. Each failed login counts toward a lockout.")
 

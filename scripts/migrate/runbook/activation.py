@@ -53,7 +53,7 @@ class CertificateAuthority:
         if not self._options.ca_cert:
             return
         if not self._options.ca_key:
-            raise UsageError("--ca-cert requires --ca-key, because the script needs the CA's private key to sign the "
+            raise UsageError("--ca-cert requires --ca-key, because the runbook needs the CA's private key to sign the "
                              "new cluster's certificate.")
         option = "--ca-key"
         try:

@@ -78,10 +78,10 @@ class Approvals:
             self._client.close_sessions()  # Logging out discards the unused token.
             if time.monotonic() >= deadline:
                 self._seconds = 0  # Nobody is responding, so don't wait for later approvals.
-                raise Failure(f"The script timed out waiting for {required} approvals from these users: {names}. Run "
+                raise Failure(f"The runbook timed out waiting for {required} approvals from these users: {names}. Run "
                               "the same command again when the approvers are available, or pass --signing-keys.")
-            self._report.say("The token has expired. The script will generate a new token, and the approvers must sign "
-                             "again.")
+            self._report.say("The token has expired. The runbook will generate a new token, and the approvers must "
+                             "sign again.")
         self._report.log(f"{request}\n  Signed by: {' '.join(signature['username'] for signature in signatures)}")
         signed_file.write_text(document.dump(signatures=signatures))
         return str(signed_file)
@@ -128,7 +128,7 @@ class Approvals:
             self._report.say(
                 f"{request}\n"
                 f"The token needs signatures from {required} of these users: "
-                f"{listing(approver.name for approver in approvers)}. The script will wait up to "
+                f"{listing(approver.name for approver in approvers)}. The runbook will wait up to "
                 f"{plural(round(deadline - time.monotonic()), 'second')} for the signatures. To sign the token, run:\n"
                 "  openssl pkeyutl -sign -inkey PRIVATE_KEY -pkeyopt digest:sha256 -in "
                 f"{shell_word(str(directory / 'token.bin'))} -out {shell_word(str(directory))}/USERNAME.sig")

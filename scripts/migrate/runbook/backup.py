@@ -84,12 +84,12 @@ class Backups:
                 addresses = [f"{match[1]}.{int(match[2]) // 16 * 16 + offset}" for offset in range(14, 7, -1)]
                 return hsm.zone, [address for address in addresses if all(address != each.address for each in hsms)]
         raise Fatal(f"Can't add a temporary HSM in the planned Availability Zone, {self._zone}. The source cluster "
-                    "has no HSM in that zone. The script needs an existing HSM's IP address to determine the subnet's "
+                    "has no HSM in that zone. The runbook needs an existing HSM's IP address to determine the subnet's "
                     f"address range. {REPLAN}")
 
     def _add_extra_hsm(self) -> str:
         zone, addresses = self._free_addresses()
-        problem = "The script found no free IP address for the temporary HSM."
+        problem = "The runbook found no free IP address for the temporary HSM."
         for address in addresses:
             self._progress.save(EXTRA_HSM, address)
             try:
@@ -129,7 +129,7 @@ class Backups:
         hsms = self._source.description.hsms
         if self._progress.exists(EXTRA_HSM) and not self.may_have_extra_hsm and len(hsms) > self._source.planned.hsms:
             for hsm in hsms:
-                self._report.fail("An earlier run may have added a temporary HSM to the source. The script can't "
+                self._report.fail("An earlier run may have added a temporary HSM to the source. The runbook can't "
                                   "delete that HSM, because the file that identifies it is damaged. AWS charges for "
                                   "the HSM until it is deleted. Find the temporary HSM in the following list, and "
                                   "delete it. Keep the HSMs that you created yourself.", f"{hsm.id} at {hsm.address}")
@@ -137,8 +137,8 @@ class Backups:
     def report_extra_hsm(self) -> None:
         if self.may_have_extra_hsm:
             self._report.note(f"The source may still have the temporary HSM ({self._progress.read(EXTRA_HSM)}) that "
-                              "this script added. AWS charges for that HSM until it is deleted. To delete the HSM, run "
-                              "this script again.")
+                              "the runbook added. AWS charges for that HSM until it is deleted. To delete the HSM, run "
+                              "the runbook again.")
 
     # Backups
 
@@ -178,7 +178,7 @@ class Backups:
     def _create_backup(self) -> str:
         hsm_id = self.find_extra_hsm()
         if not hsm_id and not self._find_new_backup():
-            self._report.say("To trigger a backup, the script will add an HSM to the source and then delete it.")
+            self._report.say("To trigger a backup, the runbook will add an HSM to the source and then delete it.")
             self._record_old_backups()
             hsm_id = self._add_extra_hsm()
         elif not self.has_started:  # A crash damaged the record, or the plan has changed.

@@ -102,7 +102,7 @@ class ClusterRoute(CopyingRoute):
             self.report.finding(Level.STOP, f"cloudhsm-cli can't reach the destination. {problem} "
                                 f"{self.client_setup.network_advice()}")
         else:
-            self.report.finding(Level.NOT_CHECKED, "The destination is not in the client configuration. The script "
+            self.report.finding(Level.NOT_CHECKED, "The destination is not in the client configuration. The runbook "
                                 "will add the destination to that configuration when the migration starts. It will "
                                 "then check the destination's users and keys before it changes any cluster.")
             self.client_setup.check_can_configure()
@@ -140,8 +140,8 @@ class ClusterRoute(CopyingRoute):
 
     def provide_users(self) -> None:
         if self.report.print_findings(STDERR, [Level.STOP]):
-            raise Fatal("No users or keys were migrated, because the script found problems on the destination. See the "
-                        "list above.")
+            raise Fatal("No users or keys were migrated, because the runbook found problems on the destination. See "
+                        "the list above.")
         self.destination.find_admin()
         self.users.provide()
 
@@ -159,7 +159,7 @@ class ClusterRoute(CopyingRoute):
 
         self.for_each_owner(TRANSFER_METHODS, transfer_keys_of)
         if has_trusted_keys:
-            self.report.note("The script doesn't migrate the wrap and unwrap templates of trusted keys, because "
+            self.report.note("The runbook doesn't migrate the wrap and unwrap templates of trusted keys, because "
                              "cloudhsm-cli can't read templates.")
 
     def clean_up(self, has_finished: bool) -> None:

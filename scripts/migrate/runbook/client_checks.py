@@ -106,5 +106,5 @@ def check_sessions(source: Cluster, client: Client, report: Report, single_comma
         return
     test_interactive_mode(source, client)
     if not client.capabilities.has_sessions:
-        report.say(f"{client.capabilities.session_problem} The script will log in separately for each command, which "
+        report.say(f"{client.capabilities.session_problem} The runbook will log in separately for each command, which "
                    "is slower.")

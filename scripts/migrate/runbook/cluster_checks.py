@@ -66,7 +66,7 @@ def check_agreement(cluster: Cluster, client: Client, report: Report,
             if cluster.read(*words).count(INCONSISTENT) or "Fewer approvals" in client.remarks:
                 report.disagreement(cluster.side, subject)
         except Failure as failure:
-            report.finding(Level.NOT_CHECKED, f"The script can't read {subject} from the {cluster.side} cluster. "
+            report.finding(Level.NOT_CHECKED, f"The runbook can't read {subject} from the {cluster.side} cluster. "
                            f"{failure} Try again.")
 
 
@@ -79,7 +79,7 @@ def report_login_problem(account: Account, failure: Failure, plan: Plan, report:
         report.finding(Level.WARNING, "These users can't log in, so their keys can't be migrated or verified.",
                        str(failure))
     else:
-        report.finding(Level.NOT_CHECKED, "These users can't log in, so the script might not notice if they have "
+        report.finding(Level.NOT_CHECKED, "These users can't log in, so the runbook might not notice if they have "
                        "created or changed keys.", str(failure))
 
 

@@ -69,12 +69,12 @@ class ClientSetup:
 
     def check_can_configure(self) -> None:
         if not self._configure_cli:
-            self._report.finding(Level.STOP, "configure-cli is not on the PATH. Install it, because the script needs "
+            self._report.finding(Level.STOP, "configure-cli is not on the PATH. Install it, because the runbook needs "
                                  "it to add the destination to the client configuration.")
         elif self._config.exists() and not all(os.access(path, os.W_OK) for path in (self._config,
                                                                                      self._config.parent)):
-            self._report.finding(Level.STOP, "The script needs to add the destination cluster to the configuration "
-                                 f"file {self._config}. Run the script as a user who can write to that file and its "
+            self._report.finding(Level.STOP, "The runbook needs to add the destination cluster to the configuration "
+                                 f"file {self._config}. Run the runbook as a user who can write to that file and its "
                                  "directory.")
 
     def check_ca_has_signed(self, cluster: Cluster) -> None:
@@ -153,7 +153,7 @@ class ClientSetup:
             self._configure("add-cluster", "--cluster-id", self._destination.id, "--region", self._destination.region,
                             *self._tls_options, *(["--hsm-ca-cert", str(ca_file)] if ca_file else []))
             if not self._options.dry_run:
-                self._report.announce(f"The script added cluster {self._destination.id} to the configuration file "
+                self._report.announce(f"The runbook added cluster {self._destination.id} to the configuration file "
                                       f"{self._config}. That file now lists more than one cluster, so cloudhsm-cli "
                                       "commands on this host need --cluster-id.")
         if self._options.dry_run:
@@ -166,7 +166,7 @@ class ClientSetup:
         problem = self.connection_problem()
         if problem:
             self._report.say(f"cloudhsm-cli can't reach {self._destination.id}. {problem} {self.network_advice()}\n"
-                             f"The script will keep trying to connect for up to {self._options.approval_timeout} "
+                             f"The runbook will keep trying to connect for up to {self._options.approval_timeout} "
                              "seconds.")
         while problem:
             sleep(2)

@@ -93,7 +93,7 @@ class CopyingRoute(BaseRoute):
                 if key_file and account.user.is_registered:
                     self.signer.unlock(key_file)
             except Failure as failure:
-                self.report.finding(Level.WARNING, "The script can't load these private key files, so it can't use "
+                self.report.finding(Level.WARNING, "The runbook can't load these private key files, so it can't use "
                                     "them to sign quorum approvals.", str(failure))
         if self.client.capabilities.has_sessions:
             return
@@ -131,7 +131,7 @@ class CopyingRoute(BaseRoute):
             if has_finished:
                 self.temporary.notice_leftovers(self.clusters())
             else:
-                self.report.note("The script hasn't changed your keys or users on the source, so applications can "
+                self.report.note("The runbook hasn't changed your keys or users on the source, so applications can "
                                  "keep using them. Don't cut over to the destination yet.")
                 self.remove_temporary_keys()
         finally:

@@ -40,7 +40,7 @@ def read_file(path: Path, report: Report) -> Passwords:
                         "different password on the destination, put that password in a separate file, and pass the "
                         "file with --destination-credentials.")
         if LIKELY_MISTAKE.fullmatch(password):
-            report.warn(f"In {path}, line {number} has spaces, quotation marks, or a comment. The script will treat "
+            report.warn(f"In {path}, line {number} has spaces, quotation marks, or a comment. The runbook will treat "
                         "those characters as part of the password.")
     return passwords
 

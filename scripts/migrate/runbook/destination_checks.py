@@ -132,7 +132,7 @@ class DestinationCheck:
                     self.users.check_can_add(user)
             except Failure as failure:
                 self.report.finding(Level.WARNING, "These users can't be added to the destination. As a result, the "
-                                    "script can't migrate keys that they own or that are shared with them.",
+                                    "runbook can't migrate keys that they own or that are shared with them.",
                                     f"{name}: {failure}")
 
     # After the migration
@@ -218,7 +218,7 @@ class DestinationCheck:
             # A key that the destination generated is a replacement with the same label, and not a copy.
             if copy and copy.origin["local"] is not True and differences_from_plan(planned.key, copy):
                 self.report.fail("These keys were copied to the destination earlier, but their attributes differ from "
-                                 "the originals. Don't delete the copies, because the script can't copy the original "
+                                 "the originals. Don't delete the copies, because the runbook can't copy the original "
                                  "keys again. Correct the attributes of the copies, or exclude the original keys with "
                                  "'localhsm plan --leave-key'.",
                                  f"{copy} ({listing(differences_from_plan(planned.key, copy))})")

@@ -117,7 +117,7 @@ class FinalInventory:
             if username == KMS_USER:
                 # While a key store is connected, only an admin can list its keys.
                 if needs_key_store_keys and not cluster.find_admin():
-                    self._report_gap(cluster, f"The script couldn't list the keys that {KMS_USER} owns, because no "
+                    self._report_gap(cluster, f"The runbook couldn't list the keys that {KMS_USER} owns, because no "
                                      "admin could log in.")
             elif not username and reason.startswith(OWNERLESS_KEYS) and self._are_owners_excused(cluster):
                 continue  # The check of the source has compared each of those keys with the plan.

@@ -54,7 +54,7 @@ def find_programs(host: Host, mode: str, report: Report) -> Programs:
     match = re.search(r"cloudhsm-cli v?(\d+)\.(\d+)", banner)
     version = (int(match[1]), int(match[2])) if match else None
     if not version:
-        report.warn(f"'{cli} --version' printed no version number. The script assumes that cloudhsm-cli is version "
+        report.warn(f"'{cli} --version' printed no version number. The runbook assumes that cloudhsm-cli is version "
                     "5.15 or later.")
     elif version < OLDEST_CLIENT:
         raise Fatal(f"{cli} is older than 5.15. Upgrade the CloudHSM CLI.")
@@ -66,7 +66,7 @@ def guard_rehearsal(host: Host, programs: Programs, launcher: Path) -> str:
     """Stops a rehearsal that could reach AWS. Returns the simulator's endpoint, which every aws command is sent to."""
     endpoint = os.environ.get("AWS_ENDPOINT_URL", "")
     if os.environ.get("LOCALHSM_RUN") != "1" or not re.fullmatch(r"http://127\.0\.0\.1:\d+/?", endpoint):
-        raise Fatal("You must start a rehearsal with 'localhsm run', which prevents the script from reaching AWS. "
+        raise Fatal("You must start a rehearsal with 'localhsm run', which prevents the runbook from reaching AWS. "
                     "Run:\n"
                     f"    localhsm run -- bash {shell_word(str(launcher))} --rehearsal --credentials FILE")
     if not programs.is_simulated_cli:
@@ -101,8 +101,8 @@ def has_local_endpoint(path: str) -> bool:
 def guard_real(host: Host, programs: Programs) -> None:
     """Stops a real run that could reach the simulator."""
     if os.environ.get("LOCALHSM_RUN"):
-        raise Fatal("You can't pass --real when you start the script with 'localhsm run'. Use --rehearsal, or start "
-                    "the script directly.")
+        raise Fatal("You can't pass --real when you start the runbook with 'localhsm run'. Use --rehearsal, or start "
+                    "the runbook directly.")
     if programs.is_simulated_cli:
         raise Fatal(f"A real migration can't use the program {programs.cli}, which is localhsm's simulated client. "
                     "Change the PATH so that the real cloudhsm-cli from AWS is found first.")

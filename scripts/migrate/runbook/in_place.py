@@ -84,7 +84,7 @@ class Route(BaseRoute):
         super().check_options()
         types = self.plan.source.hsm_type, self.plan.destination.hsm_type
         if types != (OLD_TYPE, NEW_TYPE):
-            raise Fatal(f"The plan changes the HSM type from {types[0]} to {types[1]}, but this script migrates only "
+            raise Fatal(f"The plan changes the HSM type from {types[0]} to {types[1]}, but the runbook migrates only "
                         f"from {OLD_TYPE} to {NEW_TYPE}. Run 'localhsm plan --runbook' again.")
 
     def check_source_cluster(self) -> None:
@@ -144,7 +144,7 @@ class Route(BaseRoute):
                        self.options.approval_timeout, is_secret=False)
         if reply != "yes":
             raise Fatal("The migration wasn't confirmed, so it was not started.")
-        self.report.log("The person running the script typed 'yes' to confirm the migration.")
+        self.report.log("The person running the runbook typed 'yes' to confirm the migration.")
 
     def _override_warnings(self) -> None:
         for level, text in self.report.pending_findings():
@@ -259,7 +259,7 @@ class Route(BaseRoute):
                        "automatically.")
             raise Fatal(f"{outcome} {self._describe_state()} Before you migrate again, check that every HSM is "
                         "healthy, and that all clients that connected in the last 7 days use Client SDK 5.9 or later. "
-                        "The script won't request the migration again unless you pass --allow-rolled-back.")
+                        "The runbook won't request the migration again unless you pass --allow-rolled-back.")
         if self.source.description.state != "ACTIVE":
             raise Fatal(f"AWS has changed the HSM type, but the cluster is not ACTIVE. {self._describe_state()} "
                         "No keys have been verified yet. Check the state of the HSMs.")

@@ -48,7 +48,7 @@ class InPlaceSourceCheck(SourceCheck):
     def replan_advice(self) -> str:
         if not self.is_migrated and not self.is_changing_type:
             return REPLAN
-        return ("To restore the earlier state, roll back with the command that this script prints. To accept the "
+        return ("To restore the earlier state, roll back with the command that the runbook prints. To accept the "
                 "change instead, repeat your original 'localhsm plan' command. In that command, exclude the changed "
                 f"key or user with --leave-key or --leave-user. {KEEP_INVENTORY}")
 
@@ -86,13 +86,13 @@ class InPlaceSourceCheck(SourceCheck):
         """AWS also migrates the keys that nobody has listed, but their loss would go unnoticed."""
         option = override_for(username)
         if option in self._overrides:
-            self.report.override(option, f"The script can't verify the attributes of the keys that user {username} "
+            self.report.override(option, f"The runbook can't verify the attributes of the keys that user {username} "
                                  "owns.")
             return
         # This risk has its own option, so --allow-warnings must not override it.
         is_stop = "--allow-warnings" in self._overrides and not self.is_migrated
         self.report.finding(Level.STOP if is_stop else Level.NOT_CHECKED,
-                            "The script doesn't have a list of these users' keys, so it might not notice if one of "
+                            "The runbook doesn't have a list of these users' keys, so it might not notice if one of "
                             f"their keys is lost during the migration. Fix the problem that is listed for each user. "
                             f"To migrate without checking their keys, pass {option}.",
                             reason)
@@ -116,10 +116,10 @@ class InPlaceSourceCheck(SourceCheck):
             self.source.admin()
         except Failure as failure:
             if "--allow-missing-passwords" in self._overrides:
-                self.report.override("--allow-missing-passwords", "The script can't confirm that an admin can log in.")
+                self.report.override("--allow-missing-passwords", "The runbook can't confirm that an admin can log in.")
             else:
-                self.report.finding(Level.STOP, f"{failure} Without an admin's password, the script can't confirm that "
-                                    "you can manage the cluster before and after the migration. Add an admin's "
+                self.report.finding(Level.STOP, f"{failure} Without an admin's password, the runbook can't confirm "
+                                    "that you can manage the cluster before and after the migration. Add an admin's "
                                     "password to the credentials file, or pass --allow-missing-passwords to accept "
                                     "that risk.")
 
@@ -131,7 +131,7 @@ class InPlaceSourceCheck(SourceCheck):
         """
         names = [account.name for account in self.source.accounts() if account.user.role == ADMIN or not account.keys]
         if names:
-            self.report.say("The script can't confirm that these users have the same password on every HSM: "
+            self.report.say("The runbook can't confirm that these users have the same password on every HSM: "
                             f"{listing(names)}. If an HSM missed a password change, the migration may restore the old "
                             "password. If you aren't sure that every HSM has the current passwords, set them again "
                             "before you migrate.")
@@ -144,7 +144,7 @@ class InPlaceSourceCheck(SourceCheck):
             if self.can_skip_user(name):
                 continue
             if planned.is_unlisted and not (name == KMS_USER and admin_listed_unseen_keys):
-                self.report.fail("The plan doesn't list the keys of these users, so the script can't tell whether any "
+                self.report.fail("The plan doesn't list the keys of these users, so the runbook can't tell whether any "
                                  "were lost. To skip these users, repeat your original 'localhsm plan' command, and "
                                  f"add --leave-user. {KEEP_INVENTORY}", name)
             if planned.was_unlocked and self.source.user(name).is_locked:

@@ -92,7 +92,7 @@ class KmsKeys:
         try:
             listed = [entry["KeyArn"].text() for entry in self._read("kms", "list-keys")["Keys"].array()]
         except Failure as failure:
-            raise Fatal("The script can't list the existing KMS keys, so it didn't create any new ones. "
+            raise Fatal("The runbook can't list the existing KMS keys, so it didn't create any new ones. "
                         f"{failure}") from None
         unrelated = set(self._progress.lines(UNRELATED_KEYS))
         # The list is eventually consistent, so it can be missing keys that an earlier run has just created.
@@ -111,7 +111,7 @@ class KmsKeys:
         except Failure as failure:
             if has_code(failure, "AccessDeniedException", "AccessDenied") and not saved_reference:
                 # A key policy can hide other people's keys.
-                self._report.note("The script isn't allowed to read the description or tags of these KMS keys. It "
+                self._report.note("The runbook isn't allowed to read the description or tags of these KMS keys. It "
                                   "assumed that they don't belong to this migration.", printable(arn))
             elif not has_code(failure, "NotFoundException"):
                 raise Fatal(f"Can't read the KMS key {printable(arn)}, which an earlier run may have created. "
@@ -145,6 +145,6 @@ class KmsKeys:
             self.by_reference.setdefault(reference, kms_key)
         else:
             self._report.note("An earlier migration imported these keys into AWS KMS with a different key spec or key "
-                              "usage. The script didn't reuse or change those KMS keys.",
+                              "usage. The runbook didn't reuse or change those KMS keys.",
                               f"Key {planned.key} was imported as the KMS key {kms_key.arn}, with key spec "
                               f"{kms_key.spec} and key usage {kms_key.usage}.")

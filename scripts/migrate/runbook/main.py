@@ -122,7 +122,7 @@ def load_route(plan: Plan) -> type[BaseRoute]:
     try:
         route_class: type[BaseRoute] = importlib.import_module(f"{__package__}.{ROUTE_MODULES[plan.kind]}").Route
     except (KeyError, ModuleNotFoundError):
-        raise Fatal(f"The plan file {plan.path} specifies the destination type '{plan.kind}', but this script was "
+        raise Fatal(f"The plan file {plan.path} specifies the destination type '{plan.kind}', but the runbook was "
                     "generated for a different type of destination. Run 'localhsm plan --runbook' again.") from None
     return route_class
 

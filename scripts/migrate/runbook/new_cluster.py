@@ -56,7 +56,7 @@ class Quotas:
                                  f"but your quota is {quota}. {advice}")
         elif quota is None and needed > DEFAULT_QUOTAS[resource]:
             self._report.finding(Level.WARNING, f"The migration needs a quota of {needed} {resource} in Region "
-                                 f"{region}, but the default quota is {DEFAULT_QUOTAS[resource]}. The script can't "
+                                 f"{region}, but the default quota is {DEFAULT_QUOTAS[resource]}. The runbook can't "
                                  "read your account's actual quota, so check whether that quota is high enough. "
                                  f"{advice}")
 

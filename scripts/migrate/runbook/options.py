@@ -17,10 +17,10 @@ from .text import printable
 HELP = """\
 usage: bash migrate.sh --rehearsal|--real --credentials FILE [option...]
 
-Migrates the users and keys of an AWS CloudHSM cluster. The script reads the migration plan from the file plan.json,
-which must be in the same directory as the script.
+Migrates the users and keys of an AWS CloudHSM cluster. The runbook reads the migration plan from the file plan.json,
+which must be in the same directory as migrate.sh.
 
-  --rehearsal                     Run against the simulator. Start the script with 'localhsm run'.
+  --rehearsal                     Run against the simulator. Start the runbook with 'localhsm run'.
   --real                          Run against AWS.
   --credentials FILE              Read passwords from FILE, which can be /dev/stdin. Each line has the format
                                   ROLE USERNAME:PASSWORD.
@@ -38,32 +38,32 @@ which must be in the same directory as the script.
   --approval-timeout SECONDS      Wait this long for quorum approvals, typed input, or network access to the
                                   destination. The default is 1800 seconds. If you run a rehearsal without a terminal,
                                   the default is 30 seconds.
-  --rsa-bits 2048|3072|4096       Set the size of the temporary RSA wrapping keys. The default is 4096 bits for a
-                                  real migration and 2048 bits for a rehearsal.
+  --rsa-bits 2048|3072|4096       Set the size of the RSA transport keys. The default is 4096 bits for a real migration
+                                  and 2048 bits for a rehearsal.
 
-The following options override the safety checks of an in-place migration. The script logs each override.
+The following options override the safety checks of an in-place migration. The runbook logs each override.
   --allow-connected-key-store     Continue even if a connected KMS custom key store prevents logging in as kmsuser.
-                                  For keys in that key store, the script then checks only the key reference and label.
-  --allow-missing-passwords       Continue even if the script can't log in as an admin, or can't log in as every
+                                  For keys in that key store, the runbook then checks only the key reference and label.
+  --allow-missing-passwords       Continue even if the runbook can't log in as an admin, or can't log in as every
                                   crypto user. This option doesn't apply to kmsuser.
   --allow-rolled-back             Migrate again even if an earlier migration of this cluster was rolled back.
   --allow-warnings                Continue despite warnings, such as a key that changed after the plan was created.
 
 The following options apply if the plan creates a cluster.
   --destination-cluster-id ID     Use this active cluster instead of creating one.
-  --subnet-ids ID,ID...           Create the cluster in these subnets. By default, the script uses the source's
+  --subnet-ids ID,ID...           Create the cluster in these subnets. By default, the runbook uses the source's
                                   subnets. You must specify this option for a real migration to another Region.
-  --hsms NUMBER                   Create this many HSMs. By default, the script uses the number in the plan.
+  --hsms NUMBER                   Create this many HSMs. By default, the runbook uses the number in the plan.
   --backup-id ID                  Restore this backup of the source instead of creating a new backup.
   --ca-cert FILE                  Read the CA certificate from FILE. For a clone, specify the source's CA certificate.
   --ca-key FILE                   Sign the new cluster's certificate with the CA private key in FILE. By default, the
-                                  script creates a new CA.
+                                  runbook creates a new CA.
 
-If a private key is encrypted, the script prompts for its passphrase. To avoid the prompts, set the environment
+If a private key is encrypted, the runbook prompts for its passphrase. To avoid the prompts, set the environment
 variable SIGNING_KEY_PASS_PHRASE to the passphrases, one per line.
 
 The exit status is 0 if the migration is complete, 2 for a usage error, 130 after a signal, and 1 otherwise. After a
-failure or an interruption, run the same command again. The script resumes without creating duplicates."""
+failure or an interruption, run the same command again. The runbook resumes without creating duplicates."""
 
 IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords", "--allow-rolled-back",
                       "--allow-warnings")
@@ -125,7 +125,7 @@ def split_arguments(arguments: Sequence[str]) -> tuple[set[str], dict[str, str]]
         if argument in FLAGS:
             flags.add(argument)
         elif not argument.startswith("--"):
-            raise UsageError(f"Unexpected argument at position {position}. The script accepts only options that begin "
+            raise UsageError(f"Unexpected argument at position {position}. The runbook accepts only options that begin "
                              "with '--'.")
         elif name in FLAGS:
             raise UsageError(f"The option {name} doesn't accept a value.")

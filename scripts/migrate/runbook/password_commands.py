@@ -31,8 +31,8 @@ class PasswordCommands:
         elif capabilities.accepts_piped_input and is_plain(password, *(login.password for login in logins)):
             self._gate.change(["cloudhsm-cli", *with_password, *selector], user,
                               lambda: self._pipe_whole_session(selector, logins, with_password))
-            self._report.log("The script didn't read cloudhsm-cli's response to this command. It will check the result "
-                             "with 'user list' instead.")
+            self._report.log("The runbook didn't read cloudhsm-cli's response to this command. It will check the "
+                             "result with 'user list' instead.")
         else:
             self._report.say(f"'cloudhsm-cli {' '.join(words)}' will now prompt for the new password. Type the "
                              "password that is in the credentials file.")

@@ -20,12 +20,12 @@ def check_source_identity(source: Cluster, mode: str, report: Report) -> bool:
     if actual == source.planned.certificate_sha256:
         return True
     if mode == "rehearsal" and (source.planned.certificate_sha256 or source.planned.is_twin):
-        report.say("The source is a local replica of your cluster, and contains dummy keys. The script won't "
+        report.say("The source is a twin of your cluster, and contains dummy keys. The runbook won't "
                    "compare their public keys or key check values with the real values in the plan.")
         return False
     if source.planned.certificate_sha256:
         report.finding(Level.STOP, "The source's cluster certificate doesn't match the plan. The plan was created for "
-                       f"a different cluster, or for a simulated replica of this cluster. {REPLAN}")
+                       f"a different cluster, or for a twin of this cluster. {REPLAN}")
     return True
 
 

@@ -124,9 +124,9 @@ class Recognizer:
             is_same = self._is_same_key(original, candidate)
             if is_same is None:
                 raise Failure(f"Key {candidate.reference} on the destination has the same label as the source key. The "
-                              "script can't compare the two keys, because the destination's key is not extractable. If "
-                              f"key {candidate.reference} is not a copy of the source key, change its label, and run "
-                              "the same command again.")
+                              "runbook can't compare the two keys, because the destination's key is not extractable. "
+                              f"If key {candidate.reference} is not a copy of the source key, change its label, and "
+                              "run the same command again.")
             if is_same:
                 raise Failure(f"The destination already has a copy of this key ({candidate.reference}), but the copy "
                               "has different attributes "

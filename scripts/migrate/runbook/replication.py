@@ -82,7 +82,7 @@ class Replication:
             try:
                 self._migrate_as_admin(rows, failure, was_rejected=on_source.was_rejected or on_clone.was_rejected)
             except Failure as admin_failure:
-                raise Failure(f"{failure} The script then tried to replicate the keys as an admin, but that also "
+                raise Failure(f"{failure} The runbook then tried to replicate the keys as an admin, but that also "
                               f"failed. {admin_failure}") from None
         else:
             self._migrate_as_owner(rows, on_source, on_clone)

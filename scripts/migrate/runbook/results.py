@@ -37,13 +37,13 @@ LABEL_ONLY = "reference and label only"
 PROOF_DESCRIPTIONS = {
     CHECK_VALUE: "The key was verified by its key check value.",
     WITNESS: "The key was verified, because wrapping the original key and the copy produced identical output.",
-    EARLIER_WITNESS: "The key was verified in an earlier run of this script.",
+    EARLIER_WITNESS: "The key was verified in an earlier run of the runbook.",
     PUBLIC_KEY: "The key was verified by comparing public keys.",
     SIGNATURE: "The key was verified by comparing public keys and testing a signature.",
     SECOND_IMPORT: "The key was verified by a second import, which AWS KMS accepts only for identical key material.",
-    EARLIER_SECOND_IMPORT: "The key was verified in an earlier run of this script.",
+    EARLIER_SECOND_IMPORT: "The key was verified in an earlier run of the runbook.",
     EQUAL_LISTS: "All of the key's listed attributes match.",
-    EARLIER_RUN: "The key was verified in an earlier run of this script.",
+    EARLIER_RUN: "The key was verified in an earlier run of the runbook.",
     LABEL_ONLY: "Only the key reference and label were checked.",
 }
 

@@ -62,7 +62,7 @@ class Setup:
 
 
 class BaseRoute(abc.ABC):
-    key_methods: Collection[str] = ()  # The values of a key's "route" in the plan that this migration method can carry out.
+    key_methods: Collection[str] = ()  # The values of a key's "route" in the plan that this class supports.
     keeps_references = False  # True if keys keep their references, and a KMS key store's keys are migrated too.
     backup_permission_level = Level.WARNING  # Most migration methods need to list backups only for the final inventory.
     final_blocking_levels: Collection[Level] = (Level.STOP,)
@@ -196,8 +196,8 @@ class BaseRoute(abc.ABC):
 
     def _check_files(self) -> None:
         if not self.options.is_read_only and self.results.would_overwrite_other_file():
-            self.report.finding(Level.STOP, f"The migration would overwrite the file {self.results.path}, which this "
-                                "script didn't create. Move or rename that file.")
+            self.report.finding(Level.STOP, f"The migration would overwrite the file {self.results.path}, which the "
+                                "runbook didn't create. Move or rename that file.")
         if not (self.directory / "collect").is_file():
             self.report.finding(Level.WARNING, f"The script {self.directory}/collect is missing, so the migration "
                                 "can't save the final inventory of users and keys. Run 'localhsm plan --runbook' "

@@ -34,7 +34,7 @@ class SignatureTest:
             except Failure:
                 self._unsupported_curves.add(curve)
                 self._report.finding(Level.NOT_CHECKED, "This host's openssl doesn't support these curves. For keys on "
-                                     "these curves, the script will compare the public keys, but won't test a "
+                                     "these curves, the runbook will compare the public keys, but won't test a "
                                      "signature.", curve)
 
     def passes(self, row: Row, original: Key, copy: Key, owner: Account) -> bool:
@@ -62,8 +62,8 @@ class SignatureTest:
         return True
 
     def _skip(self, row: Row, reason: str) -> bool:
-        row.detail = f"The script couldn't test the migrated key by signing a message. {reason}"
-        self._report.note("The script verified these keys by comparing their public keys, but didn't test them by "
+        row.detail = f"The runbook couldn't test the migrated key by signing a message. {reason}"
+        self._report.note("The runbook verified these keys by comparing their public keys, but didn't test them by "
                           f"signing a message. {reason}", str(row))
         return False
 

@@ -55,8 +55,8 @@ class Signer:
         passphrase = self._passphrase_of[key]
         if passphrase is None:
             raise Failure(f"The private key {key} requires a passphrase. Set the environment variable "
-                          "SIGNING_KEY_PASS_PHRASE to your passphrases, one per line. Alternatively, run the script in "
-                          "a terminal, and enter the passphrase at the prompt.")
+                          "SIGNING_KEY_PASS_PHRASE to your passphrases, one per line. Alternatively, run the runbook "
+                          "in a terminal, and enter the passphrase at the prompt.")
         return passphrase
 
     def _find_passphrase(self, key: Path) -> str | None:

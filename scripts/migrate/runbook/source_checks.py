@@ -87,7 +87,7 @@ class SourceCheck:
             advice = (f"Before you run the 'collect' script, add the password for user {user.name} to the credentials "
                       "file. Otherwise, the new plan won't include that user's keys.")
         elif self.allow_new_keys:
-            level, advice = Level.WARNING, "To migrate these keys, run this script again with the new plan."
+            level, advice = Level.WARNING, "To migrate these keys, run the runbook again with the new plan."
             self.report.override("--allow-new-keys", "The source has keys that are not in the plan.")
         self.report.finding(level, f"The source has new keys that are not in the plan. {self.replan_advice()} {advice}",
                             f"{row} of {row.owner}" if row.owner else str(row))

@@ -32,18 +32,18 @@ def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> 
         except Failure as failure:
             command = ["aws", "cloudhsmv2", "describe-clusters", "--region", cluster.region, "--filters",
                        f"clusterIds={cluster.id}"]
-            sentences.append(f"The script can't read the state of cluster {cluster.id}, so an AWS operation might "
+            sentences.append(f"The runbook can't read the state of cluster {cluster.id}, so an AWS operation might "
                              f"still be in progress. {failure} To check, run: {shell_command(command)}")
             continue
         if operations:
             sentences.append(f"An AWS operation is still in progress on {cluster.id} ({listing(operations)}). The "
-                             "operation will continue after this script exits.")
+                             "operation will continue after the runbook exits.")
         else:
             sentences.append(f"AWS shows no operation in progress on {cluster.id}. The cluster's state is "
                              f"{cluster.description.state}.")
     if unfinished_wait:
-        sentences.append(f"The script stopped during this step: {unfinished_wait}. Stopping the script doesn't cancel "
-                         "any operation that AWS has started.")
+        sentences.append(f"The runbook stopped during this step: {unfinished_wait}. Stopping the runbook doesn't "
+                         "cancel any operation that AWS has started.")
     return sentences
 
 
@@ -97,10 +97,10 @@ def describe_counts(counts: KeyCounts) -> str:
 def note_simulated_signatures(used_keys: Iterable[Path], options: Options, report: Report) -> None:
     for key in sorted(used_keys):
         if options.mode == "rehearsal" and simulated_signing_keys().resolve() in key.resolve().parents:
-            report.note("During this rehearsal, the script signed tokens for these users with private keys that "
+            report.note("During this rehearsal, the runbook signed tokens for these users with private keys that "
                         "localhsm generated. For the real migration, you can pass the users' own private keys with "
                         "--signing-keys. Otherwise, the users must approve each request and register their signing "
-                        "keys on the destination themselves. To log in as a user who has MFA enabled, the script "
+                        "keys on the destination themselves. To log in as a user who has MFA enabled, the runbook "
                         "always needs that user's private key.", key.stem)
 
 
@@ -110,7 +110,7 @@ def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results,
     if weakly_checked:
         report.note(f"Only the reference and label were checked for {weakly_checked} of the migrated keys.")
     for row in results.unplanned.values():
-        report.note("These keys are not in the plan, so this script didn't copy or verify them.", str(row))
+        report.note("These keys are not in the plan, so the runbook didn't copy or verify them.", str(row))
     report.say("")
     report.say(headline(ending, results, report, options.dry_run))
     for sentence in aws_activity:

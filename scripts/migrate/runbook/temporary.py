@@ -67,7 +67,7 @@ class TemporaryKeys:
 
     def _begin(self, cluster: Cluster, owner: str) -> str:
         """Schedules the cleanup, and returns a unique ID attribute without its last digit."""
-        self._leftovers[cluster, owner] = "The script stopped before it could delete the temporary keys."
+        self._leftovers[cluster, owner] = "The runbook stopped before it could delete the temporary keys."
         return f"id=0x{self._marker}{self._run_id}{next(self._numbers):07x}"
 
     def _await(self, cluster: Cluster, owner: str, reference: str) -> TemporaryKey:
@@ -99,7 +99,7 @@ class TemporaryKeys:
     def import_wrapping_key(self, cluster: Cluster, owner: str, pem: Path) -> TemporaryKey:
         """Imports the destination's public RSA key, and logs its fingerprint for auditors."""
         fingerprint = "FINGERPRINT" if self._is_dry_run else pem_fingerprint(pem)
-        self._report.log(f"The script is importing a temporary wrapping key for user {owner} into the {cluster.side} "
+        self._report.log(f"The runbook is importing a transport key for user {owner} into the {cluster.side} "
                          f"cluster. Its fingerprint is SHA-256 {fingerprint}")
         key = self.create(cluster, owner, ["key", "import", "pem", "--path", str(pem), "--key-type-class", "rsa-public",
                                            "--attributes", "wrap=true"])
@@ -160,7 +160,7 @@ class TemporaryKeys:
         for key in filter(self.is_own, self._list(cluster, owner).values()):
             try:
                 self._delete(cluster, key)
-                problem = problem or (f"The script sent the command to delete key {key.reference}, but hasn't "
+                problem = problem or (f"The runbook sent the command to delete key {key.reference}, but hasn't "
                                       "confirmed the deletion yet.")
             except Failure as failure:
                 problem = f"Can't delete key {key.reference}. {failure}"

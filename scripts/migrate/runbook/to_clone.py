@@ -120,7 +120,7 @@ class Route(ClusterRoute):
         if self.options.backup_id:
             self.backups.check_given_backup()
         elif not self.plan.extra_hsm_zone:
-            self.report.finding(Level.STOP, "The script can't trigger a backup, because the plan specifies no "
+            self.report.finding(Level.STOP, "The runbook can't trigger a backup, because the plan specifies no "
                                 "Availability Zone for the temporary HSM. Specify an existing backup with --backup-id.")
         elif not self.backups.has_started and not self.backups.find_extra_hsm():
             with contextlib.suppress(Failure):
@@ -186,6 +186,6 @@ class Route(ClusterRoute):
             if self._final_clone_labels.get(key.reference) != key.label:
                 raise Failure("The clone has no key with this reference and label.")
         except Failure as failure:
-            self.report.fail("These keys are missing from the clone, or don't match the source. The script didn't "
+            self.report.fail("These keys are missing from the clone, or don't match the source. The runbook didn't "
                              "replicate them, because their attributes were unknown when the plan was created. Have an "
                              "admin run 'key replicate' for each key.", f"{key}: {failure}")

@@ -252,7 +252,7 @@ class Route(CopyingRoute):
                 self.results.imported_earlier.add(reference)
             else:
                 self.report.fail("An earlier run tried to import these keys into AWS KMS, but the resulting KMS keys "
-                                 "aren't usable. The script can't repeat the import, because the current plan says "
+                                 "aren't usable. The runbook can't repeat the import, because the current plan says "
                                  "that the source keys can't be migrated. "
                                  "If one of the KMS keys is disabled, enable it instead of deleting it. A KMS "
                                  "key in the PendingImport state has no material, so you can schedule its deletion.",

@@ -113,7 +113,7 @@ class Transfer:
             user = self.destination.user(name)
             if user.role != CRYPTO_USER or not user.is_on_every_hsm:
                 raise Failure(f"The key is shared with user {name}, who is missing from one or more HSMs of the "
-                              "destination. The script needs that user's password to create the user. Add a working "
+                              "destination. The runbook needs that user's password to create the user. Add a working "
                               "password to the credentials file, and run the same command again.")
 
     # Copying
@@ -180,7 +180,7 @@ class Transfer:
         if original.key_class == "secret-key":
             row.proof = CHECK_VALUE if list_identifies(original, copy) else self._verify_by_witness(original, copy)
         elif not list_identifies(original, copy):
-            raise Failure("The script can't compare the migrated key with the original, because cloudhsm-cli doesn't "
+            raise Failure("The runbook can't compare the migrated key with the original, because cloudhsm-cli doesn't "
                           "show a public key or a key check value.")
         elif original.key_class == "private-key" and self.signature_test.passes(row, original, copy, self._account):
             row.proof = SIGNATURE
@@ -227,9 +227,9 @@ class Transfer:
                                  check_and_set)
         except Failure as failure:
             for row in unfinished:
-                self.results.give_up(row, f"The migrated key {row.new_reference} was verified, but the script couldn't "
-                                     f"confirm the attribute {setting} on every HSM. {failure} Run the same command "
-                                     "again.")
+                self.results.give_up(row, f"The migrated key {row.new_reference} was verified, but the runbook "
+                                     f"couldn't confirm the attribute {setting} on every HSM. {failure} Run the same "
+                                     "command again.")
 
     def _lacking(self, rows: Sequence[Row], flag: str, value: bool) -> list[Row]:
         """Returns the pending keys whose copies still need to have 'flag' set to 'value'."""

@@ -86,10 +86,10 @@ class Users:
             raise Failure("A new password must be 8 to 32 characters long, and can't contain colons or tabs. Specify a "
                           "different password with --destination-credentials.")
         if self.source.account(name).was_rejected and password == self.source.passwords.get((name, role)):
-            raise Failure("The source rejected this user's password. The password might contain a typo, so the script "
+            raise Failure("The source rejected this user's password. The password might contain a typo, so the runbook "
                           "won't set it on the destination.")
         if not (capabilities.has_sessions or capabilities.accepts_piped_input and is_plain(password) or has_terminal()):
-            raise Failure("cloudhsm-cli must prompt for the new password, so run the script on a terminal. "
+            raise Failure("cloudhsm-cli must prompt for the new password, so run the runbook on a terminal. "
                           f"{capabilities.session_problem}")
 
     # Changes
@@ -171,7 +171,7 @@ class Users:
                 self.waiter.for_hsms("Waiting for the migrated users to appear on every HSM",
                                      lambda: self._check_and_change(step, is_needed, change))
             except Failure as failure:
-                self.report.fail(f"The script couldn't finish setting up the users on the destination. {failure}")
+                self.report.fail(f"The runbook couldn't finish setting up the users on the destination. {failure}")
         for name in self.plan.users:
             if self.dry_run and self.is_missing(name):
                 self.report.fail(f"The migration would fail to create the user {name}. {self.problems[CREATE, name]}")

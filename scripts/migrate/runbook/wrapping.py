@@ -36,7 +36,7 @@ def wrapped_data(response: Json | None, reference: str) -> str:
     if response is None:
         return "DATA"
     if response["payload-key-reference"].text_or(reference) != reference:
-        raise Failure("cloudhsm-cli wrapped a different key than the one that the script requested.")
+        raise Failure("cloudhsm-cli wrapped a different key than the one that the runbook requested.")
     return response["wrapped-key-data"].text()
 
 
@@ -74,7 +74,7 @@ class Wrapper:
                 self._temporary.set_flag(wrapping_key, "trusted")
             except Failure as failure:
                 raise Failure("This key can be exported only with a trusted wrapping key (wrap-with-trusted=true). "
-                              f"The script couldn't mark its temporary key as trusted. {failure} If the next run "
+                              f"The runbook couldn't mark its temporary key as trusted. {failure} If the next run "
                               f"reports the same error, migrate key {key.reference} to a clone instead, or replace it "
                               "with a new key.") from None
         words = ["key", "wrap", *mechanism, "--payload-filter", key.filter, "--wrapping-filter", wrapping_key.filter]

@@ -107,7 +107,7 @@ class DriftTest(SmallEstate):
         self.estate.lab_command("fault", "clear")
         errors = self.migrate(status=1, credentials=f"{self.credentials}crypto-user half:{PASSWORD}\n").stderr
         self.assertRegex(errors, r"Stop: .* differ between the HSMs of the source.*\n +the user half")
-        self.assertIn("missing from some HSMs. The script didn't try to log in", errors)
+        self.assertIn("missing from some HSMs. The runbook didn't try to log in", errors)
         self.assertEqual(self.count_calls("--username half"), 0)
         self.assertUnchanged()
 

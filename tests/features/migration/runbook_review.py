@@ -80,7 +80,7 @@ class GateTest(RunbookTest):
         self.assertEqual(re.findall(r'\.change\w*\([^"]*"(\S+)", "(\S+)"', (package / "in_place.py").read_text()),
                          [("cloudhsmv2", "modify-cluster")])
         (self.book / "plan.json").write_text(other_plan)
-        self.assertIn("type 'kms', but this script was generated for a different", self.migrate(status=1).stderr)
+        self.assertIn("type 'kms', but the runbook was generated for a different", self.migrate(status=1).stderr)
 
     def test_a_change_during_the_preflight_or_outside_the_gate_stops_the_run(self):
         self.make_plan(*TO_KMS)
