@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Tests the libraries in applications that fork, close file descriptors, unload a library, or open localhsm's database
-files directly.
+"""Tests the libraries in applications that fork, close file descriptors, unload a library, or open the estate's files
+directly.
 """
 
 import _ctypes

@@ -33,7 +33,7 @@ http {
 	}
 }
 END
-# When nginx is started by root, keep the workers running as root so that they can open localhsm's database.
+# When nginx is started by root, keep the workers running as root so that they can open the estate.
 [ "$(id -u)" -ne 0 ] || sed -i '1i user root;' nginx.conf
 
 step 'two workers answer'

@@ -41,7 +41,7 @@ logged() {
 	grep -qF -- "$1" "$LOCALHSM_HOME/client/run/cloudhsm-$program".log* || fail "no '$1' in the log"
 }
 
-# other_estate NAME OPTION...: creates a new simulated account with one cluster, and uses it for all later commands.
+# other_estate NAME OPTION...: creates a new estate with one cluster, and uses it for all later commands.
 other_estate() {
 	export LOCALHSM_HOME=$lab/$1
 	localhsm set password-cost fast >/dev/null

@@ -72,8 +72,8 @@ for_engine() {
 	[ "$way" != engine ] || echo "$1"
 }
 
-# Starts nginx with the configuration that AWS CloudHSM needs. The workers must find localhsm's database without an
-# 'env LOCALHSM_HOME' directive.
+# Starts nginx with the configuration that AWS CloudHSM needs. The workers must find the estate without an 'env
+# LOCALHSM_HOME' directive.
 start_nginx() {
 	cat >nginx.conf <<-END
 		$(for_engine 'ssl_engine cloudhsm;')

@@ -76,7 +76,7 @@ def answer_of(status, body):
 
 
 class Judge:
-    """Runs AWS CLI commands against the simulated account in the directory 'home'.
+    """Runs AWS CLI commands against the estate in the directory 'home'.
 
     The 'program' argument is the path of the api-call executable.
     """

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Runs the same commands with the AWS CLI and with localhsm, and compares the output and exit status.
 
-Each program uses its own copy of the same simulated account. The commands in same.txt must produce identical results.
-The commands in different.txt are known to differ, and that file gives the reasons.
+Each program uses its own copy of the same estate. The commands in same.txt must produce identical results. The commands
+in different.txt are known to differ, and that file gives the reasons.
 
 usage: compare.py [LINE...]
 
@@ -71,7 +71,7 @@ FRAME = re.compile(r"\nusage: .*?\n\n(?:  \S.* help\n)+\n?", re.S)
 
 
 class Both:
-    """Runs commands with both the AWS CLI and localhsm, each on its own copy of a simulated account."""
+    """Runs commands with both the AWS CLI and localhsm, each on its own copy of an estate."""
 
     def __init__(self):
         self.lab = lab.Lab()

@@ -1,6 +1,6 @@
 """Provides the base class for tests of 'localhsm serve'.
 
-Each test class gets its own simulated account, its own server, and boto3 clients that connect only to that server.
+Each test class gets its own estate, its own server, and boto3 clients that connect only to that server.
 """
 
 import base64

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests that HTTP API calls are recorded in the journal (command history) like the equivalent localhsm commands."""
+"""Tests that HTTP API calls are recorded in the journal like the equivalent localhsm commands."""
 
 import contextlib
 import shlex

@@ -27,7 +27,7 @@ CBOR = {"smithy-protocol": "rpc-v2-cbor", "Content-Type": "application/cbor", "A
 BLOBS = {"CiphertextBlob", "EncryptedKeyMaterial", "ImportToken", "Mac", "Message", "Plaintext", "PublicKey",
          "PrivateKeyCiphertextBlob", "PrivateKeyPlaintext", "SharedSecret", "SharedSecretCiphertextBlob", "Signature"}
 TIME = re.compile(r".*(Date|Timestamp|ValidTo|RollbackExpiration)")
-# Matches random IDs and IP addresses, which differ between two simulated accounts.
+# Matches random IDs and IP addresses, which differ between two estates.
 RANDOM = re.compile(r"[0-9a-f-]{32,}|\b(backup|cks|cluster|eni|hsm|sg)-\w+|\b10\.[\d.]+")
 OPAQUE = BLOBS | {"GrantToken", "NextMarker", "NextToken", "PreCoPassword"}
 
@@ -110,7 +110,7 @@ class CborCase(EndpointTest):
 class BothProtocols:
     """Runs the calls from api_members.py once with JSON and once with CBOR, and compares the results.
 
-    Those calls cover every operation and request parameter. Each protocol uses its own simulated account.
+    Those calls cover every operation and request parameter. Each protocol uses its own estate.
     """
 
     def outcome_of(self, function, *arguments, **members):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests that the API call log and the command history never store sensitive or unrecognized request values."""
+"""Tests that the API call log and the journal never store sensitive or unrecognized request values."""
 
 import contextlib
 import http.client

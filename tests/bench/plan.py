@@ -14,7 +14,7 @@ import lab
 
 COLLECT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../scripts/collect")
 
-# Leave space for the temporary wrapping keys, so that the plan can choose a migration method for every key.
+# Leave space for the transport keys, so that the plan can choose a migration method for every key.
 KEYS = bench.FULL - 3
 LIST = ["cloudhsm-cli", "key", "list", "--verbose", "--max-items", str(KEYS)]
 

@@ -253,7 +253,7 @@ def print_load(world):
 
 
 def print_estates(world):
-    """Prints timings as more estates (simulated AWS accounts) share one database.
+    """Prints timings as more estates share one database.
 
     Each row is compared with a new SQLite measurement, because the machine's speed varies over time.
     """

@@ -3,7 +3,7 @@
 
 usage: chain.py SHELL PAGE BLOCKS_NOT_RUN
 
-The page starts with the README's credentials in the environment. Afterward, the test leaves the scratch estate as
+The page starts with the README's credentials in the environment. Afterward, the test leaves the temporary estate as
 docs/concepts.md describes. The README's key must then still work, and the reader's estate and shell must be unchanged.
 A page may change the directory, extend PATH, and change the credentials.
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that the documentation of localhsm's guesses (unconfirmed assumptions about AWS) is up to date.
+"""Checks that the documentation of the guesses is up to date.
 
 The counts in docs/fidelity.md and README.md must match errors.def, the HTTP endpoint's errors, and tests/parity.
 localhsm-fidelity(7) must list every guess, and every request that localhsm accepts although AWS may reject it.

@@ -1,4 +1,4 @@
-"""Parses include/base/guesses.def, the list of localhsm's unconfirmed assumptions about AWS."""
+"""Parses include/base/guesses.def, the list of localhsm's guesses."""
 
 import collections
 import json

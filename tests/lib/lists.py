@@ -5,7 +5,7 @@ import os
 import time
 
 CLUSTER, NEW_CLUSTER = "cluster-abcdefghijk", "cluster-lmnopqrstuv"
-# Attributes that depend on the key material. They differ in a local replica of a cluster, which has dummy keys.
+# Attributes that depend on the key material. They differ in a twin, which has dummy keys.
 MATERIAL = ("check-value", "ec-point", "modulus")
 FALSE = ("always-sensitive", "derive", "local", "never-extractable", "sign", "trusted", "unwrap", "verify", "wrap",
          "wrap-with-trusted")
@@ -32,7 +32,7 @@ def without_material(keys):
 
 
 def without_certificates(cluster):
-    """Removes the fields of a cluster description that a local replica doesn't copy, such as the certificates."""
+    """Removes the fields of a cluster description that a twin doesn't copy, such as the certificates."""
     for name in ("Certificates", "CreateTimestamp", "StateMessage"):
         cluster.pop(name, None)
     cluster["Hsms"].sort(key=lambda each: each["HsmId"])

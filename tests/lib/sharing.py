@@ -43,7 +43,7 @@ class Schema:
         self.check(estate)
 
     def load(self, estate, snapshot):
-        """Restores an estate from a snapshot, even if it was destroyed. Returns its connection files by path."""
+        """Restores an estate from a snapshot, even if it was destroyed. Returns its invitations by path."""
         paths = [pathlib.Path(estate.home, name) for name in ("estate.key", "estate.shared")]
         if not all(path.exists() for path in paths):
             shutil.rmtree(estate.home, ignore_errors=True)

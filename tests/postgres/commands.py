@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the localhsm commands that manage an estate (a simulated AWS account) that is shared through PostgreSQL.
+"""Tests the localhsm commands that manage an estate that is shared through PostgreSQL.
 
 This covers share, join, leave, upgrade, and destroy, and the behavior of status, run, and snapshot load.
 """

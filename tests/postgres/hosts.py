@@ -52,7 +52,7 @@ def together(*functions):
 
 
 class Team:
-    """Creates client hosts that share one simulated account in PostgreSQL."""
+    """Creates client hosts that share one estate in PostgreSQL."""
 
     def __init__(self, lab):
         self.lab = lab

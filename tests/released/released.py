@@ -207,7 +207,7 @@ class Schema10Test(Archive, LabTest):
 
 
 class Schema9Test(Archive, LabTest):
-    """Covers KMS, the libraries' keys and files, a cluster replica (twin), Client SDK 3, and Luna appliances."""
+    """Covers KMS, the libraries' keys and files, a twin, Client SDK 3, and Luna appliances."""
 
     ARCHIVE = "schema-9.tar.xz"
     ANSWERS = 132

@@ -66,7 +66,7 @@ class Dumped(Shared):
     """Tests an archive that also contains a PostgreSQL dump of each estate."""
 
     def of_dump(self, name):
-        """Restores a dump and joins it. The connection file has user 'lab', a database named 'name', and no host."""
+        """Restores a dump and joins it. The invitation has user 'lab', a database named 'name', and no host."""
         estate = self.without_estate(name, "dump")
         self.set_server_clock(estate)
         self.server.sql(f"CREATE DATABASE {name} OWNER lab")

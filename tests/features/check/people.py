@@ -187,7 +187,7 @@ class Session:
 
 
 class State:
-    """A snapshot of the simulated account and the client configuration."""
+    """A snapshot of the estate and the client configuration."""
 
     numbers = itertools.count()
 

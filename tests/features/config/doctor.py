@@ -365,7 +365,7 @@ class DoctorTest(LabTest):
         self.as_nobody(f"localhsm doctor && {KEY}")
 
     def unprivileged(self, line):
-        """Runs a shell command as a non-root user who owns the simulated account, and returns its output."""
+        """Runs a shell command as a non-root user who owns the estate, and returns its output."""
         if os.geteuid() != 0:
             return self.type(line).stdout
         os.chmod(self.lab.dir, 0o755)

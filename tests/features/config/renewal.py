@@ -13,7 +13,7 @@ LIBRARIES = ("pkcs11", "jce", "dyn", "openssl-provider")
 
 
 class RenewalTest(LabTest):
-    """Each test starts with all clients configured for one cluster, and a snapshot of another simulated account."""
+    """Each test starts with all clients configured for one cluster, and a snapshot of another estate."""
 
     @classmethod
     def setUpClass(cls):
@@ -57,7 +57,7 @@ class RenewalTest(LabTest):
         self.estate.lab_command("destroy", "--yes")
         self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD)
         self.assertRenewed()
-        # A second replica of the same cluster has the same ID, but a different CA.
+        # A second twin of the same cluster has the same ID, but a different CA.
         self.old_ca = (self.etc / "customerCA.crt").read_text()
         self.estate.shell(f"localhsm twin lists --password '{PASSWORD}'; localhsm snapshot save twin",
                           env={"LOCALHSM_HOME": self.estate.path("other"), "LOCALHSM_CLIENT": None})

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests containers that share a simulated account through a volume.
+"""Tests containers that share an estate through a volume.
 
 Each container is simulated by a set of Linux namespaces with its own user and mount path.
 """

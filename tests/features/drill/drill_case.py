@@ -45,7 +45,7 @@ class DrillCase(signing.SharedLab):
         return self.estate.run("localhsm", "drill", *options, "--", "bash", "script.sh", timeout=280, **more)
 
     def drill(self, script, *options, status=0, **more):
-        """Runs a drill on a shell script, and returns its trials (test cases) by name."""
+        """Runs a drill on a shell script, and returns its trials by name."""
         result = self.run_drill(script, *options, **more)
         self.assertEqual((result.status, result.answer["error_code"]), (status, 0), str(result))
         return {trial["trial"]: trial for trial in result.data["trials"]}

@@ -12,7 +12,7 @@ class Edit(NamedTuple):
     new: str
     mishap: str
     # "again" means that the script runs successfully once before the failure. "at once" means that the operator reruns
-    # the script without waiting for AWS. Any other value names an assumption whose alternative behavior is enabled.
+    # the script without waiting for AWS. Any other value names a guess whose alternative behavior is enabled.
     setting: str = ""
 
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Tests that 'localhsm drill' and 'localhsm run --fresh' never change the user's files or simulated account.
+"""Tests that 'localhsm drill' and 'localhsm run --fresh' never change the user's files or estate.
 
-The tests run as root and as an ordinary user, with and without mount namespaces. Every home directory, simulated
-account, and installation prefix that the scripts can find is a temporary one that the test created.
+The tests run as root and as an ordinary user, with and without mount namespaces. Every home directory, estate, and
+installation prefix that the scripts can find is a temporary one that the test created.
 """
 
 import ctypes
@@ -143,7 +143,7 @@ class EstateTest(IsolationCase):
     @sharing.local_only("a trial opens no shared estate")
     @unittest.skipUnless(IS_REAL_ROOT, "it needs root")
     def test_sandbox_file_is_trusted_only_in_a_trial_and_from_its_owner(self):
-        """If localhsm trusted this planted sandbox file, it would block access to the simulated account."""
+        """If localhsm trusted this planted sandbox file, it would block access to the estate."""
         planted = pathlib.Path(self.estate.dir, ".localhsm-sandbox")
         planted.write_text(f"estate={self.estate.home}\0")
 

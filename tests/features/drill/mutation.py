@@ -140,7 +140,7 @@ STATES = {
 
 class MutationTest(signing.SharedLab):
     def prepare(self, script, edit=None):
-        """Creates a simulated account that contains the script. Returns the account and the script's environment."""
+        """Creates an estate that contains the script. Returns the estate and the script's environment."""
         estate = self.lab.estate(ESTATES.get(script, STRICT))
         folder = EXAMPLES if (EXAMPLES / script).exists() else HERE / "safe"
         text = (folder / script).read_text(encoding="utf-8")

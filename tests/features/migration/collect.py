@@ -62,7 +62,7 @@ class Case(LabTest):
         return [gap.get("keys-of") for gap in self.load(f"{directory}/gaps.json")["collect-gaps"]]
 
     def twin(self, directory="lists", *words):
-        """Runs 'localhsm twin' on the inventory in a new simulated account, and returns the response data."""
+        """Runs 'localhsm twin' on the inventory in a new estate, and returns the response data."""
         twin = lab.Estate(self.lab, f"twin-{len(os.listdir(os.path.dirname(self.estate.dir)))}")
         twin.lab_command("set", "password-cost", "fast")
         return twin.lab_command("twin", self.estate.path(directory), "--password", PASSWORD, *words).data

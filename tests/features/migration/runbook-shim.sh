@@ -1,5 +1,5 @@
 #!/bin/bash
-# Wraps aws and cloudhsm-cli so that tests can observe and disrupt the migration script.
+# Wraps aws and cloudhsm-cli so that tests can observe and disrupt the runbook.
 #
 # Each command, including those in an interactive session, is appended to the file $CALLS without its password. Calls
 # that the AWS CLI only parses are appended to $CALLS.parsed. These variables inject failures:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests a complete migration: first as a rehearsal on a local replica (twin), then on the original cluster.
+"""Tests a complete migration: first as a rehearsal on a twin, then on the original cluster.
 
 Both runs use the same runbook, although the two clusters have different key material. Set LOCALHSM_TEST_FULL_SIZE=1 to
 use 400 keys and 10 users.

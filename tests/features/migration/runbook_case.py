@@ -1,6 +1,6 @@
-"""Shared fixtures for the tests of migrate.sh: clusters to migrate, a way to run the script, and outcome checks.
+"""Shared fixtures for the tests of migrate.sh: clusters to migrate, a way to run the runbook, and outcome checks.
 
-The outcome checks query the clusters and KMS directly. They never rely on the script's own results CSV.
+The outcome checks query the clusters and KMS directly. They never rely on the runbook's own results CSV.
 """
 
 import base64
@@ -121,7 +121,7 @@ class RunbookTest(LabTest):
     other = None  # The ID of a preexisting second cluster that isn't a clone, if the test has one.
 
     def make_estate(self, inventory=None, directory=None):
-        """Creates a simulated account with a replica of the cluster in 'inventory', or in the saved 'directory'."""
+        """Creates an estate with a twin of the cluster in 'inventory', or in the saved 'directory'."""
         self.estate = estate = lab.Estate(self.lab, f"estate{len(os.listdir(self.lab.dir))}")
         if inventory:
             inventory.write(estate.path("lists"))
@@ -201,7 +201,7 @@ class RunbookTest(LabTest):
                                            as_user=login(user["username"]))["matched_keys"]
                 if owner_of(key) == user["username"]}
 
-    # The methods below check the outcome of a migration independently of the script.
+    # The methods below check the outcome of a migration independently of the runbook.
 
     @contextlib.contextmanager
     def wrapping(self, cluster, public_key):
@@ -272,7 +272,7 @@ class RunbookTest(LabTest):
         return [row for row in self.plan["keys"] if (row["route"] in MOVING) == moves]
 
     def new_cluster(self):
-        """Asserts that the script created exactly one cluster, and returns its ID."""
+        """Asserts that the runbook created exactly one cluster, and returns its ID."""
         region = self.plan["destination"]["region"]
         made = [cluster for cluster in self.aws("cloudhsmv2", "describe-clusters", region=region)["Clusters"]
                 if cluster["ClusterId"] not in (SOURCE, self.other)]

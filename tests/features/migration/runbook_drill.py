@@ -3,7 +3,7 @@
 
 usage: runbook_drill.py [--whole] [TEST...]
 
-The script must never report success with a wrong result. If it can't finish, it must say what to do next.
+The runbook must never report success with a wrong result. If it can't finish, it must say what to do next.
 
 By default, this test runs a few selected trials for four migration methods. --whole runs the default drill for every
 method, which takes about an hour of CPU time. LOCALHSM_TEST_FULL_SIZE=1 uses more keys, and injects failures at every
@@ -23,7 +23,7 @@ IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
 IS_WHOLE = IS_FULL_SIZE or "--whole" in sys.argv
 whole = unittest.skipUnless(IS_WHOLE, "it needs --whole")
 RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials", "people"
-# Maps the name prefix of each trial that is allowed to get stuck to the advice that the script must then print.
+# Maps the name prefix of each trial that is allowed to get stuck to the advice that the runbook must then print.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "to a clone instead",
           "login:": "To try the same password again, delete"}
 

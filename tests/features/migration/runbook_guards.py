@@ -87,7 +87,7 @@ class GuardTest(SmallEstate):
         self.assertIn("has changed (key material)", output)
         self.assertIn("--policy-source-arn arn:aws:iam::444455556666:role/Mover ", self.estate.read("called").decode())
         self.disguise()
-        # Copy the local replica's key attributes into the plan, so that the replica passes as the real cluster.
+        # Copy the twin's key attributes into the plan, so that the twin passes as the real cluster.
         for key in self.plan["keys"]:
             key["attributes"] = self.before[key["key-reference"]]["attributes"]
         (self.book / "plan.json").write_text(json.dumps(self.plan))

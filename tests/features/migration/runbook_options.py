@@ -215,7 +215,7 @@ class CloneTest(RunbookTest):
         self.make_estate(inventory)
         clone = self.add_cluster("--hsm-type", "hsm1.medium", "--source-backup-id", newest_backup(self))
         self.make_plan("--destination-cluster-id", clone)
-        # The script doesn't compare key material if the plan was made from a local replica (twin).
+        # The runbook doesn't compare key material if the plan was made from a twin.
         self.plan["source"].update({"certificate-sha256": "", "twin": False})
         self.plan["keys"][0]["attributes"]["check-value"] = "0x123456"
         (self.book / "plan.json").write_text(json.dumps(self.plan))

@@ -249,7 +249,7 @@ class NewClusterTest(RunbookTest):
         output = self.migrate("--approval-timeout", "0", status=1, env=env).stdout
         cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
         self.assertRegex(output, f"aws ec2 modify-instance-attribute .* --groups {cluster['SecurityGroup']} ")
-        # Make the new cluster reachable while the script is waiting for it.
+        # Make the new cluster reachable while the runbook is waiting for it.
         self.verify(self.migrate(env={"HOOK_PATTERN": f"user list --cluster-id {cluster['ClusterId']}",
                                       "HOOK_TIMES": "2",
                                       "AFTER": "[ ! -e once ] || localhsm fault clear >&2; touch once"}))

@@ -184,7 +184,7 @@ class ResumeTest(SmallEstate):
         shutil.move(self.book / "state", self.estate.path("state"))
         self.assertIn("temporary keys belong to another migration", self.migrate(status=1).stdout)
         self.assertEqual((self.results(), self.keys(self.other)), ({"localhsm-migrate-user0": "left"}, {}))
-        # With the saved progress restored, the script can tell that an earlier plan here created the key.
+        # With the saved progress restored, the runbook can tell that an earlier plan here created the key.
         self.forget_progress()
         shutil.move(self.estate.path("state"), self.book / "state")
         self.migrate()

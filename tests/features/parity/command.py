@@ -89,7 +89,7 @@ class ParityTest(LabTest):
         refuted = guesses(report, "refuted")
         self.assertLessEqual({"EMPTY_VARIABLE", "HALF_CREDENTIALS", "ADMIN_REQUIRED", "CLI_EXIT_STATUS"}, set(refuted))
         self.assertEqual([guess for guess in refuted.values() if "line" in guess], [])
-        # A different vendor field must not refute the assumption about the HSM model name.
+        # A different vendor field must not refute the guess about the HSM model name.
         self.assertIn("HSM2M_MODEL", guesses(report, "open"))
         self.assertIn("CREDENTIALS", guesses(report, "confirmed"))
 

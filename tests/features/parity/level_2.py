@@ -37,7 +37,7 @@ printf '%s\nINFO {done}\n' "$out"
 
 
 def reached(*reports):
-    """Returns the assumptions about AWS that the probe steps in these reports exercise."""
+    """Returns the guesses that the probe steps in these reports exercise."""
     return {f"{guess['kind']} {guess['name']}" for report in reports for guess in report["guesses"]}
 
 
@@ -53,7 +53,7 @@ class LevelTwoTest(LabTest):
 
     @staticmethod
     def edit(recording):
-        """Adds differences to a recording. Also changes its mode to NON_FIPS, which exercises other assumptions."""
+        """Adds differences to a recording. Also changes its mode to NON_FIPS, which exercises other guesses."""
         recording.header["mode"] = "NON_FIPS"
         wrap = recording.data("wrap")
         recording.answer("wrap", {"payload_key_reference": wrap["wrapping_key_reference"],

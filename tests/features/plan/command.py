@@ -79,8 +79,7 @@ def said(plan, kind):
 
 class PlanCase(LabTest):
     def twin(self, keys, users=(), hsm_type="hsm1.medium", mode="FIPS", listed=None):
-        """Returns a simulated account with a cluster that has the given keys, and the users admin, alice, and 'users'.
-        """
+        """Returns an estate with a cluster that has the given keys, and the users admin, alice, and 'users'."""
         estate = lab.Estate(self.lab, f"{self._testMethodName}-{len(os.listdir(self.lab.dir))}")
         clusters = lists.clusters()
         clusters["Clusters"][0].update(HsmType=hsm_type, Mode=mode)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Tests localhsm's unconfirmed assumptions about AWS ("guesses"), which are listed in guesses.def.
+"""Tests the guesses that are listed in guesses.def.
 
-A command that relies on an assumption must record it in the journal, and a similar command that doesn't rely on it must
-not. If the assumption has an alternative behavior, enabling that behavior must change the command's outcome.
+A command that relies on a guess must record it in the journal, and a similar command that doesn't rely on it must not.
+If the guess has an alternative behavior, enabling that behavior must change the command's outcome.
 """
 
 import json
@@ -32,8 +32,8 @@ DEMO_AES = "45 16 32 1 1 1 1 1 1 1 1 1"
 CLIENT = "-C $(first_arn list-luna-clients) -G $(first_arn list-hapgs)"
 WITH_CERTIFICATE = "configure-cli --client-cert-hsm-tls-file ssl-client.pem --client-key-hsm-tls-file ssl-client.key"
 
-# Maps each assumption to a fixture name, commands that almost rely on the assumption, and commands that do rely on it.
-# The commands use the shell functions in guesses.sh.
+# Maps each guess to a fixture name, commands that almost rely on the guess, and commands that do rely on it. The
+# commands use the shell functions in guesses.sh.
 TRIGGERS = {
     "DES3_IN_FIPS": ("keys", "unwrap_as aes", "unwrap_as des3"),
     "TRUSTED_RSA": ("keys", "set_attribute admin kek trusted true; aes w --attributes wrap-with-trusted=true; "
@@ -122,7 +122,7 @@ TRIGGERS = {
                        "list_with '.colour = 1'; list_with 'del(.clusters[].cluster.servers[].port)'"),
     "SESSION_ANSWERS": ("keys", "cloudhsm-cli user list", "answers_before_end"),
 
-    # A backup that the replica created itself has known contents, so restoring it assumes nothing.
+    # A backup that the twin created itself has known contents, so restoring it assumes nothing.
     "TWIN_BACKUP": ("twin_with_backup", f"localhsm cloudhsmv2 copy-backup-to-region --backup-id {BACKUP} "
                     "--region eu-west-1 --destination-region us-west-2; "
                     f"localhsm cloudhsmv2 create-hsm --cluster-id {lists.CLUSTER} "
@@ -263,7 +263,7 @@ TRIGGERS = {
 }
 
 SUCCEEDS, FAILS = "^status 0$", "^status [1-9]"
-# Maps each assumption that has an alternative behavior to a pattern that matches the output only with that behavior. An
+# Maps each guess that has an alternative behavior to a pattern that matches the output only with that behavior. An
 # optional second element contains extra commands that make the difference visible.
 OTHER_ANSWERS = {
     "DES3_IN_FIPS": ('"key-type": "des3"',),
@@ -355,7 +355,7 @@ except urllib.error.HTTPError as refusal:
 
 
 def is_listed(guess):
-    """Returns whether reports list the assumption's text. For API_MESSAGE, they quote the error message instead."""
+    """Returns whether reports list the guess's text. For API_MESSAGE, they quote the error message instead."""
     return guess.is_recorded and guess.name != "API_MESSAGE"
 
 
@@ -372,7 +372,7 @@ class Guesses(LabTest):
         return result
 
     def recorded_after(self, estate, commands):
-        """Runs the commands, and returns the assumptions that 'localhsm report' then lists and the commands' result."""
+        """Runs the commands, and returns the guesses that 'localhsm report' then lists and the commands' result."""
         result = self.shell(estate, commands)
         self.assertNotIn("Usage:", result.stderr)
         return [each.get("guess") for each in estate.lab_command("report").data["guesses"]], result
@@ -477,7 +477,7 @@ class Guesses(LabTest):
                         for result in (self.shell(estate, commands), self.under("LIST_ORDER", estate, commands)))
         self.assertEqual([len(items) > 1 for items in usual], [True] * 7, usual)
         self.assertEqual(other, [items[::-1] for items in usual])
-        # The report omits a library's journal entry if LIST_ORDER is the only assumption in it.
+        # The report omits a library's journal entry if LIST_ORDER is the only guess in it.
         rows = [lines for (lines,) in estate.sql("SELECT guesses FROM journal WHERE program = 'library'")]
         programs = [each["program"] for each in estate.lab_command("report").data["commands"]]
         self.assertIn("LIST_ORDER", rows)

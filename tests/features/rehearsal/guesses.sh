@@ -142,7 +142,7 @@ fi
 p11() { pkcs11-tool --module "$MODULE" --login --pin "alice:$P" "$@"; }
 # p11_encrypt ID: encrypts one block through the PKCS #11 library, with the AES key that has this ID.
 p11_encrypt() { head -c 16 /dev/zero | p11 --encrypt --mechanism AES-ECB --id "$1" --output-file sealed; }
-# sign_with FILE: signs through the OpenSSL provider, with the reference PEM key in FILE.
+# sign_with FILE: signs through the OpenSSL provider, with the key in the reference file FILE.
 sign_with() {
 	head -c 32 /dev/zero | CLOUDHSM_PIN=alice:$P openssl pkeyutl -sign -inkey "$1" -out signature \
 		-provider-path "${MODULE%/*}/../openssl" -provider libcloudhsm_openssl_provider -provider default

@@ -158,7 +158,7 @@ class ArgumentTest(TextLab):
                 self.show(*command, *words, says="owned", has_lines=True)
 
     def test_estate_and_client_paths_are_escaped(self):
-        """Puts the simulated account and the client configuration in a directory with a malicious name."""
+        """Puts the estate and the client configuration in a directory with a malicious name."""
         home = self.estate.path(LABEL.replace("/", ""))
         os.mkdir(home)
         env = {"LOCALHSM_HOME": os.path.join(home, "estate"), "LOCALHSM_CLIENT": os.path.join(home, "client")}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests that 'localhsm twin' builds a faithful replica of a cluster from the inventory that scripts/collect saves."""
+"""Tests that 'localhsm twin' builds a faithful twin of a cluster from the inventory that scripts/collect saves."""
 
 import json
 import os
@@ -21,7 +21,7 @@ def load(directory, *names):
 
 
 def shape(directory, cluster_id):
-    """Returns a cluster's inventory without key material and certificates, which always differ in a replica."""
+    """Returns a cluster's inventory without key material and certificates, which always differ in a twin."""
     keys = lists.without_material(load(directory, cluster_id, "keys.json")["data"]["matched_keys"])
     users = sorted(load(directory, cluster_id, "users.json")["data"]["users"], key=lambda user: user["username"])
     cluster, = (each for each in load(directory, "clusters.json")["Clusters"] if each["ClusterId"] == cluster_id)
@@ -30,7 +30,7 @@ def shape(directory, cluster_id):
 
 
 class RoundTrip(LabTest):
-    """Collects the inventory of a simulated cluster, builds a replica from it, and compares the two."""
+    """Collects the inventory of a simulated cluster, builds a twin from it, and compares the two."""
 
     def collect(self, estate, name, *words, people=PEOPLE):
         estate.write("people", people)
@@ -38,7 +38,7 @@ class RoundTrip(LabTest):
         return estate.path(name)
 
     def twin_of(self, directory, name, *words):
-        """Builds replicas from the inventory in 'directory'. Returns the new simulated account and the response."""
+        """Builds twins from the inventory in 'directory'. Returns the new estate and the response."""
         estate = lab.Estate(self.lab, name)
         estate.lab_command("set", "password-cost", "fast")
         answer = estate.lab_command("twin", directory, "--password", PASSWORD, *words, timeout=300).data
@@ -72,7 +72,7 @@ class RoundTrip(LabTest):
         _, twin, answer = self.check_twin("nonfips_keys")
         self.assertEqual([each["what"] for each in answer["differences"]], ["backups"])
         self.assertNotIn("user-keys", answer)
-        # The replica's private key must be able to sign.
+        # The twin's private key must be able to sign.
         twin.write("message", "twin")
         signed = twin.ask("crypto", "sign", "rsa-pkcs", "--key-filter", "attr.class=private-key", "attr.key-type=rsa",
                           "attr.sign=true", "--data-path", "message", "--hash-function", "sha256", as_user=ALICE)
@@ -115,8 +115,7 @@ class RoundTrip(LabTest):
 
 
 class EarlierKeys(LabTest):
-    """Tests that a rebuilt replica, which has the same cluster ID but new signing keys, doesn't destroy the old keys.
-    """
+    """Tests that a rebuilt twin, which has the same cluster ID but new signing keys, doesn't destroy the old keys."""
 
     def setUp(self):
         self.estate = self.lab.estate("none")

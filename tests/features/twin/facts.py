@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Tests that 'localhsm compare' and 'localhsm report' never treat a replica's dummy or assumed data as real.
+"""Tests that 'localhsm compare' and 'localhsm report' never treat a twin's dummy or assumed data as real.
 
-They must match the keys of a replica (twin) by the data in its inventory, or else report the result as unknown.
+They must match the keys of a twin by the data in its inventory, or else report the result as unknown.
 """
 
 import base64
@@ -61,7 +61,7 @@ class TwinTest(LabTest):
     maxDiff = None
 
     def twin(self, *runs, complete=True):
-        """Runs 'localhsm twin' in a new simulated account, once for each inventory in 'runs'."""
+        """Runs 'localhsm twin' in a new estate, once for each inventory in 'runs'."""
         self.estate = lab.Estate(self.lab, self.id().split(".")[-1])
         self.estate.lab_command("set", "password-cost", "fast")
         for number, files in enumerate(runs):
@@ -74,7 +74,7 @@ class TwinTest(LabTest):
         return self.twin({**cluster_files(BLUE, blue, **more), **cluster_files(GREEN, green, **more)})
 
     def forget_facts(self):
-        """Deletes the saved inventory data, to simulate replicas that an earlier version of localhsm created."""
+        """Deletes the saved inventory data, to simulate twins that an earlier version of localhsm created."""
         self.estate.sql("DELETE FROM setting WHERE name IN (?, ?)", f"twin-facts:{BLUE}", f"twin-facts:{GREEN}")
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests that 'localhsm twin' builds a complete replica or reports what is missing, however the inventory was saved.
+"""Tests that 'localhsm twin' builds a complete twin or reports what is missing, however the inventory was saved.
 
 For speed, one run covers many ways of saving, each as a separate cluster. Those clusters are clones, because clones are
 quick to create.
@@ -66,7 +66,7 @@ class Lists(LabTest):
         return estate, estate.lab_command("twin", "lists", "--password", PASSWORD)
 
     def check_ways(self, whole, lossy):
-        """Builds one replica for each way of saving an inventory, and checks the replicas.
+        """Builds one twin for each way of saving an inventory, and checks the twins.
 
         'whole' maps the name of each lossless way to its files. 'lossy' maps the name of each other way to its files
         and to part of the expected message about the missing data.

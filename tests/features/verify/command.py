@@ -166,7 +166,7 @@ class VerifyTest(LabTest):
         return text.getvalue()
 
     def run_verify(self, *options):
-        """Runs 'localhsm verify', and asserts that it doesn't create a simulated account."""
+        """Runs 'localhsm verify', and asserts that it doesn't create an estate."""
         book = self.estate.path("book")
         shutil.rmtree(book, ignore_errors=True)
         files = {"plan.json": self.plan, **({"result-real.csv": self.table()} if self.rows else {})}

@@ -1,7 +1,7 @@
 """A test oracle that determines whether a migration really worked by using the clusters.
 
-It connects clients, logs users in, uses keys, and approves requests, all in a copy of the simulated account. To stay
-independent of the code under test, it never reads a plan, an inventory, a results CSV, or the text of a message.
+It connects clients, logs users in, uses keys, and approves requests, all in a copy of the estate. To stay independent
+of the code under test, it never reads a plan, an inventory, a results CSV, or the text of a message.
 """
 
 import base64

@@ -1,7 +1,7 @@
 """Generates and runs random migration scenarios for verdicts.py.
 
 This file uses these terms:
-- A world is a simulated account with a small source cluster and its possible destinations.
+- A world is an estate with a small source cluster and its possible destinations.
 - A mishap is a disruption, such as a deleted key or a mistyped password. If the cluster rejects it, it has no effect.
 - A story is the list of steps that tell() generates from a seed. Each step names a method of World.
 - An excuse is a reason why verification may fail even though the migration did no damage.
@@ -63,7 +63,7 @@ def add_guards(estate):
 
 
 def prepare(laboratory, source_type):
-    """Creates a simulated account with a source cluster, a clone of it, and a cluster that isn't a clone."""
+    """Creates an estate with a source cluster, a clone of it, and a cluster that isn't a clone."""
     estate, has_store = lab.Estate(laboratory, source_type), source_type == "store"
     people.create_files(estate)
     source = {"name": "source", "hsm-type": "hsm2m.medium" if source_type == "guarded" else "hsm1.medium",
@@ -446,7 +446,7 @@ class World:
             self.excuses.discard("a run was killed")
             self.judge("run", result, self.estate.shell(command[1], check=False))
         else:
-            # The script stopped without an inventory. That is valid only if the plan is outdated or an input is
+            # The runbook stopped without an inventory. That is valid only if the plan is outdated or an input is
             # missing.
             self.verdicts.append(Verdict("stop", result.status, False, [], self.is_fair(), str(result)))
 

@@ -1,7 +1,4 @@
-/*
- * Tests how a program or library opens the estate (the simulated AWS account), and a client with
- * its configuration and log.
- */
+/* Tests how a program or library opens the estate, and a client with its configuration and log. */
 #include "localhsm/host.h"
 
 #include "base/error.h"

@@ -1,7 +1,6 @@
 /*
- * Tests how the journal (the command history) records that a command relied on a guess about AWS,
- * or did something that AWS may reject. New rows store an identifier. Rows from earlier releases
- * store a description, and must still be readable.
+ * Tests how the journal records that a command relied on a guess or a leniency. New rows store an
+ * identifier. Rows from earlier releases store a description, and must still be readable.
  */
 #include "base/array.h"
 #include "base/guess.h"
@@ -11,8 +10,8 @@
 #include "store/rows/journal.h"
 
 /*
- * The descriptions that earlier releases stored in the command history. Never change these strings,
- * because existing databases contain them.
+ * The descriptions that earlier releases stored in the journal. Never change these strings, because
+ * existing databases contain them.
  */
 static const struct {
 	enum leniency_id id;
