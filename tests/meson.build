@@ -1,4 +1,5 @@
 # Defines the tests. Each unit test links one layer, and all other tests run the built programs.
+# Name each test after its path, as README.md describes.
 
 must_have = get_option('tests') == 'true'
 check = dependency('check', version: '>=0.15', required: must_have)
@@ -63,59 +64,51 @@ foreign_host = 'its scripts load the libraries into programs that have no saniti
 subdir('interop')
 test_env = base_env + {'LOCALHSM_TEST_EVP': evp.full_path()}
 # A test that uses test_env must list these targets in `depends`, so that `meson test` builds them first. The
-# check-depends test enforces this.
+# test checks/depends enforces this.
 tested = [programs, evp]
 
 if get_option('share-crypto')
-  test('runner-share-crypto', python, args: files('runner/share_crypto.py'), depends: tested, env: test_env, suite: 'runner')
+  test('runner/share_crypto', python, args: files('runner/share_crypto.py'), depends: tested, env: test_env,
+    suite: 'runner')
 endif
 
 subdir('table')
 subdir('transcripts')
 subdir('sdk3')
-subdir('ckdemo')
-subdir('luna')
+subdir('classic')
 subdir('features')
 subdir('robust')
 
 foreach name : ['session', '3des', 'demo', 'install', 'opt']
-  test(name, bash, args: tests / 'runbooks' / name + '.sh',
-    depends: [tested, man_pages, pkcs11_module, openssl_libraries, has_java ? jce : []],
+  test('runbooks' / name, bash, args: tests / 'runbooks' / name + '.sh',
+    depends: [tested, man_pages, migrate_script, pkcs11_module, openssl_libraries, has_java ? [jce, jce_native] : []],
     env: test_env, suite: ['runbooks', name == 'install' ? 'thorough' : []], timeout: 120)
 endforeach
 
 # Run the example scripts that are shipped in scripts/runbooks.
 foreach name : ['adding-an-hsm', 'backup-restore', 'blue-green', 'cross-region', 'custodian', 'in-place', 'quorum',
   'classic-clone', 'classic-deprovision', 'sdk3-custodian', 'sdk3-quorum', 'sdk3-sync-key', 'sdk3-transfer']
-  test(name, bash, args: [tests / 'runbooks' / 'published.sh', name],
+  test('runbooks/published' / name, bash, args: [tests / 'runbooks' / 'published.sh', name],
     depends: tested, env: test_env, suite: ['runbooks', 'long'], timeout: 120)
 endforeach
 
-test('key-ceremony', bash, args: tests / 'runbooks' / 'key-ceremony.sh',
+test('runbooks/key-ceremony', bash, args: tests / 'runbooks' / 'key-ceremony.sh',
   depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 240)
 
 # The published examples and the transcripts use clusters with two HSMs, so these tests use one and three.
 foreach name : ['quorum', 'mfa']
   foreach hsms : ['1', '3']
-    test(name + '-' + hsms, bash, args: [tests / 'runbooks' / name + '.sh', hsms],
+    test('runbooks' / name / hsms, bash, args: [tests / 'runbooks' / name + '.sh', hsms],
       depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 120)
   endforeach
 endforeach
 
-foreach name, script : {
-  'hints': 'hints',
-  'next-steps': 'next_steps',
-  'pasting': 'pasting',
-  'progress': 'progress',
-  'quorum-terminal': 'quorum_terminal',
-  'shells': 'shells',
-  'terminal': 'terminal_test',
-}
-  test(name, python, args: files('terminal' / script + '.py'), depends: [tested, dumps],
-    env: test_env + table_env, suite: ['terminal', name in ['hints', 'next-steps', 'progress'] ? 'thorough' : []],
+foreach name : ['hints', 'next_steps', 'pasting', 'progress', 'quorum_terminal', 'shells', 'terminal_test']
+  test('terminal' / name, python, args: files('terminal' / name + '.py'), depends: [tested, dumps],
+    env: test_env + table_env, suite: ['terminal', name in ['hints', 'next_steps', 'progress'] ? 'thorough' : []],
     timeout: name == 'hints' ? 400 : 180, priority: name in ['hints', 'progress'] ? 5 : 0)
 endforeach
-test('completion', bash, args: tests / 'terminal' / 'completion.sh',
+test('terminal/completion', bash, args: tests / 'terminal' / 'completion.sh',
   depends: tested, env: test_env, suite: 'terminal')
 
 subdir('released')
@@ -127,14 +120,20 @@ subdir('java')
 subdir('docs')
 
 subdir('checks')
-subdir('library')
 subdir('postgres')
 subdir('browser')
 
-foreach row : is_sanitized ? unsanitized : []
-  foreach name : row[1]
+unsanitized_names = []
+foreach row : unsanitized
+  unsanitized_names += row[1]
+  foreach name : is_sanitized ? row[1] : []
     test(name, bash, args: ['-c', 'echo "$0"; exit 77', row[0]], suite: ['long', 'unsanitized'])
   endforeach
 endforeach
+
+# If the build omits some tests, a name that matches no test isn't necessarily a mistake.
+has_all_tests = tests_java and has_archives and 'engine' in openssl_modules and not is_sanitized
+test('runner/names', python, suite: 'static', args: [files('runner/names.py'), 'check', meson.project_build_root(),
+  has_all_tests ? unsanitized_names : '--partial'])
 
 subdir('bench')

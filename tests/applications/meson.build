@@ -16,7 +16,7 @@ foreach what, body : {
   assert(cc.compiles(program, args: include_path, dependencies: p11_kit) == body[1], 'struct result, with ' + what)
 endforeach
 
-test('slot-id', executable('slot-id', 'slot-id.c',
+test('applications/slot-id', executable('slot-id', 'slot-id.c',
   dependencies: p11_kit.partial_dependency(compile_args: true, includes: true)), suite: 'applications')
 
 walk = executable('walk', 'walk.c',
@@ -26,19 +26,21 @@ walk_env = base_env + {
   'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path(),
   'LOCALHSM_TEST_WALK': walk.full_path(),
 }
-test('walk', bash, args: files('walk.sh'), depends: [programs, pkcs11_module, walk],
+test('applications/walk', bash, args: files('walk.sh'), depends: [programs, pkcs11_module, walk],
   env: walk_env, suite: 'applications', timeout: 120)
 
 foreach name : ['mechanisms', 'pkcs11-causes', 'pkcs11-faults', 'pkcs11-handles', 'pkcs11-limits', 'pkcs11-logs',
   'pkcs11-null', 'pkcs11-strict', 'run-errors', 'sessions']
-  test(name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
+  test('applications' / name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
     env: applications_env, suite: ['applications', name == 'pkcs11-logs' ? 'thorough' : []], timeout: 120)
 endforeach
 
 hosts = ['access', 'gnutls', 'go', 'java', 'nginx', 'openssl', 'osslsigncode', 'pkcs11-tool', 'python', 'ssh']
-unsanitized += [[foreign_host, hosts + ['classic-ca']]]
+foreach name : hosts
+  unsanitized += [[foreign_host, ['applications' / name]]]
+endforeach
 foreach name : is_sanitized ? [] : hosts
-  test(name, bash, args: files(name + '.sh'), depends: [programs, pkcs11_module],
+  test('applications' / name, bash, args: files(name + '.sh'), depends: [programs, pkcs11_module],
     env: applications_env, suite: ['applications', name == 'java' ? 'thorough' : []], timeout: 120)
 endforeach
 
@@ -48,8 +50,9 @@ openssl_tested = [programs, pkcs11_module, openssl_libraries]
 foreach kind, module : openssl_modules
   openssl_env += {'LOCALHSM_TEST_' + kind.to_upper(): module.full_path()}
 endforeach
+unsanitized += [[foreign_host, ['runbooks/published/classic-ca']]]
 if 'engine' in openssl_modules and not is_sanitized
-  test('classic-ca', bash, args: [tests / 'runbooks' / 'published.sh', 'classic-ca'],
+  test('runbooks/published/classic-ca', bash, args: [tests / 'runbooks' / 'published.sh', 'classic-ca'],
     depends: openssl_tested, env: openssl_env, suite: ['runbooks', 'long'], timeout: 120)
 endif
 if 'engine' in openssl_modules
@@ -57,18 +60,20 @@ if 'engine' in openssl_modules
     helper = executable(name, name + '.c',
       dependencies: [openssl, p11_kit.partial_dependency(compile_args: true, includes: true),
         cc.find_library('dl', required: false)])
-    test(name, bash, args: [files(name + '.sh'), helper, get_option('b_sanitize')], depends: openssl_tested,
-      env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
+    test('applications' / name, bash, args: [files(name + '.sh'), helper, get_option('b_sanitize')],
+      depends: openssl_tested, env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
   endforeach
 endif
 if 'engine' in openssl_modules and has_archives
-  test('own-libcrypto', bash, args: [files('own-libcrypto.sh'), executable('own-libcrypto', 'reference-bypass.c',
+  test('applications/own-libcrypto', bash,
+    args: [files('own-libcrypto.sh'), executable('own-libcrypto', 'reference-bypass.c',
       link_args: crypto_archives, dependencies: [openssl.partial_dependency(compile_args: true), system_libraries])],
     depends: openssl_tested, env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
 endif
-unsanitized += [['a sanitizer makes the frames larger', ['job-stack']]]
+unsanitized += [['a sanitizer makes the frames larger', ['applications/job-stack']]]
 if 'engine' in openssl_modules and not is_sanitized
-  test('job-stack', bash, args: [files('job-stack.sh'), executable('job-stack', 'job-stack.c', dependencies: openssl)],
+  test('applications/job-stack', bash,
+    args: [files('job-stack.sh'), executable('job-stack', 'job-stack.c', dependencies: openssl)],
     depends: openssl_tested, env: openssl_env, suite: ['applications', 'openssl'], timeout: 180)
 endif
 signers = executable('signers', 'signers.c', dependencies: [openssl, dependency('threads')])
@@ -76,33 +81,35 @@ foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'ha
   if way.split('-')[0] not in openssl_modules
     continue
   endif
-  cases = {'threads': [files('openssl-threads.sh'), way, signers]}
-  foreach name : ['commands'] + servers
-    if is_sanitized
-      unsanitized += [[foreign_host, [way + '-' + name]]]
-    elif name == 'commands'
-      cases += {name: [files('openssl-commands.sh'), way]}
-    else
-      cases += {name: [files('openssl-server.sh'), way, name]}
-    endif
+  cases = {
+    'openssl-threads' / way: [files('openssl-threads.sh'), way, signers],
+    'openssl-commands' / way: [files('openssl-commands.sh'), way],
+  }
+  foreach server : servers
+    cases += {'openssl-server' / way + '-' + server: [files('openssl-server.sh'), way, server]}
   endforeach
   foreach name, arguments : cases
-    test(way + '-' + name, bash, args: arguments, depends: openssl_tested, env: openssl_env,
-      suite: ['applications', 'openssl', way == 'provider-first' or name in servers ? 'thorough' : []],
-      timeout: 180)
+    if is_sanitized and not name.startswith('openssl-threads')
+      unsanitized += [[foreign_host, ['applications' / name]]]
+      continue
+    endif
+    is_slow = way == 'provider-first' or name.startswith('openssl-server')
+    test('applications' / name, bash, args: arguments, depends: openssl_tested, env: openssl_env,
+      suite: ['applications', 'openssl', is_slow ? 'thorough' : []], timeout: 180)
   endforeach
 endforeach
 
 foreach name : ['host_process', 'kills']
-  test(name.replace('_', '-'), python, args: files(name + '.py'), depends: openssl_tested, env: openssl_env,
+  test('applications' / name, python, args: files(name + '.py'), depends: openssl_tested, env: openssl_env,
     suite: ['applications', name == 'kills' ? 'thorough' : []], timeout: 120)
 endforeach
 
-unsanitized += [['its programs end without freeing what they have opened', ['program-exit']], [foreign_host, ['node']]]
+unsanitized += [['its programs end without freeing what they have opened', ['applications/program_exit']],
+  [foreign_host, ['applications/node']]]
 if not is_sanitized
-  test('program-exit', python, args: files('program_exit.py'), depends: openssl_tested, env: openssl_env,
+  test('applications/program_exit', python, args: files('program_exit.py'), depends: openssl_tested, env: openssl_env,
     suite: 'applications', timeout: 120)
-  test('node', bash, args: files('node.sh'), depends: openssl_tested, env: openssl_env,
+  test('applications/node', bash, args: files('node.sh'), depends: openssl_tested, env: openssl_env,
     suite: ['applications', 'openssl'], timeout: 120)
 
   # Repeat some application tests with each localhsm setting that changes the libraries' behavior.
@@ -112,11 +119,13 @@ if not is_sanitized
       'nginx': files('nginx.sh'),
       'node': files('node.sh'),
       'pkcs11-tool': files('pkcs11-tool.sh'),
-      'provider-haproxy': [files('openssl-server.sh'), 'provider', 'haproxy'],
-      'provider-nginx': [files('openssl-server.sh'), 'provider', 'nginx'],
+      'openssl-server/provider-haproxy': [files('openssl-server.sh'), 'provider', 'haproxy'],
+      'openssl-server/provider-nginx': [files('openssl-server.sh'), 'provider', 'nginx'],
     }
-      test('setting-' + setting.split()[0] + '-' + name, bash, args: arguments, depends: openssl_tested,
+      test('applications' / name / 'setting-' + setting.split()[0], bash, args: arguments, depends: openssl_tested,
         env: openssl_env + {'LOCALHSM_TEST_SETTING': setting}, suite: ['applications', 'thorough'], timeout: 180)
     endforeach
   endforeach
 endif
+
+subdir('embedding')

@@ -5,22 +5,22 @@ api_call = executable('api-call', 'api-call.c', link_with: engine)
 
 aws_env = base_env + {'LOCALHSM_TEST_API_CALL': api_call.full_path()}
 
-test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
+test('aws/compare', find_program('sh'), args: files('alone.sh', 'compare.py'),
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'thorough'], timeout: 600, priority: 5)
 
 thorough = ['api_members', 'classic_commands', 'endpoint_access', 'kms_commands', 'kms_crypto', 'kms_declared',
   'kms_multi_region', 'run_clients']
-# Most of these tests call 'localhsm serve' with boto3 or the AWS CLI. The test named 'endpoint' spends most of its time
+# Most of these tests call 'localhsm serve' with boto3 or the AWS CLI. The test aws/endpoint spends most of its time
 # waiting, so a high priority lets it run alongside CPU-heavy tests.
 foreach name : ['api_members', 'classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal',
   'kms_commands', 'kms_crypto', 'kms_declared', 'kms_grants', 'kms_key_store', 'kms_keys', 'kms_managed',
   'kms_multi_region', 'kms_policies', 'kms_refusals', 'kms_regions', 'protocols', 'recorded_secrets', 'run_clients', 'subnets']
-  test(name, find_program('sh'), args: files('alone.sh', name + '.py'),
+  test('aws' / name, find_program('sh'), args: files('alone.sh', name + '.py'),
     depends: [programs, api_call], env: aws_env, timeout: 300, priority: name == 'endpoint' ? 20 : 0,
     suite: ['aws', name in thorough ? 'thorough' : []])
 endforeach
-test('kms-runbook', find_program('sh'),
+test('runbooks/published/kms', find_program('sh'),
   args: [files('alone.sh', 'loopback.py'), 'bash', tests / 'runbooks' / 'published.sh', 'kms'],
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'long', 'thorough'], timeout: 300, priority: 4)
-test('terraform', find_program('sh'), args: files('alone.sh', 'terraform.py'),
+test('aws/terraform', find_program('sh'), args: files('alone.sh', 'terraform.py'),
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'long', 'thorough'], timeout: 1800, priority: 5)

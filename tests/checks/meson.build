@@ -19,11 +19,11 @@ foreach name, arguments : {
   'sources': [],
   'symbols': libraries,
 }
-  test('check-' + name.replace('_', '-'), python, args: [files(name + '.py'), arguments], kwargs: static_check)
+  test('checks' / name, python, args: [files(name + '.py'), arguments], kwargs: static_check)
 endforeach
 
 foreach linter : ['clang-format', 'clang-tidy', 'cppcheck', 'esbuild', 'flake8', 'mandoc', 'mypy', 'shellcheck']
-  test('check-' + linter, python, args: [files('lint.py'), linter, meson.project_build_root()],
+  test('checks/lint' / linter, python, args: [files('lint.py'), linter, meson.project_build_root()],
     depends: linter == 'mandoc' ? man_pages : [],
     kwargs: static_check + {'suite': ['static', 'lint']})
 endforeach

@@ -31,39 +31,39 @@ foreach page, not_run : {
   'docs/tour': 0,
 }
   name = page.split('/')[-1]
-  test('page-' + name, python, args: [files('chain.py'), 'sh', page + '.md', not_run.to_string()], depends: tested,
-    env: test_env, suite: ['runbooks', name in ['concepts', 'tour'] ? [] : 'thorough'], timeout: 120)
+  test('docs/chain' / name, python, args: [files('chain.py'), 'sh', page + '.md', not_run.to_string()],
+    depends: tested, env: test_env, suite: ['runbooks', name in ['concepts', 'tour'] ? [] : 'thorough'], timeout: 120)
 endforeach
 
-unsanitized += [[foreign_host, ['page-readme', 'page-applications', 'page-java', 'page-softhsm']]]
+unsanitized += [[foreign_host, ['docs/readme', 'docs/chain/applications', 'docs/chain/java', 'docs/chain/softhsm']]]
 # These pages load our libraries into programs that aren't instrumented, so they can't run under a sanitizer.
 if not is_sanitized
-  test('page-readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
+  test('docs/readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
     env: test_env + own_crypto + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'runbooks', timeout: 120)
-  test('page-applications', python, args: [files('chain.py'), 'bash', 'docs/applications' + '.md', '5'],
+  test('docs/chain/applications', python, args: [files('chain.py'), 'bash', 'docs/applications' + '.md', '5'],
     depends: [tested, openssl_tested], env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 120)
-  test('page-softhsm', python, args: [files('chain.py'), 'sh', 'docs/softhsm' + '.md', '1'],
+  test('docs/chain/softhsm', python, args: [files('chain.py'), 'sh', 'docs/softhsm' + '.md', '1'],
     depends: [tested, pkcs11_module], env: test_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
     suite: 'runbooks', timeout: 120)
 endif
 
 if tests_java and not is_sanitized
-  test('page-java', python, args: [files('chain.py'), 'bash', 'docs/java' + '.md', '4'],
+  test('docs/chain/java', python, args: [files('chain.py'), 'bash', 'docs/java' + '.md', '4'],
     depends: [programs, jce], env: java_env, suite: ['runbooks', 'thorough'], timeout: 120)
 endif
 
 # Run the pages that use the AWS CLI without network access, so that they can't reach AWS.
 foreach page, not_run : {'docs/aws': 2, 'docs/kms': 0}
-  test('page-' + page.split('/')[-1], find_program('sh'),
+  test('docs/chain' / page.split('/')[-1], find_program('sh'),
     args: [files('../aws/alone.sh', '../aws/loopback.py'), python.full_path(), files('chain.py'), 'bash',
       page + '.md', not_run.to_string()],
     depends: tested, env: test_env, suite: ['runbooks', 'thorough'], timeout: 120)
 endforeach
 
-test('count-of-guesses', python, args: [files('guesses.py'), fidelity_page], depends: tested, env: base_env,
+test('docs/guesses', python, args: [files('guesses.py'), fidelity_page], depends: tested, env: base_env,
   suite: 'table')
 
-test('check-pages', python, args: [files('links.py'), meson.project_build_root() / 'man'],
+test('docs/links', python, args: [files('links.py'), meson.project_build_root() / 'man'],
   depends: man_pages, env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'static')
 
-test('check-man-markdown', python, args: files('man_markdown.py'), env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'static')
+test('docs/man_markdown', python, args: files('man_markdown.py'), env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'static')

@@ -1,5 +1,4 @@
-# Feature tests cover behavior that transcripts can't show. Each test is named after its path, so key/paging.py is the
-# test key-paging.
+# Feature tests cover behavior that transcripts can't show.
 
 # The table below maps each test to its extra suites. Tests in the 'long' suite repeat the same operations many times,
 # so CI runs only a few of them under the sanitizers. The README's test command skips the 'thorough' suite, which
@@ -93,20 +92,27 @@ feature_tests = {
   'verify/command': ['thorough'],
   'verify/verdicts': ['long'],
 }
-unsanitized += [[beside_faketime, ['cluster-dates']], [foreign_host, ['strict-leniencies']]]
+unsanitized += [[beside_faketime, ['features/cluster/dates']], [foreign_host, ['features/strict/leniencies']]]
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
-unsanitized += [[foreign_host, ['apply-known-keys']]]
+unsanitized += [[foreign_host, ['features/apply/known_keys']]]
 feature_tests += is_sanitized ? {} : {'apply/known_keys': []}
-unsanitized += [['its trials would take too long', ['drill-mutation', 'migration-runbook-drill']]]
+unsanitized += [['its trials would take too long', ['features/drill/mutation', 'features/migration/runbook_drill']]]
 feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
 
+# These tests also use other targets, which they find in the build directory.
+other_targets = {
+  'plan/runbook_files': migrate_script,
+  'rehearsal/guesses': openssl_libraries,
+  'strict/leniencies': openssl_libraries,
+}
+
 foreach script, suites : feature_tests
-  test(script.replace('/', '-').replace('_', '-'), python, args: files(script + '.py'),
-    depends: [tested, dumps, pkcs11_module],
+  test('features' / script, python, args: files(script + '.py'),
+    depends: [tested, dumps, pkcs11_module, other_targets.get(script, [])],
     env: test_env + table_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
     suite: ['features', suites, 'long' in suites ? 'thorough' : []], timeout: 300,
     priority: 'long' in suites ? 10 : 0)
 endforeach
 
-test('migration-routes', python, args: files('migration/routes.py'), depends: tested, env: test_env,
+test('features/migration/routes', python, args: files('migration/routes.py'), depends: tested, env: test_env,
   suite: ['features', 'long'], timeout: 300, priority: 10)

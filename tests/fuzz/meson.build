@@ -24,6 +24,6 @@ foreach name, target : {
     link_whole: [fuzz_harness, has_libfuzzer ? target.get('mutator', []) : []],
     link_with: target.get('links', []) + engine,
     dependencies: [libcbor, openssl])
-  test('fuzz-' + name, bash, args: [files('run.sh'), fuzzer, '-seed=1', '-runs=@0@'.format(target['runs'])],
+  test('fuzz/fuzz-' + name, bash, args: [files('run.sh'), fuzzer, '-seed=1', '-runs=@0@'.format(target['runs'])],
     depends: fuzzer, suite: 'fuzz', timeout: 60)
 endforeach

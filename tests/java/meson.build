@@ -3,7 +3,7 @@
 bouncy_castle = ['/usr/share/java/bcprov.jar', '/usr/share/java/bcpkix.jar', '/usr/share/java/bcutil.jar']
 tests_java = has_java and import('fs').exists(bouncy_castle[1])
 if not tests_java
-  test('jce-all', bash, args: ['-c', 'echo it needs a JDK and BouncyCastle; exit 77'], suite: 'applications')
+  test('java/jce', bash, args: ['-c', 'echo it needs a JDK and BouncyCastle; exit 77'], suite: 'applications')
   subdir_done()
 endif
 
@@ -26,10 +26,10 @@ java_env = base_env + {
   'LOCALHSM_TEST_LIBDIR': get_option('prefix') / get_option('libdir'),
   'LOCALHSM_TEST_CLASSES': class_path + ':' + meson.current_build_dir(),
 }
-unsanitized += [['it tests what the library needs of a system, and a sanitizer needs more', ['jce-systems']]]
+unsanitized += [['it tests what the library needs of a system, and a sanitizer needs more', ['java/jce/systems']]]
 foreach name : ['Services', 'Estates', 'Tools'] + (is_sanitized ? [] : ['Systems'])
-  test('jce-' + name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
+  test('java/jce' / name.to_lower(), python, args: [files('jce.py'), name], depends: [programs, jce, java_programs],
     env: java_env, suite: ['applications', 'long', name == 'Tools' ? [] : 'thorough'], timeout: 240, priority: 5)
 endforeach
-test('jce-settings', python, args: [files('jce.py'), 'Settings'], depends: [programs, jce, java_programs],
+test('java/jce/settings', python, args: [files('jce.py'), 'Settings'], depends: [programs, jce, java_programs],
   env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)

@@ -1,5 +1,5 @@
-# Shell functions that create a minimal Debian root file system and run commands in it. tests/fresh and tests/package
-# source this file.
+# Shell functions that create a minimal Debian root file system and run commands in it. tests/fresh and
+# tests/packaging/package source this file.
 # shellcheck shell=sh
 
 fail() {

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import javax.crypto.Cipher;
 import javax.crypto.spec.IvParameterSpec;
 
-/** A smoke test that tests/tarball runs. It tests the JCE jar, and also a PKCS #11 library if one is specified. */
+/** A smoke test of the JCE jar, and of a PKCS #11 library if one is specified. tests/packaging/tarball runs it. */
 class MainJob {
     private static final byte[] MESSAGE = "sixteen bytes...".getBytes();
 

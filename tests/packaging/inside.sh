@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the installed package on a minimal Debian system. tests/package runs this script there as root.
+# Tests the installed package on a minimal Debian system. tests/packaging/package runs this script there as root.
 set -euo pipefail
 
 fail() {

@@ -57,7 +57,8 @@ def run_test(*command):
 def table(build):
     """Yields (test name, first word of the row, reason) for each test that existing.txt lists.
 
-    Patterns that match nothing are ignored, because a build might omit some tests, such as the Java tests.
+    Patterns that match nothing are ignored, because a build might omit some tests, such as the Java tests. The test
+    runner/names reports them if the build has all tests.
     """
     tests = json.loads(pathlib.Path(build, "meson-info", "intro-tests.json").read_text())
     names = sorted(test["name"] for test in tests)

@@ -1,5 +1,5 @@
 # Tests estates that earlier releases created. faketime sets the programs' clock back to the release date.
-unsanitized += [[beside_faketime, ['released', 'released-further', 'postgres-released']]]
+unsanitized += [[beside_faketime, ['released/released', 'released/released/further', 'released/shared']]]
 if is_sanitized
   subdir_done()
 endif
@@ -14,11 +14,11 @@ endif
 
 # The default test run only opens the files from each release. The 'thorough' suite also loads their snapshots and makes
 # new changes.
-foreach name, option : {'released': '-k', 'released-further': '--except'}
+foreach name, option : {'released/released': '-k', 'released/released/further': '--except'}
   test(name, python, args: [files('released.py'), option, 'test_files_answer'],
     depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
-    env: released_env, suite: ['robust', name == 'released' ? [] : 'thorough'], timeout: 180, priority: 10)
+    env: released_env, suite: ['robust', option == '-k' ? [] : 'thorough'], timeout: 180, priority: 10)
 endforeach
-test('postgres-released', python, args: files('shared.py'),
+test('released/shared', python, args: files('shared.py'),
   depends: [programs, pkcs11_module, openssl_libraries, has_java ? jce : []],
   env: released_env, suite: 'postgres', timeout: 240, priority: 5)

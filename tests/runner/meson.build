@@ -6,8 +6,6 @@ add_test_setup('postgres', timeout_multiplier: 2,
   exe_wrapper: supervise + [python.full_path(), '-IS', meson.current_source_dir() / '../postgres/over.py', 'test'])
 add_test_setup('unsupervised')
 
-foreach name, script : {'runner': 'runner_test.py', 'undeclared-packages': 'undeclared.py'}
-  test(name, python, args: ['-B', files(script)], suite: ['runner', 'long'], timeout: 120)
+foreach name : ['runner_test', 'undeclared']
+  test('runner' / name, python, args: ['-B', files(name + '.py')], suite: ['runner', 'long'], timeout: 120)
 endforeach
-
-test('check-features', python, args: [files('features.py'), meson.project_build_root()], suite: 'static')

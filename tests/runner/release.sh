@@ -8,8 +8,10 @@ release_parts='sanitize-all tsan-all analyze seeds own-crypto fuzz'
 release_records=$builds/release
 
 # These tests use $LOCALHSM_TEST_SEED to choose random operations.
-random_tests='walk estate-walk key-random-walk compare-walk compare-quoting quorum-single-admin-walk strict-walk
-	migration-runbook-walk migration-copies check-walk interrupted-commands misplaced-passwords pkcs11-logs kills'
+random_tests='applications/walk unit/estate/walk features/key/random_walk features/compare/walk features/compare/quoting
+	features/quorum/single_admin_walk features/strict/walk features/migration/runbook_walk features/migration/copies
+	features/check/walk robust/interrupted_commands table/misplaced_passwords applications/pkcs11-logs
+	applications/kills'
 fuzz_seconds=300
 
 # Prints $LOCALHSM_TEST_SEED if it is set, and otherwise a seed that differs from run to run.
@@ -19,12 +21,13 @@ choose_seed() {
 
 # check_with VARIABLE=VALUE TEST: runs one test with a setting that makes it much longer than in CI.
 check_with() (
-	launcher="env $1" round=-$2 timeout_multiplier=30
+	launcher="env $1" round=-$(echo "$2" | tr / -) timeout_multiplier=30
+	check_names gcc "$2"
 	check gcc "$2"
 )
 
 run_analyze() {
-	build_gcc && check_with LOCALHSM_TEST_FULL_SIZE=1 check-clang-tidy
+	build_gcc && check_with LOCALHSM_TEST_FULL_SIZE=1 checks/lint/clang-tidy
 }
 
 # $random_tests is unquoted on purpose, so that it is split into test names.
@@ -36,9 +39,9 @@ run_seeds() (
 	title "To repeat this part, set LOCALHSM_TEST_SEED=$LOCALHSM_TEST_SEED"
 	check_names gcc $random_tests
 	check gcc $random_tests || true
-	check_with LOCALHSM_TEST_ROUNDS=100 verify-verdicts || true
-	check_with LOCALHSM_TEST_ROUNDS=200 check-worlds || true
-	check_with LOCALHSM_TEST_FULL_SIZE=1 drill-mutation
+	check_with LOCALHSM_TEST_ROUNDS=100 features/verify/verdicts || true
+	check_with LOCALHSM_TEST_ROUNDS=200 features/check/worlds || true
+	check_with LOCALHSM_TEST_FULL_SIZE=1 features/drill/mutation
 )
 
 # Tests a build that doesn't link the cache in tests/runner/share-crypto.c. Release builds don't link it either.

@@ -11,7 +11,7 @@ foreach name : program_names
       c_args: ['-DTABLE=' + table],
       link_with: [tables[name], table_faults, cli] + engine, dependencies: fast_linker)
     if tool == 'faults'
-      test('faults-' + name, built, suite: ['table', 'quick'])
+      test('table/table-faults' / name, built, suite: ['table', 'quick'])
     elif tool == 'parse'
       parsers += built
       parser_paths += built.full_path()
@@ -29,19 +29,19 @@ permission_dump = executable('permission-dump', 'permission-dump.c',
 table_env = base_env + {'LOCALHSM_TEST_TABLES': ':'.join(dump_paths)}
 judged = [programs, dumps]
 
-test('help', python, args: [files('help.py'), meson.project_build_root() / 'man/man1'],
+test('table/help', python, args: [files('help.py'), meson.project_build_root() / 'man/man1'],
   depends: [judged, man_pages], env: table_env, suite: 'table', timeout: 120)
-test('synopsis', python, args: [files('synopsis.py'), meson.project_build_root() / 'man/man1'],
+test('table/synopsis', python, args: [files('synopsis.py'), meson.project_build_root() / 'man/man1'],
   depends: [judged, parsers, man_pages], env: table_env + {'LOCALHSM_TEST_PARSERS': ':'.join(parser_paths)},
   suite: 'table', timeout: 120)
-test('examples', python, args: files('examples.py'),
+test('table/examples', python, args: files('examples.py'),
   depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 300)
-test('own-commands', python, args: files('own_commands.py'),
+test('table/own_commands', python, args: files('own_commands.py'),
   depends: judged, env: table_env, suite: 'table', timeout: 120)
-test('permissions', python, args: [files('permissions.py'), permission_dump],
+test('table/permissions', python, args: [files('permissions.py'), permission_dump],
   depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 120)
-test('misplaced-passwords', python, args: files('misplaced_passwords.py'),
+test('table/misplaced_passwords', python, args: files('misplaced_passwords.py'),
   depends: judged, env: table_env, suite: ['table', 'thorough'], timeout: 180)
-test('coverage', python, args: files('transcripts.py'),
+test('table/transcripts', python, args: files('transcripts.py'),
   depends: judged, env: table_env, suite: 'table')
-test('key-rows', python, args: files('key_rows.py'), suite: ['table', 'quick'])
+test('table/key_rows', python, args: files('key_rows.py'), suite: ['table', 'quick'])

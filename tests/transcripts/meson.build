@@ -6,7 +6,7 @@ foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'contro
     'lab', 'login', 'lunash', 'cmu', 'mtls', 'quorum', 'shell', 'user', 'wrap',
     'apply', 'approve', 'check', 'compare', 'drill', 'parity', 'plan', 'rehearsal', 'status', 'twin', 'up', 'verify']
   transcript_folders += meson.current_source_dir() / noun
-  test('transcripts-' + noun, python,
+  test('transcripts' / noun, python,
     args: [files('run.py'), '--first-modes', meson.current_source_dir() / noun],
     depends: tested, env: test_env,
     suite: ['transcripts', noun in ['crypto', 'wrap'] ? ['long', 'thorough'] : [],
@@ -15,5 +15,5 @@ foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'contro
 endforeach
 
 # The tests above run most cases in an interactive session. This test reruns them as separate commands.
-test('transcripts-second-modes', python, args: [files('run.py'), '--second-modes', transcript_folders],
+test('transcripts/run/second-modes', python, args: [files('run.py'), '--second-modes', transcript_folders],
   depends: tested, env: test_env, suite: ['transcripts', 'long', 'thorough'], timeout: 600, priority: 10)

@@ -1,5 +1,5 @@
-# The unit tests have a directory for each layer, and one Check suite in each file. Test names combine both:
-# client/wait.c is the test client-wait.
+# The unit tests have a directory for each layer, and one Check suite in each file. The program for
+# client/wait.c is test-client-wait.
 
 unit_tests = {
   'api': ['api', 'call', 'kms'],
@@ -41,14 +41,14 @@ foreach folder, stems : unit_tests
   foreach stem : stems
     feature = folder.split('/')[-1]
     name = stem == feature ? feature : feature + '-' + stem
-    test(name,
+    test('unit' / folder / stem,
       executable('test-' + name, folder / stem + '.c',
         c_args: [unit_fixtures, feature == 'apply' ? '-DSCHEMA="@0@"'.format(root / 'share/estate.schema.json') : []],
         link_with: [folder == 'cli' ? toy : [], engine],
         dependencies: [check, cjson, openssl, sqlite, threads, fast_linker]),
       # Use a long timeout, because sanitizer builds are slow on a busy machine. It still catches hangs.
       env: {'CK_DEFAULT_TIMEOUT': '60'} + (folder == 'crypto' ? own_crypto : {}),
-      # The crypto-memory test is slow because it makes each memory allocation fail in turn.
+      # The test unit/crypto/memory is slow because it makes each memory allocation fail in turn.
       suite: name == 'crypto-memory' ? ['unit', 'long', 'thorough'] : ['unit'],
       timeout: 120)
   endforeach

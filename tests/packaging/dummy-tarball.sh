@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests packaging/make-tarball.sh and link-opt with small mock programs. The real programs need a separate build, and
-# tests/tarball tests them.
+# tests/packaging/tarball tests them.
 set -euo pipefail
 
 tree=$(cd "$(dirname -- "$0")/../.." && pwd)
