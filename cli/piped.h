@@ -36,8 +36,8 @@ MUST_CHECK int piped_end(struct piped *piped);
 void piped_prompt(const struct piped *piped, const char *prompt);
 /*
  * When input is piped, localhsm assumes that AWS's cloudhsm-cli prints no prompts and doesn't
- * buffer its output. Neither assumption has been confirmed on AWS, so this function notes them in
- * the command history. Call it before each command.
+ * buffer its output. Both behaviors are guesses, so this function records them in the journal. Call
+ * it before each command.
  */
 void piped_record(const struct piped *piped);
 

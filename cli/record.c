@@ -37,7 +37,7 @@ void record_answer(struct shell *shell, const struct bytes *answer)
 }
 
 /*
- * Saves only the first paragraph of a usage error for the command log, because the rest is generic
+ * Saves only the first paragraph of a usage error for the journal, because the rest is generic
  * help.
  */
 void record_refusal(struct shell *shell, const char *message)

@@ -13,9 +13,9 @@ struct words;
 
 /* Discards the saved output and error of the previous command. Call this before each command. */
 void record_begin(struct shell *shell);
-/* Saves a chunk of the command's output for the command log. Only the first 64 KiB are kept. */
+/* Saves a chunk of the command's output for the journal. Only the first 64 KiB are kept. */
 void record_answer(struct shell *shell, const struct bytes *answer);
-/* Saves the message of a usage error for the command log. */
+/* Saves the message of a usage error for the journal. */
 void record_refusal(struct shell *shell, const char *message);
 /*
  * Passes the redacted command line and its result to the program's 'record' hook, which logs them.
@@ -25,8 +25,8 @@ void record_end(struct shell *shell, const struct words *words, const struct par
     int status, const struct error *err);
 /*
  * Call this for the "quit" or "exit" command that ends a session. That command is normally left out
- * of the command history. The exception is when localhsm's handling of it relied on an unconfirmed
- * assumption about AWS, because the user should be able to review the assumption.
+ * of the journal. The exception is when localhsm's handling of it relied on a guess, because the
+ * user should be able to review the guess.
  */
 void record_last_line(struct shell *shell, const char *line);
 

@@ -96,7 +96,7 @@ enum input_result shell_read(
 int shell_input_error(const struct shell *shell, struct error *err);
 /*
  * Call this for each visible (nonpassword) response that the user enters at a prompt. It keeps the
- * response out of the command log, and warns about any invisible or look-alike characters in it.
+ * response out of the journal, and warns about any invisible or look-alike characters in it.
  */
 void shell_note_answer(struct shell *shell, const struct secret *answer);
 

@@ -20,8 +20,8 @@ struct receiver {
 };
 
 /*
- * Opens the simulated account in the default Region, and calls 'list' to collect completions from
- * it. Errors are ignored.
+ * Opens the estate in the default Region, and calls 'list' to collect completions from it. Errors
+ * are ignored.
  */
 static void complete_from_estate(
     int (*list)(struct estate *estate, const struct receiver *receiver, struct error *err),

@@ -1,4 +1,4 @@
-/* Adds each command and its result to the journal, which is the simulator's command history. */
+/* Adds each command and its result to the journal. */
 #include "commands/common/journal-entry.h"
 
 #include "base/error.h"

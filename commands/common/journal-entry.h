@@ -1,7 +1,4 @@
-/*
- * Declares the 'record' hook that all programs share. It adds each command to the journal, which is
- * the simulator's command history.
- */
+/* Declares the 'record' hook that all programs share. It adds each command to the journal. */
 #ifndef LOCALHSM_COMMANDS_COMMON_JOURNAL_ENTRY_H
 #define LOCALHSM_COMMANDS_COMMON_JOURNAL_ENTRY_H
 
@@ -13,7 +10,7 @@
  */
 #define ASSERT_HOST_FIRST(type) _Static_assert(offsetof(type, host) == 0, "host must come first")
 
-/* Adds a command and its result to the command history. Prints a warning if that fails. */
+/* Adds a command and its result to the journal. Prints a warning if that fails. */
 void record_in_journal(struct command_context *context, const struct command_result *result);
 
 #endif

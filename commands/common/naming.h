@@ -24,8 +24,8 @@ enum naming {
 bool naming_is_due(const struct config *config);
 /*
  * Adds the missing cluster ID to 'config', by finding the cluster that has the configured HSM
- * addresses. Stores the outcome in '*naming'. 'estate' is the simulated AWS account, or NULL if
- * there is none. Returns ERR_CONFIG_MIXED if the addresses belong to different clusters.
+ * addresses. Stores the outcome in '*naming'. 'estate' is NULL if there is no estate. Returns
+ * ERR_CONFIG_MIXED if the addresses belong to different clusters.
  */
 MUST_CHECK int naming_carry_out(
     struct config *config, struct estate *estate, enum naming *naming, struct error *err);

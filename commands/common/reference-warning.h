@@ -1,5 +1,5 @@
 /*
- * Defines the warning that commands print after they write a reference PEM file, which looks like a
+ * Defines the warning that commands print after they write a reference file, which looks like a
  * private key but only refers to a key in the HSM.
  */
 #ifndef LOCALHSM_COMMANDS_COMMON_REFERENCE_WARNING_H

@@ -3,7 +3,7 @@
 #define LOCALHSM_COMMANDS_COMMON_ROLES_H
 
 enum command_needs {
-	/* Opens the simulated AWS account, and stores it in 'app->host.estate'. */
+	/* Opens the estate, and stores it in 'app->host.estate'. */
 	NEEDS_ESTATE = 1U << 0,
 	/* Connects 'app->connection' to the cluster that --cluster-id selects. */
 	NEEDS_CLUSTER = 1U << 1,
@@ -13,9 +13,7 @@ enum command_needs {
 	MAY_LOGIN = 1U << 4,
 	/* Requires a login on both the source cluster and the destination cluster. */
 	NEEDS_TWO_CLUSTERS = 1U << 5,
-	/*
-	 * Creates the simulated AWS account if it doesn't exist. Use this flag with NEEDS_ESTATE.
-	 */
+	/* Creates the estate if it doesn't exist. Use this flag with NEEDS_ESTATE. */
 	MAY_CREATE_ESTATE = 1U << 6,
 };
 

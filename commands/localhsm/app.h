@@ -5,9 +5,8 @@
  * framework validates the options, and then calls app_prepare(), the command's 'run' hook,
  * app_finish(), and app_record(), in that order.
  *
- * app_prepare() opens the simulated AWS account if the command sets the NEEDS_ESTATE flag. Some
- * commands, such as 'localhsm run' and 'localhsm doctor', omit that flag and open what they need
- * themselves.
+ * app_prepare() opens the estate if the command sets the NEEDS_ESTATE flag. Some commands, such as
+ * 'localhsm run' and 'localhsm doctor', omit that flag and open what they need themselves.
  *
  * A command should only handle options and output. The simulator's logic belongs in the src
  * directory, where other front ends can use it.
@@ -32,7 +31,7 @@ struct error;
 struct app {
 	/* The open database and client configuration. Both are closed after each command. */
 	struct host host;
-	bool is_unrecorded; /* True if the command is omitted from the command history. */
+	bool is_unrecorded; /* True if the command is omitted from the journal. */
 	struct renewal renewal;
 	/* The value of LOCALHSM_ADMIN_PASSWORD, or empty if the variable is not set. */
 	struct secret admin_password;
@@ -69,8 +68,8 @@ MUST_CHECK int app_export_password(const struct app *app, struct error *err);
 MUST_CHECK int app_edit_config(struct app *app, struct error *err);
 
 /*
- * Returns a struct lab, which bundles the simulated AWS account and the client configuration for
- * the lab_*() functions. The account and the configuration must already be open.
+ * Returns a struct lab, which bundles the estate and the client configuration for the lab_*()
+ * functions. The estate and the configuration must already be open.
  */
 struct lab app_lab(const struct app *app);
 

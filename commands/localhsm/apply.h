@@ -9,9 +9,9 @@ struct error;
 struct reply;
 
 /*
- * Creates the resources that a 'localhsm apply' file declares. The simulated AWS account is created
- * first if it doesn't exist. The account and the client configuration are left open. If 'reply' is
- * NULL, no results or hints are printed.
+ * Creates the resources that a 'localhsm apply' file declares. The estate is created first if it
+ * doesn't exist. The estate and the client configuration are left open. If 'reply' is NULL, no
+ * results or hints are printed.
  */
 MUST_CHECK int apply_file(
     struct command_context *context, const char *path, struct reply *reply, struct error *err);

@@ -1,6 +1,6 @@
 /*
  * Implements 'localhsm check', which reports problems in clusters. It can check either simulated
- * clusters or a saved listing (inventory) of real clusters.
+ * clusters or an inventory of real clusters.
  */
 #include "lab/check-output.h"
 

@@ -20,10 +20,7 @@
 /* The state of an iteration over the clusters that a client can connect to. */
 struct visit {
 	struct app *app;
-	/*
-	 * The simulated account and client configuration, with the current cluster's Region
-	 * selected.
-	 */
+	/* The estate and client configuration, with the current cluster's Region selected. */
 	struct lab lab;
 	int (*callback)(struct visit *visit, const struct cluster_view *cluster, struct error *err);
 	size_t n_new;    /* Number of clusters that weren't configured yet. */

@@ -11,7 +11,7 @@
  * Determines the ID of the cluster to use. On entry, *cluster_id is a cluster ID, a cluster name,
  * or NULL. On success, it points to a cluster ID, which may be stored in 'choice'.
  *
- * If *cluster_id is NULL, the account must have exactly one cluster across all Regions. Returns
+ * If *cluster_id is NULL, the estate must have exactly one cluster across all Regions. Returns
  * ERR_LAB if there are none. If there are several, returns ERR_USAGE with a message that tells the
  * user to specify 'option'.
  */

@@ -175,8 +175,8 @@ static int copy_own_client(struct host *host, const struct scratch *scratch, str
 }
 
 /*
- * Saves a snapshot of the user's simulated account, and stores its path in 'start'. Leaves 'start'
- * unchanged if the user has no account yet.
+ * Saves a snapshot of the user's estate, and stores its path in 'start'. Leaves 'start' unchanged
+ * if the user has no estate yet.
  */
 static int save_own_estate(struct app *app, const struct scratch *scratch, char buffer[PATH_MAX],
     struct fresh_contents *start, struct error *err)
@@ -207,8 +207,8 @@ static void end_no_change(const struct trial_change *change UNUSED, bool is_made
 }
 
 /*
- * Creates the simulated AWS account that serves as the starting point for every test run. The
- * account has an empty command history.
+ * Creates the estate that serves as the starting point for every run of the command. The estate has
+ * an empty journal.
  */
 static int create_initial_estate(struct command_context *context, const struct scratch *scratch,
     struct fresh_contents *contents, struct error *err)

@@ -69,7 +69,7 @@ struct join_job {
 	struct command_context *context;
 	struct app *app;
 	const char *cluster_id; /* The cluster to configure, or NULL for all clusters. */
-	const char *invitation; /* Path of the connection file from 'localhsm share', or NULL. */
+	const char *invitation; /* Path of the invitation from 'localhsm share', or NULL. */
 	enum share_change share_change;
 	struct share_view view;
 	size_t n_usable;
@@ -150,9 +150,9 @@ static int reject_unknown_cluster(
 }
 
 /*
- * Checks that every cluster in the client configuration belongs to this simulated AWS account. An
- * unknown cluster is an error, because it may be a real cluster or belong to another simulated
- * account. Also fills in any missing cluster ID.
+ * Checks that every cluster in the client configuration belongs to this estate. An unknown cluster
+ * is an error, because it may be a real cluster or belong to another estate. Also fills in any
+ * missing cluster ID.
  */
 static int check_config(const struct host *host, struct error *err)
 {

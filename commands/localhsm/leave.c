@@ -38,7 +38,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 	/*
 	 * Ignore errors from share_describe(), so that the user can disconnect from the shared
-	 * database even if the connection file is corrupt.
+	 * database even if estate.shared is corrupt.
 	 */
 	if (share_describe(home, &view, &damage) == 0 && !view.is_shared)
 		return error_raisef(err, ERR_SHARE,

@@ -40,9 +40,9 @@ static bool log_has_change(const char *directory, const char *name)
 }
 
 /*
- * Returns true if the migration script (migrate.sh) has changed a cluster, according to its logs in
- * 'directory'. If the script's results file exists but its logs don't, the user may have moved the
- * logs, so we assume that a cluster was changed.
+ * Returns true if the runbook has changed a cluster, according to its logs in 'directory'. If the
+ * script's results file exists but its logs don't, the user may have moved the logs, so we assume
+ * that a cluster was changed.
  */
 static bool has_run_made_changes(const char *directory)
 {

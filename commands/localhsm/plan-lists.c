@@ -1,6 +1,6 @@
 /*
- * Creates a migration plan from a saved listing (inventory) of real clusters. To do so, it builds a
- * temporary local replica of those clusters.
+ * Creates a migration plan from an inventory of real clusters. To do so, it builds temporary twins
+ * of those clusters.
  */
 #include "commands/localhsm/plan-lists.h"
 
@@ -42,7 +42,7 @@ static bool is_collected(const struct listed_cluster *cluster)
 
 /*
  * Chooses the migration's source cluster when the user didn't specify one. The candidates are the
- * clusters whose users or keys are in the saved listing, other than the destination cluster. Fails
+ * clusters whose users or keys are in the inventory, other than the destination cluster. Fails
  * unless there is exactly one candidate.
  */
 static int choose_source(
@@ -79,8 +79,8 @@ static int choose_source(
 }
 
 /*
- * Reads the saved listing of real clusters, and resolves the cluster names in 'request' to IDs. The
- * IDs are stored in 'choices', which must remain valid as long as 'request' is used.
+ * Reads the inventory, and resolves the cluster names in 'request' to IDs. The IDs are stored in
+ * 'choices', which must remain valid as long as 'request' is used.
  */
 static int read_lists(const char *directory, struct plan_request *request,
     struct cluster_choice choices[2], struct saved_inventory *saved, struct error *err)
@@ -109,8 +109,8 @@ static int make_twin(struct host *host, const struct scratch *scratch,
 	int rc = host_choose(host, workspace_path(scratch, "estate", path), err);
 
 	/*
-	 * Backups and RSA key generation are the slowest parts of building a local replica of a
-	 * cluster. Skip both, because planning a migration needs neither backups nor key material.
+	 * Backups and RSA key generation are the slowest parts of building a twin. Skip both,
+	 * because planning a migration needs neither backups nor key material.
 	 */
 	saved->uses_placeholder_keys = true;
 	for (size_t i = 0; i < saved->n_clusters; i++)

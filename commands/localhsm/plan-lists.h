@@ -1,7 +1,4 @@
-/*
- * Implements 'localhsm plan --inventory', which plans a migration from a saved listing of real
- * clusters and their users and keys.
- */
+/* Implements 'localhsm plan --inventory', which plans a migration from an inventory. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
 
@@ -14,9 +11,8 @@ struct ports;
 struct saved_inventory;
 
 /*
- * Creates a migration plan from the saved listing of real clusters in 'directory'. The plan is
- * computed on a temporary local replica of those clusters. Ctrl-C is deferred until the replica has
- * been deleted.
+ * Creates a migration plan from the inventory in 'directory'. The plan is computed on temporary
+ * twins of those clusters. Ctrl-C is deferred until the twins have been deleted.
  *
  * The plan points into 'lists'. The caller must free both, even on failure. Returns ERR_USAGE if
  * the source cluster is ambiguous. Can also return an error from saved_inventory_read(),

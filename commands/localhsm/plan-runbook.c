@@ -1,6 +1,6 @@
 /*
- * Writes the files for a migration: the plan (plan.json), the migration script (migrate.sh) with
- * its Python modules, and the 'collect' script, which lists a cluster's users and keys.
+ * Writes the files for a migration: the plan (plan.json), the runbook (migrate.sh) with its Python
+ * modules, and the 'collect' script, which lists a cluster's users and keys.
  */
 #include "commands/localhsm/plan-runbook.h"
 
@@ -113,8 +113,8 @@ static bool is_wanted_module(const struct runbook *runbook, const char *name)
 }
 
 /*
- * Calls 'action' for each file in the migration script's Python package that the new migration plan
- * doesn't need. Skips hidden files, because they are temporary files that file_write() cleans up.
+ * Calls 'action' for each file in the runbook's Python package that the new migration plan doesn't
+ * need. Skips hidden files, because they are temporary files that file_write() cleans up.
  */
 static int each_obsolete_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
@@ -152,10 +152,7 @@ static int check_replaceable(const struct runbook *runbook UNUSED, const char *p
 	return inspect(path, wanted) == FILE_FOREIGN ? reject_foreign(path, err) : 0;
 }
 
-/*
- * Fails if writing the migration script would overwrite or delete a file that the user created or
- * edited.
- */
+/* Fails if writing the runbook would overwrite or delete a file that the user created or edited. */
 static int check_directory(const struct runbook *runbook, struct error *err)
 {
 	struct stat status;

@@ -326,9 +326,9 @@ static int plan_in_estate(
 	request.config = host->config;
 	host_judge_leniencies(host);
 	/*
-	 * A migration plan states that it relies on localhsm's default assumptions about AWS. The
-	 * user can reverse one of those assumptions with 'localhsm run --guess', so restore the
-	 * defaults before computing the plan.
+	 * A migration plan states that it relies on localhsm's guesses. The user can reverse one of
+	 * those guesses with 'localhsm run --guess', so restore the defaults before computing the
+	 * plan.
 	 */
 	guess_choose(GUESS_COUNT);
 	return plan_make(host->estate, &request, plan, err);

@@ -58,7 +58,7 @@ static int add_id(struct ids *ids, const char *id, struct error *err)
 	return 0;
 }
 
-/* Collects the IDs of the configured clusters that belong to this simulated account. */
+/* Collects the IDs of the configured clusters that belong to this estate. */
 static int list_known(
     struct app *app, const struct config *config, struct ids *ids, struct error *err)
 {

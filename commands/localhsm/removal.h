@@ -14,8 +14,8 @@ struct share_view;
 extern const struct reply_node removal_answer;
 
 /*
- * Replaces the hint in the error for a missing simulated account (ERR_ESTATE_MISSING). The default
- * hint suggests creating a cluster, which doesn't help a user who is deleting resources.
+ * Replaces the hint in the error for a missing estate (ERR_ESTATE_MISSING). The default hint
+ * suggests creating a cluster, which doesn't help a user who is deleting resources.
  */
 void removal_explain_missing(struct error *err);
 

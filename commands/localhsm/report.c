@@ -1,6 +1,6 @@
 /*
- * Implements 'localhsm report', which summarizes a practice migration and estimates its time and
- * cost on AWS.
+ * Implements 'localhsm report', which summarizes a rehearsal and estimates its time and cost on
+ * AWS.
  */
 #include "lab/rehearsal.h"
 

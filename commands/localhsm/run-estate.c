@@ -1,4 +1,4 @@
-/* Opens or creates the simulated account in which a command runs. */
+/* Opens or creates the estate in which a command runs. */
 #include "commands/localhsm/run-estate.h"
 
 #include "base/error.h"
@@ -163,14 +163,14 @@ static int choose_home(
 {
 	char path[PATH_MAX];
 	/*
-	 * Don't change this path. 'localhsm drill' copies the simulated account from here for each
-	 * test run.
+	 * Don't change this path. 'localhsm drill' copies the estate from here for each run of the
+	 * command.
 	 */
 	int rc = host_choose(host, workspace_path(scratch, TRIAL_ESTATE, path), err);
 
 	/*
-	 * These environment variables refer to the user's permanent simulated AWS account. Unset
-	 * them, because the command will run in a temporary account.
+	 * These environment variables refer to the user's permanent estate. Unset them, because the
+	 * command will run in a temporary estate.
 	 */
 	if (!has_users_client) {
 		(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");
@@ -201,7 +201,7 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 		rc = create_cluster(app, contents, err);
 	/*
 	 * Creating a cluster can schedule a cleanup of outdated client configuration files. Cancel
-	 * the cleanup, because a new temporary account has no outdated files.
+	 * the cleanup, because a new temporary estate has no outdated files.
 	 */
 	app->renewal = (struct renewal){.stale = 0};
 	return rc;

@@ -1,6 +1,6 @@
 /*
- * Prepares the simulated account that a command uses, which is either the user's own account or a
- * temporary one.
+ * Prepares the estate that a command uses, which is either the user's own estate or a temporary
+ * one.
  */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_RUN_ESTATE_H
 #define LOCALHSM_COMMANDS_LOCALHSM_RUN_ESTATE_H
@@ -17,9 +17,7 @@ struct lab_plan;
 struct lab_user;
 struct scratch;
 
-/*
- * Describes the initial contents of a temporary simulated account. Unused fields are NULL or zero.
- */
+/* Describes the initial contents of a temporary estate. Unused fields are NULL or zero. */
 struct fresh_contents {
 	const char *snapshot;
 	const char *plan_path;
@@ -38,23 +36,20 @@ struct fresh_contents {
 	/*
 	 * True if the temporary directory already contains a copy of the user's client
 	 * configuration. If so, the 'snapshot' field names a snapshot of the user's permanent
-	 * simulated account.
+	 * estate.
 	 */
 	bool has_users_client;
 };
 
-/*
- * Both of the following functions leave the simulated account open, and set LOCALHSM_HOME to its
- * path.
- */
+/* Both of the following functions leave the estate open, and set LOCALHSM_HOME to its path. */
 
 /*
- * Opens the user's permanent simulated AWS account, and creates it if necessary. Pass false for
- * 'keeps_network' if the child process will have no network access. The function then returns
- * ERR_RUN if the account's database requires a network connection.
+ * Opens the user's permanent estate, and creates it if necessary. Pass false for 'keeps_network' if
+ * the child process will have no network access. The function then returns ERR_RUN if the estate's
+ * database requires a network connection.
  */
 MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct error *err);
-/* Creates a simulated account and a client configuration in the temporary directory. */
+/* Creates an estate and a client configuration in the temporary directory. */
 MUST_CHECK int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err);
 

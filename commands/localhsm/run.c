@@ -114,7 +114,7 @@ struct run {
 	struct aws_settings aws;
 	/*
 	 * The paths of the user's permanent localhsm directories. If the child process uses a
-	 * temporary simulated account, these directories are hidden from it.
+	 * temporary estate, these directories are hidden from it.
 	 */
 	struct bytes places;
 	struct scratch scratch;
@@ -140,8 +140,8 @@ static int check(const struct args *args, struct error *err)
 }
 
 /*
- * Warns that --strict runs the command in a new, empty simulated account. Users may expect the
- * command to see their existing clusters.
+ * Warns that --strict runs the command in a new, empty estate. Users may expect the command to see
+ * their existing clusters.
  */
 static void warn_of_empty_estate(const struct run *run)
 {
@@ -180,9 +180,8 @@ static int prepare_estate(struct run *run, struct error *err)
 }
 
 /*
- * Applies the --guess option, which names one of localhsm's unconfirmed assumptions about AWS. The
- * simulator then behaves as if that assumption were wrong, both in the child process and in this
- * process's API endpoint.
+ * Applies the --guess option, which names one of localhsm's guesses. The simulator then behaves as
+ * if that guess were wrong, both in the child process and in this process's API endpoint.
  */
 static int choose_guess(const char *name, struct error *err)
 {

@@ -1,6 +1,6 @@
 /*
- * Implements 'localhsm share', which moves the simulated account to PostgreSQL and writes a
- * connection file for other hosts.
+ * Implements 'localhsm share', which moves the estate to PostgreSQL and writes an invitation for
+ * other hosts.
  */
 #include "commands/localhsm/commands.h"
 
@@ -64,8 +64,8 @@ static int check(const struct args *args, struct error *err)
 }
 
 /*
- * Determines the database connection string. If the simulated account is already in a shared
- * database, the connection string in the environment is ignored in favor of the saved one.
+ * Determines the database connection string. If the estate is already in a shared database, the
+ * connection string in the environment is ignored in favor of the saved one.
  */
 static int find_database(struct share_request *request, struct secret *storage, struct error *err)
 {

@@ -18,7 +18,7 @@ struct reply;
 		.name = "database", .type = OPTION_SECRET, .metavar = "URL", .help = (help_text),  \
 	}
 
-/* These output fields appear only if the simulated account is shared. */
+/* These output fields appear only if the estate is shared. */
 #define SHARING_REPLY_FIELDS                                                                       \
 	{.name = "shared", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},                           \
 	    {.name = "name", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},                       \
@@ -34,8 +34,8 @@ void sharing_reply_fill(struct reply *reply, const struct share_view *view);
 MUST_CHECK int sharing_check(const struct args *args, const char *invitation, struct error *err);
 
 /*
- * Collects the parameters for 'localhsm share' or 'localhsm join', including the simulated
- * account's directory and the value of --database.
+ * Collects the parameters for 'localhsm share' or 'localhsm join', including the estate's directory
+ * and the value of --database.
  */
 struct share_request sharing_request(
     const struct app *app, const struct args *args, const char *invitation);

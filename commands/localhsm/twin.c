@@ -1,7 +1,4 @@
-/*
- * Implements 'localhsm twin', which creates local replicas of real clusters from a saved listing of
- * their users and keys.
- */
+/* Implements 'localhsm twin', which creates twins of real clusters from an inventory. */
 #include "lab/twin.h"
 
 #include "base/error.h"
@@ -209,8 +206,7 @@ static int read_passwords(const struct app *app, const struct args *args,
 }
 
 /*
- * Starts recording the command history. A failure is only a warning, because the clusters have
- * already been created.
+ * Starts the journal. A failure is only a warning, because the clusters have already been created.
  */
 static void start_journal(struct command_context *context, struct estate *estate)
 {

@@ -1,6 +1,6 @@
 /*
  * Implements 'localhsm verify', which checks that a migration succeeded. It compares the migration
- * plan with a new listing of the clusters' users and keys.
+ * plan with a new inventory.
  */
 #include "lab/verify.h"
 

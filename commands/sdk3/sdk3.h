@@ -76,10 +76,7 @@ const struct sdk3_code *sdk3_code_of(int rc);
  * Returns true for the generic "invalid input" code, which doesn't identify the cause of the error.
  */
 bool sdk3_code_is_generic(const struct sdk3_code *code);
-/*
- * Returns true if localhsm's use of this return code is an assumption that hasn't been confirmed on
- * AWS.
- */
+/* Returns true if localhsm's use of this return code is a guess. */
 bool sdk3_code_is_guessed(const struct sdk3_code *code);
 /* Looks up a return code by number. Returns NULL if the number is unknown. */
 const struct sdk3_code *sdk3_code_numbered(uint64_t number);

@@ -20,8 +20,8 @@ struct derived_service {
 	/* Tab completion callbacks for parameters. May be NULL. */
 	const struct member_completion *completions;
 	/*
-	 * Only the API operation named here, such as "CreateCluster", may create the simulated AWS
-	 * account when no account exists yet. NULL removes this restriction.
+	 * Only the API operation named here, such as "CreateCluster", may create the estate when
+	 * none exists yet. NULL removes this restriction.
 	 */
 	const char *creates_estate;
 	/*

@@ -1,4 +1,4 @@
-/* Implements 'localhsm set access', which lets a Unix group use the simulated account. */
+/* Implements 'localhsm set access', which lets a Unix group use the estate. */
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-/* Implements 'localhsm set account-id', which sets the ID of the simulated AWS account. */
+/* Implements 'localhsm set account-id', which sets the estate's AWS account ID. */
 #include "commands/localhsm/commands.h"
 
 #include "cli/args.h"

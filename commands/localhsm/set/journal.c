@@ -1,4 +1,4 @@
-/* Implements 'localhsm set journal', which turns the command history on or off. */
+/* Implements 'localhsm set journal', which turns the journal on or off. */
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"

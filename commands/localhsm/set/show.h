@@ -9,8 +9,8 @@
 	"account doesn't exist yet, the command prints the default value."
 
 /*
- * Opens the simulated account without creating it. If the account doesn't exist, succeeds and
- * leaves host.estate NULL.
+ * Opens the estate without creating it. If the estate doesn't exist, succeeds and leaves
+ * host.estate NULL.
  */
 MUST_CHECK int setting_open_estate(struct command_context *context, struct error *err);
 /* Writes the setting's value to 'reply', as an object with a single field named 'name'. */

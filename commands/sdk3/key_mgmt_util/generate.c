@@ -216,7 +216,7 @@ static int gen_ecc(struct command_context *context, const struct args *args, str
 
 	/*
 	 * We assume that AWS rejects the binary curves (IDs 3 to 12) and accepts curves 13 and 15,
-	 * but we haven't confirmed this. Record that the command relied on this assumption, so that
+	 * but we haven't confirmed this. Record that the command relied on this guess, so that
 	 * localhsm can warn that the result might differ on AWS.
 	 */
 	if ((id >= 3 && id <= 13) || id == 15)

@@ -1,5 +1,5 @@
 /*
- * Implements the commands for public keys and for fake PEM files, which contain a private key's
+ * Implements the commands for public keys and for reference files, which contain a private key's
  * handle instead of its value.
  */
 #include "commands/sdk3/key_mgmt_util/commands.h"
