@@ -50,7 +50,7 @@ static void print_guess(enum guess_id id, struct bytes *out)
 	man_sentences(guess_text(id), out);
 	if (guess_is_standing(id))
 		bytes_append_text(
-		    out, "This assumption isn't listed in the output of 'localhsm report'.\n");
+		    out, "This guess isn't listed in the output of 'localhsm report'.\n");
 	if (guess_alternative(id)) {
 		bytes_append_text(out, ".Pp\n");
 		man_sentences(guess_alternative(id), out);
@@ -80,8 +80,8 @@ int main(void)
 	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-FIDELITY 7\n.Os\n.Sh NAME\n.Nm localhsm-fidelity\n"
 	    ".Nd what strict mode rejects, and what localhsm guesses about AWS\n.Sh DESCRIPTION\n");
 	man_sentences("This page lists the requests that localhsm accepts but AWS rejects, and the "
-		      "unconfirmed assumptions (guesses) that localhsm makes about AWS. For error "
-		      "messages that might be worded differently on AWS, see localhsm-errors(7).",
+		      "guesses that localhsm makes about AWS. For error messages that might be "
+		      "worded differently on AWS, see localhsm-errors(7).",
 	    &page);
 	bytes_append_text(&page, ".Sh LENIENCIES\n");
 	man_sentences(
@@ -98,13 +98,13 @@ int main(void)
 	bytes_append_text(&page, ".Sh GUESSES\n");
 	man_sentences(
 	    "Where AWS's behavior is unknown, localhsm makes an assumption, which is called a "
-	    "guess. The 'localhsm report' command lists the assumptions that affected your "
-	    "commands, API calls, and applications. The report omits assumptions that are always "
-	    "in effect. It also omits an assumption if the command history (the journal) has too "
-	    "little detail to show whether the assumption mattered. For many assumptions, localhsm "
-	    "can also simulate another way that AWS might behave. To test a script with one of "
-	    "these alternative behaviors, use 'localhsm run --guess'. To test a script with every "
-	    "relevant alternative behavior, use 'localhsm drill'.",
+	    "guess. The 'localhsm report' command lists the guesses that affected your commands, "
+	    "API calls, and applications. The report omits guesses that are always in effect. It "
+	    "also omits a guess if the journal has too little detail to show whether the guess "
+	    "mattered. For many guesses, localhsm can also simulate another way that AWS might "
+	    "behave. To test a script with one of these alternative behaviors, use 'localhsm run "
+	    "--guess'. To test a script with every relevant alternative behavior, use 'localhsm "
+	    "drill'.",
 	    &page);
 	print_guesses(&page);
 	bytes_append_text(&page, ".Sh SEE ALSO\n");

@@ -23,6 +23,6 @@ void record_in_journal(struct command_context *context, const struct command_res
 	if (host_add_entry(context->app, &entry, &err) == 0)
 		return;
 	error_after_change(&err);
-	error_prefix(&err, "This command couldn't be saved in the command history (the journal)");
+	error_prefix(&err, "This command couldn't be saved in the journal");
 	context_warn(context, err.text);
 }

@@ -52,8 +52,7 @@ static const struct option_spec options[] = {
 	    .name = "source-snapshot",
 	    .type = OPTION_PATH,
 	    .metavar = "FILE",
-	    .help = "Read the source cluster from this snapshot file instead of the simulated "
-		    "account",
+	    .help = "Read the source cluster from this snapshot file instead of the estate",
 	},
     [OPT_DELETE] =
 	{
@@ -195,9 +194,13 @@ const struct command command_compare = {
 "it from the source. localhsm suggests deleting the last copy of a key only if you specify "
 "--delete. If the source has the same key under a different key reference, localhsm never suggests "
 "deleting it.\n\n"
-"For a local replica from 'localhsm twin', only the data collected from the real cluster is "
-"compared. For details, see localhsm-pairing(7).\n\n"
-"With --source-snapshot, the source cluster is read from a snapshot, and no commands are suggested. Use this option to see how a cluster has changed since you saved the snapshot. You can also use this option to compare a local replica with a snapshot of the original cluster. That comparison ignores key material, passwords, signing keys, and the mutual TLS enforcement level.\n\n"
+"For a twin, only the data collected from the real cluster is compared. For details, see "
+"localhsm-pairing(7).\n\n"
+"With --source-snapshot, the source cluster is read from a snapshot, and no commands are "
+"suggested. Use this option to see how a cluster has changed since you saved the snapshot. You "
+"can also use this option to compare a twin with a snapshot of the original cluster. That "
+"comparison ignores key material, passwords, signing keys, and the mutual TLS enforcement "
+"level.\n\n"
 "In the JSON output, the 'name' field identifies the user, key, service, or trust anchor that differs. The 'source' and 'destination' fields contain the two values that were compared. The 'member' field gives more detail, such as the name of an attribute. The 'run-by' field names the key owner who must run the command. If keys are matched by material, 'destination-key-reference' identifies the key on the destination. The 'paired-keys' field is the number of matched keys, and 'paired-by' shows how they were matched.\n\n"
 "The 'kind' field contains the type of difference. The values 'user' and 'key' mean that a user or "
 "key exists on only one cluster. The values 'user-coverage' and 'key-coverage' mean that a user or "

@@ -17,33 +17,32 @@ static const struct option_spec options[] = {
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
 	.help =
-	    "Confirm that you want to delete the simulated account. Nothing is deleted without "
-	    "this option",
+	    "Confirm that you want to delete the estate. Nothing is deleted without this option",
 	.flags = OPTION_IN_USAGE},
     [OPT_NAME] = {.name = "name",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
 	.help =
-	    "To confirm the deletion of a shared simulated account, specify its name. All hosts "
-	    "lose access to the account"},
+	    "To confirm the deletion of a shared estate, specify its name. All hosts lose access "
+	    "to the estate"},
 };
 
 static const struct example examples[] = {
-    {"Delete the simulated account and everything in it", "destroy --yes"},
+    {"Delete the estate and everything in it", "destroy --yes"},
 };
 
 static int confirm_local(const struct args *args, const char *home, struct error *err)
 {
 	if (args_has(args, OPT_NAME))
 		return error_raisef(err, ERR_SHARE,
-		    "The --name option applies only to a simulated account that is shared between "
-		    "hosts. There is no shared account at %s. Nothing was changed",
+		    "The --name option applies only to an estate that is shared between hosts. "
+		    "There is no shared estate at %s. Nothing was changed",
 		    home);
 	if (args_has(args, OPT_YES))
 		return 0;
 	return error_raisef(err, ERR_USAGE,
-	    "this command permanently deletes the simulated account at %s, including all of its "
-	    "clusters, users, keys, and backups. To confirm, add --yes",
+	    "this command permanently deletes the estate at %s, including all of its clusters, "
+	    "users, keys, and backups. To confirm, add --yes",
 	    home);
 }
 
@@ -53,15 +52,15 @@ static int confirm_shared(const struct args *args, const struct share_view *view
 
 	if (name && strcmp(name, view->name) != 0)
 		return error_raisef(err, ERR_SHARE,
-		    "The --name value doesn't match the name of this host's shared simulated "
-		    "account, which is '%s'. Nothing was changed",
+		    "The --name value doesn't match the name of this host's shared estate, which "
+		    "is '%s'. Nothing was changed",
 		    view->name);
 	if (name && args_has(args, OPT_YES))
 		return 0;
 	return error_raisef(err, ERR_USAGE,
-	    "this command permanently deletes the shared simulated account '%s' from the database "
-	    "%s, for all hosts. To confirm, specify --yes --name %s. To disconnect only this host, "
-	    "run 'localhsm leave'",
+	    "this command permanently deletes the shared estate '%s' from the database %s, for "
+	    "all hosts. To confirm, specify --yes --name %s. To disconnect only this host, run "
+	    "'localhsm leave'",
 	    view->name, view->server, view->name);
 }
 
@@ -85,30 +84,29 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_destroy = {
     .path = "destroy",
-    .summary = "Delete the simulated account and everything in it",
+    .summary = "Delete the estate and everything in it",
     .description =
-	"Permanently deletes all clusters, users, keys, backups, and audit logs in the simulated "
-	"account. The command removes estate.key, estate.lock, and all files whose names begin "
-	"with estate.db. It keeps the directory and any other files in it. Sessions that are still "
-	"using the account get an error on their next command. You can also use this command to "
-	"delete an account that is too damaged to open.\n\n"
+	"Permanently deletes all clusters, users, keys, backups, and audit logs in the estate, "
+	"which is your simulated AWS account. The command removes estate.key, estate.lock, and "
+	"all files whose names begin with estate.db. It keeps the directory and any other files "
+	"in it. Sessions that are still using the estate get an error on their next command. You "
+	"can also use this command to delete an estate that is too damaged to open.\n\n"
 	"The command doesn't delete the user-keys directory, which contains the users' unencrypted "
 	"signing keys. Snapshots don't include these keys, so you need the directory if you later "
 	"restore a snapshot. The 'kept-user-keys' output field lists the key files. Delete them "
 	"when you no longer need them.\n\n"
-	"If the simulated account is shared between hosts, it is deleted from the database for all "
-	"of them. In that case, you must also specify --name. Afterward, run 'localhsm leave' on "
-	"each of the other hosts. To disconnect only this host, run 'localhsm leave' instead of "
-	"this command. Snapshot files are kept, including the snapshot that 'localhsm share' "
-	"saved.\n\n"
-	"The deleted clusters are also removed from the cloudhsm-cli configuration. Other clusters "
-	"in the configuration are kept, as are CA certificate files, logs, and the command "
-	"history. If a configuration entry has an IP address but no cluster ID, that entry is also "
-	"kept. To replace the entry, run 'configure-cli -a'.\n\n"
-	"The next 'localhsm up' command starts with an empty simulated account. It replaces "
-	"customerCA.crt, and configures the libraries and Client SDK 3 for the new cluster. If you "
-	"supplied your own CA certificate, 'localhsm up' keeps that file and doesn't configure the "
-	"libraries or Client SDK 3.",
+	"If the estate is shared between hosts, it is deleted from the database for all of them. "
+	"In that case, you must also specify --name. Afterward, run 'localhsm leave' on each of "
+	"the other hosts. To disconnect only this host, run 'localhsm leave' instead of this "
+	"command. Snapshot files are kept, including the snapshot that 'localhsm share' saved.\n\n"
+	"The deleted clusters are also removed from the cloudhsm-cli configuration. Other "
+	"clusters in the configuration are kept, as are CA certificate files, logs, and the "
+	"history of interactive sessions. If a configuration entry has an IP address but no "
+	"cluster ID, that entry is also kept. To replace the entry, run 'configure-cli -a'.\n\n"
+	"The next 'localhsm up' command starts with an empty estate. It replaces customerCA.crt, "
+	"and configures the libraries and Client SDK 3 for the new cluster. If you supplied your "
+	"own CA certificate, 'localhsm up' keeps that file and doesn't configure the libraries or "
+	"Client SDK 3.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -269,12 +269,12 @@ const struct command command_doctor = {
 	"otherwise.\n\nFor each warning or failure, the output includes a repair command that you "
 	"can paste into bash or zsh. Read the command before you run it, and replace placeholders "
 	"such as <FILE>. Several checks can fail for the same reason, so fix the first problem and "
-	"then run 'localhsm doctor' again.\n\n'localhsm doctor' doesn't create a simulated "
-	"account, write logs, log in, or print secrets. It uses the network only if your simulated "
-	"account is stored in a PostgreSQL database. Like every localhsm command, 'localhsm "
-	"doctor' first completes any simulated operations that are due to finish. For example, a "
-	"simulated HSM that you created earlier might become active. If an older version of "
-	"localhsm created your local data files, the command upgrades them to the current format.",
+	"then run 'localhsm doctor' again.\n\n'localhsm doctor' doesn't create an estate, write "
+	"logs, log in, or print secrets. It uses the network only if your estate is stored in a "
+	"PostgreSQL database. Like every localhsm command, 'localhsm doctor' first completes any "
+	"simulated operations that are due to finish. For example, a simulated HSM that you "
+	"created earlier might become active. If an older version of localhsm created your local "
+	"estate, the command upgrades it to the current format.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -66,8 +66,7 @@ static int confirm(struct command_context *context, const char *cluster_id, bool
 		    "This command deletes the cluster %s with its HSMs, users, and keys. Its "
 		    "backups are kept%s",
 		    cluster_id,
-		    is_shared ? ". Deleting the cluster affects all hosts that share this "
-				"simulated account"
+		    is_shared ? ". Deleting the cluster affects all hosts that share this estate"
 			      : "");
 	if (isatty(STDIN_FILENO))
 		rc = context_ask_after(context, effect, "Remove it? [y/N] ", &line, err);
@@ -109,9 +108,9 @@ static void report_remaining_resources(struct command_context *context, const ch
 
 	if (is_shared && report->region[0] != '\0') {
 		(void)snprintf(text, sizeof(text),
-		    "The cluster was deleted for all hosts that share this simulated account. To "
-		    "remove it from another host's configuration, run 'localhsm down --cluster-id "
-		    "%s --yes' on that host",
+		    "The cluster was deleted for all hosts that share this estate. To remove it "
+		    "from another host's configuration, run 'localhsm down --cluster-id %s --yes' "
+		    "on that host",
 		    cluster_id);
 		context_warn_after(context, text);
 	}
@@ -184,8 +183,8 @@ const struct command command_down = {
     .description =
 	"Deletes a cluster and its HSMs, and removes the cluster from this host's configuration "
 	"files for cloudhsm-cli, the libraries, and Client SDK 3. The command asks for "
-	"confirmation first. If a step fails, nothing is removed. To delete the whole simulated "
-	"account, use 'localhsm destroy'.\n\n"
+	"confirmation first. If a step fails, nothing is removed. To delete the whole estate, use "
+	"'localhsm destroy'.\n\n"
 	"The cluster's CA certificate file is also deleted, unless you supplied the file yourself "
 	"or another cluster uses it. If this is the only cluster in a library's configuration "
 	"file, you must reconfigure the library before you can use it again. For example, run "
@@ -195,9 +194,9 @@ const struct command command_down = {
 	"Audit logs are also kept.\n\n"
 	"You can't delete a cluster while a KMS custom key store is connected to it, or while it "
 	"is being migrated to another HSM type.\n\n"
-	"If several hosts share the simulated account, the cluster is deleted for all of them. If "
-	"the cluster has already been deleted, the command only cleans up this host's "
-	"configuration and CA file.",
+	"If several hosts share the estate, the cluster is deleted for all of them. If the cluster "
+	"has already been deleted, the command only cleans up this host's configuration and CA "
+	"file.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -52,7 +52,7 @@ enum option {
 
 /* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
 static const struct option_choice verdicts[] = {
-    {"recovered", "Require the command to succeed on the first attempt in every test case"},
+    {"recovered", "Require the command to succeed on the first attempt in every trial"},
     {"stuck", "Make the drill fail if the command produces a wrong result, hangs, or doesn't "
 	      "recover when it is rerun"},
     {"silent",
@@ -73,22 +73,21 @@ static const struct option_spec options[] = {
     [OPT_SNAPSHOT] = {.name = "snapshot",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Start each run from this snapshot instead of from a copy of your simulated AWS "
-		"account"},
+	.help = "Start each run from this snapshot instead of from a copy of your estate"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "A JSON file that describes the resources that must exist at the start of each "
-		"run. By default, the drill creates these resources in an empty simulated AWS "
-		"account. If you also specify --snapshot, the drill creates the resources in a "
-		"temporary copy of the snapshot"},
+	.help =
+	    "A JSON file that describes the resources that must exist at the start of each run. By "
+	    "default, the drill creates these resources in an empty estate. If you also specify "
+	    "--snapshot, the drill creates the resources in a temporary copy of the snapshot"},
     [OPT_JOBS] = {.name = "jobs",
 	.type = OPTION_U64,
 	.metavar = "N",
 	.min = 1,
 	.max = JOBS_MAX,
 	.default_text = "the number of processors",
-	.help = "The number of test cases (trials) to run in parallel"},
+	.help = "The number of trials to run in parallel"},
     [OPT_ALL] = {.name = "all",
 	.type = OPTION_FLAG,
 	.help = "Test every request. By default, when the command sends many requests of one type, "
@@ -97,8 +96,8 @@ static const struct option_spec options[] = {
 	.type = OPTION_STRING,
 	.metavar = "TRIAL",
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Run only the specified test case (trial), and show the command's output. To run "
-		"several trials, separate their names with commas"},
+	.help = "Run only the specified trial, and show the command's output. To run several "
+		"trials, separate their names with commas"},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
@@ -107,7 +106,7 @@ static const struct option_spec options[] = {
 		"result is at or above this threshold"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
-	.help = "Stop as soon as one test case fails"},
+	.help = "Stop as soon as one trial fails"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
@@ -133,7 +132,7 @@ static const struct example examples[] = {
     {"Test the command 'localhsm kms create-key', and make the drill fail only if key material is "
      "lost",
 	"drill --fail-on lost -- localhsm kms create-key"},
-    {"Reproduce one test case (a throttled CreateKey call), and show the output",
+    {"Reproduce one trial (a throttled CreateKey call), and show the output",
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
 };
 
@@ -423,34 +422,32 @@ static void write_details(struct bytes *text)
 	    "runs, for example if they contain a timestamp. If standard input is not a terminal, "
 	    "every run receives the same input.",
 
-	    "The name of each test case (trial) has the form TYPE:N:FAULT. TYPE is the type of "
-	    "request, and FAULT is the fault to inject. N specifies which request of that type "
-	    "receives the fault, counting from 1. For example, in the trial "
-	    "'user-create:2:refuses', one HSM rejects the second 'user create' request. The drill "
-	    "tests each request that changes an HSM with six different faults. The 'unreachable' "
-	    "fault makes one HSM unreachable. The 'refuses' fault makes one HSM reject the change. "
-	    "The 'lost-write' fault makes one HSM report success without storing the change. The "
-	    "'lost-answer' fault applies the change, but drops the response. The 'throttled' fault "
-	    "rejects the request with a rate limit error. The 'killed' fault kills the command "
-	    "right after the change takes effect. AWS API calls that change a resource are tested "
-	    "with three faults: 'lost-answer', 'throttled', and 'killed'. Read-only requests are "
-	    "tested with two faults: 'unreachable' and 'throttled'. Logging in, listing keys, and "
-	    "wrapping keys all count as read-only requests.",
+	    "The name of each trial has the form TYPE:N:FAULT. TYPE is the type of request, and "
+	    "FAULT is the fault to inject. N specifies which request of that type receives the "
+	    "fault, counting from 1. For example, in the trial 'user-create:2:refuses', one HSM "
+	    "rejects the second 'user create' request. The drill tests each request that changes "
+	    "an HSM with six different faults. The 'unreachable' fault makes one HSM unreachable. "
+	    "The 'refuses' fault makes one HSM reject the change. The 'lost-write' fault makes one "
+	    "HSM report success without storing the change. The 'lost-answer' fault applies the "
+	    "change, but drops the response. The 'throttled' fault rejects the request with a rate "
+	    "limit error. The 'killed' fault kills the command right after the change takes "
+	    "effect. AWS API calls that change a resource are tested with three faults: "
+	    "'lost-answer', 'throttled', and 'killed'. Read-only requests are tested with two "
+	    "faults: 'unreachable' and 'throttled'. Logging in, listing keys, and wrapping keys "
+	    "all count as read-only requests.",
 
-	    "localhsm makes assumptions about undocumented AWS behavior. If one of these "
-	    "assumptions affects your command, the drill adds a test case that simulates what "
-	    "happens if the assumption is wrong. The test case is named 'guess:NAME', where NAME "
-	    "identifies the assumption. The report has a separate section for the problems that "
-	    "these test cases find.",
+	    "If one of localhsm's guesses about AWS affects your command, the drill adds a trial "
+	    "that simulates what happens if the guess is wrong. The trial is named 'guess:NAME', "
+	    "where NAME identifies the guess. The report has a separate section for the problems "
+	    "that these trials find.",
 
-	    "If a test case finds no damage, the drill repeats the test case under different "
-	    "conditions. A suffix on the name of each repeated test case identifies the condition "
-	    "that changed. An uppercase suffix is the name of one of localhsm's assumptions about "
-	    "AWS. A test case with an uppercase suffix simulates what happens if that assumption "
-	    "is wrong. The suffix '+at-once' means that the drill reruns the failed command "
-	    "immediately, without waiting for background operations to finish. The suffix '+rerun' "
-	    "means that the drill first lets the command succeed, and then runs it again with a "
-	    "fault in a read request.",
+	    "If a trial finds no damage, the drill repeats the trial under different conditions. A "
+	    "suffix on the name of each repeated trial identifies the condition that changed. An "
+	    "uppercase suffix is the name of a guess. A trial with an uppercase suffix simulates "
+	    "what happens if that guess is wrong. The suffix '+at-once' means that the drill "
+	    "reruns the failed command immediately, without waiting for background operations to "
+	    "finish. The suffix '+rerun' means that the drill first lets the command succeed, and "
+	    "then runs it again with a fault in a read request.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
 	    "hours so that background operations, such as key synchronization, can finish. The "
@@ -463,10 +460,10 @@ static void write_details(struct bytes *text)
 	    "If a fault causes the command to destroy the last copy of a key, the drill reports "
 	    "the key as lost. Some commands export keys and then delete them. A fault might cause "
 	    "the command to delete a key without exporting it. To detect this kind of loss, the "
-	    "drill checks whether the command exported fewer keys than it does without faults. The "
-	    "drill also checks for the output files that the command normally writes to the "
-	    "working directory. If one of those files is missing or empty after the command "
-	    "reports success, the test case fails.",
+	    "drill checks whether the command exported fewer keys than in the baseline. The drill "
+	    "also checks for the output files that the command normally writes to the working "
+	    "directory. If one of those files is missing or empty after the command reports "
+	    "success, the trial fails.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. The "
 	    "drill searches for the password in temporary files, and in the directories that it "
@@ -477,13 +474,12 @@ static void write_details(struct bytes *text)
 	    "the drill adds a note to the report. In that case, the drill checks for a lockout by "
 	    "looking at whether the command's last login as that admin succeeded.",
 
-	    "Each test case (trial) has a private copy of your simulated AWS account and client "
-	    "configuration. It also has copies of the working directory, your home directory, and "
-	    "the directory that contains your script. All trials share the rest of the file "
-	    "system, and changes to it are not undone. For example, the drill doesn't copy /etc, "
-	    "/var, or the directories of other scripts that your script calls. If the system "
-	    "allows mount namespaces, each private copy appears at the same path as the original, "
-	    "so you can use absolute paths.",
+	    "Each trial has a private copy of your estate and client configuration. It also has "
+	    "copies of the working directory, your home directory, and the directory that contains "
+	    "your script. All trials share the rest of the file system, and changes to it are not "
+	    "undone. For example, the drill doesn't copy /etc, /var, or the directories of other "
+	    "scripts that your script calls. If the system allows mount namespaces, each private "
+	    "copy appears at the same path as the original, so you can use absolute paths.",
 
 	    "By default, mount namespaces aren't allowed on Ubuntu 24.04 or inside Docker "
 	    "containers. In those environments, the command runs in a copy of the working "
@@ -530,23 +526,23 @@ const struct command command_drill = {
 	"expected result (the baseline). It then runs a series of test cases, called trials. Each "
 	"trial injects one fault into one request, reruns the command if it fails, and compares "
 	"the final state with the baseline.\n\n"
-	"Every run starts from a private copy of your simulated AWS account, and can't access your "
-	"real AWS credentials. The drill also copies the working directory, your home directory, "
-	"and the directory of the script that you are testing. If the command changes files in any "
-	"other location, the drill doesn't undo those changes.\n\n"
+	"Every run starts from a private copy of your estate, and can't access your real AWS "
+	"credentials. The drill also copies the working directory, your home directory, and the "
+	"directory of the script that you are testing. If the command changes files in any other "
+	"location, the drill doesn't undo those changes.\n\n"
 	"By default, localhsm accepts a few requests that AWS rejects. The drill turns on strict "
 	"mode, so these requests fail as they do on AWS.\n\n"
 	"Each trial has one of five results. The result 'same' means that the command succeeded, "
-	"and the final state matches that of a run without faults. The result 'recovered' means "
-	"that the command failed, but a rerun produced the correct state. The result 'stuck' means "
-	"that the command timed out, or that it failed and a rerun also failed. The result "
-	"'silent' means a silent failure: the command reported success, but the final state is "
-	"wrong. A missing or empty output file also counts as a silent failure. The result 'lost' "
-	"means that the command destroyed the last copy of a key.\n\n"
+	"and the final state matches the baseline. The result 'recovered' means that the command "
+	"failed, but a rerun produced the correct state. The result 'stuck' means that the command "
+	"timed out, or that it failed and a rerun also failed. The result 'silent' means a silent "
+	"failure: the command reported success, but the final state is wrong. A missing or empty "
+	"output file also counts as a silent failure. The result 'lost' means that the command "
+	"destroyed the last copy of a key.\n\n"
 	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. The drill "
-	"also fails if the command times out or causes damage in any test case. Examples of damage "
-	"are a duplicate key, a deleted user, and a lost password. The exit status is also 1 if "
-	"the command fails before any fault is injected, or if the drill can't inject its faults.",
+	"also fails if the command times out or causes damage in any trial. Examples of damage are "
+	"a duplicate key, a deleted user, and a lost password. The exit status is also 1 if the "
+	"command fails before any fault is injected, or if the drill can't inject its faults.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

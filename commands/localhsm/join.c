@@ -30,8 +30,7 @@ static const struct option_spec options[] = {
     [OPT_INVITATION] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_IN_USAGE,
-	.help = "The invitation (connection file) that 'localhsm share' wrote, or - for standard "
-		"input"},
+	.help = "The invitation that 'localhsm share' wrote, or - for standard input"},
     [OPT_DATABASE] = DATABASE_OPTION(
 	"The connection string that this host uses for the database. The default is the value "
 	"of " DATABASE_VARIABLE ", or the connection string in the invitation file"),
@@ -45,7 +44,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Configure this host for all of the simulated clusters", "join"},
-    {"Use a simulated account that another host has shared", "join team.json"},
+    {"Use an estate that another host has shared", "join team.json"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -127,7 +126,7 @@ static int check_estate(struct join_job *job, struct error *err)
 	if (job->cluster_id)
 		return cluster_refuse_unknown(job->cluster_id, err);
 	return error_raisef(err, ERR_JOIN,
-	    "The simulated account at %s has no clusters. Run 'localhsm up' to create one", estate);
+	    "The estate at %s has no clusters. Run 'localhsm up' to create one", estate);
 }
 
 static int check_host(const struct home *home, struct error *err)
@@ -144,8 +143,8 @@ static int reject_unknown_cluster(
     const struct config *config, const char *cluster, struct error *err)
 {
 	return error_raisef(err, ERR_JOIN,
-	    "The configuration file %s refers to a cluster (%s) that is not in this simulated "
-	    "account. Move the file, or set LOCALHSM_CLIENT to another directory{unchanged}",
+	    "The configuration file %s refers to a cluster (%s) that is not in this estate. Move "
+	    "the file, or set LOCALHSM_CLIENT to another directory{unchanged}",
 	    config_path(config), cluster[0] != '\0' ? cluster : "no ID or address");
 }
 
@@ -193,9 +192,8 @@ static int open_config(struct join_job *job, struct error *err)
 	job->n_before = advice_count_clusters(lab.config);
 	job->is_changed = job->n_before < before;
 	if (rc == 0 && job->is_changed)
-		context_warn_after(job->context,
-		    "The client configuration was replaced because it belonged to a "
-		    "different simulated account");
+		context_warn_after(job->context, "The client configuration was replaced because it "
+						 "belonged to a different estate");
 	return rc == 0 ? check_config(&app->host, err) : rc;
 }
 
@@ -291,12 +289,12 @@ static void warn(const struct join_job *job)
 	}
 	if (job->n_usable == 0)
 		context_warn_after(job->context,
-		    "The simulated account has no usable cluster yet. Run 'localhsm up' to create "
-		    "one, or run 'localhsm join' again after another host creates one");
+		    "The estate has no usable cluster yet. Run 'localhsm up' to create one, or run "
+		    "'localhsm join' again after another host creates one");
 	if (job->invitation && is_world_readable(job->invitation))
 		context_warn_after(job->context,
-		    "Other users can read the invitation file, which contains the simulated "
-		    "account's encryption key. Change the file's mode to 0600, or delete it");
+		    "Other users can read the invitation file, which contains the estate's "
+		    "encryption key. Change the file's mode to 0600, or delete it");
 	bytes_done(&text);
 	advise_several(job->context, host->estate, host->config, job->n_before);
 }
@@ -327,9 +325,9 @@ static int open_estate(struct host *host, struct error *err)
 
 	if (rc == ERR_ESTATE_MISSING)
 		return error_raisef(err, ERR_JOIN,
-		    "There is no simulated account at %s. Set LOCALHSM_HOME to the directory of "
-		    "the account that you want to join, or specify the invitation file that "
-		    "'localhsm share' wrote",
+		    "There is no estate at %s. Set LOCALHSM_HOME to the directory of the estate "
+		    "that you want to join, or specify the invitation file that 'localhsm share' "
+		    "wrote",
 		    host->home.estate);
 	return rc;
 }
@@ -339,7 +337,7 @@ static int check(const struct args *args, struct error *err)
 	if (args_has(args, OPT_DATABASE) && !args_has(args, OPT_INVITATION))
 		return error_raise(err, ERR_USAGE,
 		    "'--database <URL>' also requires an invitation file, which contains the "
-		    "simulated account's encryption key: localhsm join <FILE> --database <URL>");
+		    "estate's encryption key: localhsm join <FILE> --database <URL>");
 	return sharing_check(args, args_text(args, OPT_INVITATION), err);
 }
 
@@ -381,30 +379,30 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_join = {
     .path = "join",
-    .summary = "Configure this host to use an existing simulated account",
+    .summary = "Configure this host to use an existing estate",
     .description =
 	"Writes this host's client configuration and CA certificate files for the clusters in the "
-	"simulated account that LOCALHSM_HOME points to. Afterward, cloudhsm-cli and the libraries "
-	"can use those clusters without any further configuration. Use this command in a container "
-	"or on an additional host that shares the simulated account. Clusters that aren't "
-	"initialized or have no HSMs are skipped.\n\n"
+	"estate that LOCALHSM_HOME points to. Afterward, cloudhsm-cli and the libraries can use "
+	"those clusters without any further configuration. Use this command in a container or on "
+	"an additional host that shares the estate. Clusters that aren't initialized or have no "
+	"HSMs are skipped.\n\n"
 	"If you specify an invitation file, the command first connects the LOCALHSM_HOME directory "
-	"to the shared simulated account in PostgreSQL. The directory must not contain a different "
-	"account. The host saves the account's encryption key and connection string, so it doesn't "
-	"need the invitation file again. You can join an account that has no clusters yet. After "
-	"another host creates a cluster, run this command again, with or without the invitation "
-	"file. To change the database address or password, run the command again with the "
-	"invitation file.\n\n"
+	"to the shared estate in PostgreSQL. The directory must not contain a different estate. "
+	"The host saves the estate's encryption key and connection string, so it doesn't need the "
+	"invitation file again. You can join an estate that has no clusters yet. After another "
+	"host creates a cluster, run this command again, with or without the invitation file. To "
+	"change the database address or password, run the command again with the invitation "
+	"file.\n\n"
 	"If the host is already configured, the command adds any missing clusters. It also updates "
 	"outdated IP addresses and restores missing CA certificate files. If a CA certificate file "
 	"has its default name but contains the wrong certificate, the command replaces it. Other "
 	"settings are kept. If nothing needs to change, no files are written and the 'changed' "
 	"output field is false. If the command fails, the configuration is unchanged and the host "
-	"doesn't join the simulated account.\n\n"
+	"doesn't join the estate.\n\n"
 	"If 'localhsm up' or 'localhsm join' wrote the existing configuration for a different "
-	"simulated account, this command replaces it. If the configuration was created in another "
-	"way and refers to an unknown cluster, the command fails instead of overwriting it. The "
-	"command never writes to the directory of a real AWS Client SDK installation.",
+	"estate, this command replaces it. If the configuration was created in another way and "
+	"refers to an unknown cluster, the command fails instead of overwriting it. The command "
+	"never writes to the directory of a real AWS Client SDK installation.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

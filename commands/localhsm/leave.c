@@ -15,13 +15,12 @@ enum option { OPT_YES };
 static const struct option_spec options[] = {
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
-	.help = "Confirm that you want to delete this host's copy of the simulated account's "
-		"encryption key",
+	.help = "Confirm that you want to delete this host's copy of the estate's encryption key",
 	.flags = OPTION_IN_USAGE},
 };
 
 static const struct example examples[] = {
-    {"Stop using the shared simulated account on this host", "leave --yes"},
+    {"Stop using the shared estate on this host", "leave --yes"},
 };
 
 static int leave(const struct host *host, struct error *err)
@@ -42,34 +41,32 @@ static int run(struct command_context *context, const struct args *args, struct 
 	 */
 	if (share_describe(home, &view, &damage) == 0 && !view.is_shared)
 		return error_raisef(err, ERR_SHARE,
-		    "There is no shared simulated account at %s. To delete a local simulated "
-		    "account, use 'localhsm destroy'",
+		    "There is no shared estate at %s. To delete a local estate, use 'localhsm "
+		    "destroy'",
 		    home);
 	if (!args_has(args, OPT_YES))
 		return error_raisef(err, ERR_USAGE,
-		    "this command deletes the shared simulated account's encryption key and "
-		    "connection string from %s. The account remains in the database, but you will "
-		    "need the invitation file from 'localhsm share' to join it again. To confirm, "
-		    "add --yes",
+		    "this command deletes the shared estate's encryption key and connection string "
+		    "from %s. The estate remains in the database, but you will need the invitation "
+		    "file from 'localhsm share' to join it again. To confirm, add --yes",
 		    home);
 	return removal_run(context, leave, &view, reply, err);
 }
 
 const struct command command_leave = {
     .path = "leave",
-    .summary = "Stop using a shared simulated account on this host",
+    .summary = "Stop using a shared estate on this host",
     .description =
-	"Disconnects this host from a shared simulated account by deleting its estate.key and "
-	"estate.shared files. The account remains in the database, and other hosts can continue to "
-	"use it. You need the invitation (the connection file that 'localhsm share' wrote) to join "
-	"the account again. If no other host uses the account, keep the invitation file, because "
-	"the account can't be decrypted without it. To delete the account from the database, run "
-	"'localhsm destroy' instead.\n\n"
+	"Disconnects this host from a shared estate by deleting its estate.key and estate.shared "
+	"files. The estate remains in the database, and other hosts can continue to use it. You "
+	"need the invitation from 'localhsm share' to join the estate again. If no other host uses "
+	"the estate, keep the invitation file, because the estate can't be decrypted without it. "
+	"To delete the estate from the database, run 'localhsm destroy' instead.\n\n"
 	"The shared clusters are also removed from the cloudhsm-cli configuration. If the database "
 	"is unreachable, the host is still disconnected, but its configuration isn't changed. "
 	"Snapshots and invitation files on this host are kept.\n\n"
-	"To continue with a local copy of the simulated account, run 'localhsm snapshot save' "
-	"before you leave, and 'localhsm snapshot load' afterward.",
+	"To continue with a local copy of the estate, run 'localhsm snapshot save' before you "
+	"leave, and 'localhsm snapshot load' afterward.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

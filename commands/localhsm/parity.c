@@ -282,9 +282,8 @@ const struct command command_parity = {
 	"- too strict: The step failed in localhsm, but succeeded on the real cluster.\n"
 	"- lenient: The step succeeded in localhsm, but failed on the real cluster.\n"
 	"- not compared: The step couldn't be compared, for example because it timed out.\n\n"
-	"localhsm makes assumptions about undocumented AWS behavior. The report shows which of "
-	"these assumptions the real cluster confirmed, which it refuted, and which are still "
-	"unconfirmed.\n\n"
+	"The report shows which of localhsm's guesses about undocumented AWS behavior the real "
+	"cluster confirmed, which it refuted, and which are still unconfirmed.\n\n"
 	"If you run the probe script against localhsm instead of a real cluster, the report is "
 	"labeled as a self-check. The results of a self-check don't show how AWS behaves.\n\n"
 	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",

@@ -134,7 +134,7 @@ static const struct option_spec options[] = {
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
-	.help = "The directory in which to create the migration script (" RUNBOOK_SCRIPT
+	.help = "The directory in which to create the runbook (" RUNBOOK_SCRIPT
 		"). The command also saves the plan (" RUNBOOK_PLAN ") and the " RUNBOOK_COLLECT
 		" script in that directory"},
 };
@@ -143,7 +143,7 @@ static const struct example examples[] = {
     {"Show which keys can be migrated to KMS", "plan --source-cluster-id <CLUSTER_ID> --to kms"},
     {"Plan the migration of a real cluster, using the inventory in the directory 'lists'",
 	"plan --inventory lists --to cluster"},
-    {"Plan a migration to a new cluster in another Region, and write the migration script",
+    {"Plan a migration to a new cluster in another Region, and write the runbook",
 	"plan --source-cluster-id <CLUSTER_ID> --to cluster --region eu-west-1 --runbook runbook"},
     {"Check that all AES keys can be migrated to an existing cluster",
 	"plan --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
@@ -239,10 +239,9 @@ static void advise_rehearsal(
 	bytes_append_text(&hint, " --rehearsal --credentials FILE");
 	if (!bytes_failed(&script) && !bytes_failed(&hint))
 		context_hint_lines_after(context,
-		    plan->is_from_lists
-			? "To rehearse the migration, first use 'localhsm twin' to create a local "
-			  "replica from the inventory. Then run this command:"
-			: "To rehearse the migration, run:",
+		    plan->is_from_lists ? "To rehearse the migration, first create a twin from the "
+					  "inventory with 'localhsm twin'. Then run this command:"
+					: "To rehearse the migration, run:",
 		    bytes_text(&hint));
 	bytes_done(&script);
 	bytes_done(&hint);
@@ -390,9 +389,9 @@ const struct command command_plan = {
 	"place or to a clone.\n\n"
 	"The plan assigns a migration method to each key. The methods 'in-place', 'restore' (from "
 	"a backup), and 'replicate' preserve the key's reference. The methods 'wrap' and "
-	"'trusted-wrap' encrypt the key with a temporary wrapping key for the transfer. For "
-	"'trusted-wrap', an admin must mark the wrapping key as trusted. The method 'pem' exports "
-	"and imports a public key, and the method 'kms' imports a key into KMS.\n\n"
+	"'trusted-wrap' encrypt the key with a transport key. For 'trusted-wrap', an admin must "
+	"mark the transport key as trusted. The method 'pem' exports and imports a public key, and "
+	"the method 'kms' imports a key into KMS.\n\n"
 	"If a key won't be migrated, the plan shows a status instead of a method. The status "
 	"'rotate' means that you must replace the key with a new one. The status 'stays' means "
 	"that the key remains on the source because the destination doesn't support it. In JSON "

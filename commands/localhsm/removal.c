@@ -159,9 +159,9 @@ static void show_kept_keys(struct command_context *context, const char *home, st
 		return;
 	reply_end(reply);
 	bytes_append_format(&warning,
-	    "The users' unencrypted signing keys are still in %s/" KEPT_KEYS_DIRECTORY ". You need "
-	    "these keys for MFA and quorum approvals if you restore a snapshot or use another copy "
-	    "of the simulated account. If you no longer need the keys, delete that directory",
+	    "The users' unencrypted signing keys are still in %s/" KEPT_KEYS_DIRECTORY
+	    ". You need these keys for MFA and quorum approvals if you restore a snapshot or use "
+	    "another copy of the estate. If you no longer need the keys, delete that directory",
 	    home);
 	if (!bytes_failed(&warning))
 		context_warn_after(context, bytes_text(&warning));
@@ -189,8 +189,8 @@ void removal_explain_missing(struct error *err)
 	if (err->code != ERR_ESTATE_MISSING)
 		return;
 	error_drop_advice(err);
-	error_append(err, ". Nothing was removed. If the simulated account is stored in another "
-			  "directory, set LOCALHSM_HOME to that directory");
+	error_append(err, ". Nothing was removed. If the estate is stored in another directory, "
+			  "set LOCALHSM_HOME to that directory");
 }
 
 int removal_run(struct command_context *context,
@@ -206,9 +206,8 @@ int removal_run(struct command_context *context,
 		removal_explain_missing(err);
 	if (rc == 0 && !is_listed && view->is_shared)
 		context_warn_after(context,
-		    "The shared simulated account could not be opened, so its clusters weren't "
-		    "removed from this host's configuration. Run 'localhsm doctor' to see how to "
-		    "remove them");
+		    "The shared estate could not be opened, so its clusters weren't removed from "
+		    "this host's configuration. Run 'localhsm doctor' to see how to remove them");
 	if (rc == 0) {
 		clean_config(context, &ids);
 		show(context, view, &ids, reply);

@@ -124,7 +124,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_report = {
     .path = "report",
-    .summary = "Report the results of a practice migration",
+    .summary = "Report the results of a rehearsal",
     .description =
 	"Creates a report about a rehearsal, which is a practice migration in the simulator. The "
 	"report covers everything that happened since localhsm began recording commands. The "
@@ -135,12 +135,12 @@ const struct command command_report = {
 	"security settings that were weakened, the estimated time and cost on AWS, and how to roll "
 	"back. The report works with any migration tool, because localhsm identifies copied keys "
 	"by their key material.\n\n"
-	"The rest of the report lists every key, the assumptions about AWS that the rehearsal "
-	"relied on, the failed commands, and the command log. If the command log is long, the "
-	"report shows only how often each command ran. To see the full log, specify --all. The "
-	"report omits read-only commands that have no AWS equivalent, such as 'localhsm status'. "
-	"In JSON format, the report includes every recorded command and its output. The 'counted' "
-	"field is false for commands that the other report formats omit.\n\n"
+	"The rest of the report lists every key, the guesses that the rehearsal relied on, the "
+	"failed commands, and the command log. If the command log is long, the report shows only "
+	"how often each command ran. To see the full log, specify --all. The report omits "
+	"read-only commands that have no AWS equivalent, such as 'localhsm status'. In JSON "
+	"format, the report includes every recorded command and its output. The 'counted' field is "
+	"false for commands that the other report formats omit.\n\n"
 	"The report also lists each failed call to the PKCS #11, JCE, or OpenSSL library, with its "
 	"cause, its return code, and any suggested fix. In the JSON output, failed library calls "
 	"appear in the 'commands' array, with the 'program' field set to 'library'. If no keys "
@@ -151,13 +151,12 @@ const struct command command_report = {
 	"keys, or "
 	"settings can be lost. To simulate such losses and list them in the report, run 'localhsm "
 	"set strict on' before the rehearsal.\n\n"
-	"The 'localhsm twin' command creates local replicas with dummy keys. As a result, the "
-	"command log doesn't show the real cluster's key check values or public keys. To determine "
-	"whether the real destination already had a copy of a key, localhsm compares the key lists "
-	"that you collected from the two clusters. If the collected key lists don't contain enough "
-	"data, the report shows the key's status as 'unknown'. The report warns you if dummy "
-	"signing keys were used in the rehearsal, because the real migration requires users to "
-	"sign with their own private keys.\n\n"
+	"Twins have dummy keys. As a result, the command log doesn't show the real cluster's key "
+	"check values or public keys. To determine whether the real destination already had a copy "
+	"of a key, localhsm compares the two clusters' keys in the inventory. If the inventory "
+	"doesn't contain enough data, the report shows the key's status as 'unknown'. The report "
+	"warns you if dummy signing keys were used in the rehearsal, because the real migration "
+	"requires users to sign with their own private keys.\n\n"
 	"The report estimates how long the migration would take on AWS. The estimate assumes that "
 	"AWS API operations run one after another. For slow operations, such as creating an HSM, "
 	"localhsm uses its own estimates of the duration. To simulate the same delays, run "

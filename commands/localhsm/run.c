@@ -68,7 +68,7 @@ static const struct option_spec options[] = {
 	.help = "The FIPS mode of the temporary cluster that is created by --crypto-user"},
     [OPT_FRESH] = {.name = "fresh",
 	.type = OPTION_FLAG,
-	.help = "Use a new, empty simulated AWS account, and delete it when the command exits"},
+	.help = "Use a new, empty estate, and delete it when the command exits"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -84,7 +84,7 @@ static const struct option_spec options[] = {
 	.help =
 	    "Turn on strict mode. By default, localhsm accepts a few requests that fail on AWS. In "
 	    "strict mode, those requests fail in localhsm too. Implies --fresh. The command starts "
-	    "with an empty simulated account unless you add --crypto-user, --apply, or --snapshot"},
+	    "with an empty estate unless you add --crypto-user, --apply, or --snapshot"},
     [OPT_NETWORK] = {.name = "network",
 	.type = OPTION_FLAG,
 	.help = "Let the command use the network"},
@@ -92,9 +92,9 @@ static const struct option_spec options[] = {
 	CHOICES(guesses),
 	.metavar = "NAME",
 	.flags = OPTION_ANY_CASE,
-	.help = "Simulate what happens if one of localhsm's assumptions about AWS is wrong. NAME "
-		"identifies the assumption, and is not case-sensitive. You can use hyphens instead "
-		"of underscores in NAME"},
+	.help = "Simulate what happens if one of localhsm's guesses about AWS is wrong. NAME "
+		"identifies the guess, and is not case-sensitive. You can use hyphens instead of "
+		"underscores in NAME"},
 };
 
 static const struct example examples[] = {
@@ -148,11 +148,10 @@ static void warn_of_empty_estate(const struct run *run)
 	if (run->contents.is_strict && !run->contents.plan && !run->contents.snapshot &&
 	    run->users.count == 0 && !args_has(run->args, OPT_FRESH))
 		context_warn(run->context,
-		    "Because you specified --strict, the command runs in a new, empty simulated "
-		    "AWS account. To create a cluster, add --crypto-user NAME:PASSWORD or --apply "
-		    "FILE. To use a copy of your existing resources, run 'localhsm snapshot save "
-		    "FILE', and then add --snapshot FILE to 'localhsm run'. To silence this "
-		    "warning, add --fresh");
+		    "Because you specified --strict, the command runs in a new, empty estate. To "
+		    "create a cluster, add --crypto-user NAME:PASSWORD or --apply FILE. To use a "
+		    "copy of your existing resources, run 'localhsm snapshot save FILE', and then "
+		    "add --snapshot FILE to 'localhsm run'. To silence this warning, add --fresh");
 }
 
 static bool is_temporary(const struct run *run)
@@ -408,14 +407,13 @@ const struct command command_run = {
     .description =
 	"Runs a command, such as a test suite or an admin script, so that it uses localhsm instead "
 	"of AWS. Put -- before the command. The command is executed directly, without a shell. "
-	"localhsm doesn't save the command's arguments in its own command history.\n\n"
-	"By default, the command uses your simulated AWS account (called an estate in localhsm). "
-	"The account is created if it doesn't exist. If you specify --crypto-user, --apply, "
-	"--snapshot, --strict, or --fresh, the command uses a temporary account and client "
-	"configuration instead. The command then has no access to your own simulated account. To "
-	"speed up logins, the temporary account uses weaker password hashing. The temporary "
-	"account is deleted when the command exits. If you specify both --snapshot and --apply, "
-	"the snapshot is loaded first.\n\n"
+	"localhsm doesn't save the command's arguments in the journal.\n\n"
+	"By default, the command uses your estate, which is created if it doesn't exist. If you "
+	"specify --crypto-user, --apply, --snapshot, --strict, or --fresh, the command uses a "
+	"temporary estate and client configuration instead. The command then has no access to your "
+	"own estate. To speed up logins, the temporary estate uses weaker password hashing. The "
+	"temporary estate is deleted when the command exits. If you specify both --snapshot and "
+	"--apply, the snapshot is loaded first.\n\n"
 	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. If you specify "
 	"exactly one crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's "
 	"credentials. To choose the password for the user 'admin', set LOCALHSM_ADMIN_PASSWORD. "
@@ -437,17 +435,16 @@ const struct command command_run = {
 	"first. Errors that are usually side effects of another failure, such as "
 	"CKR_USER_ALREADY_LOGGED_IN, are listed last.\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
-	"loopback interface. In that namespace, non-root users can't use sudo. If your simulated "
-	"account is stored in PostgreSQL, the command can connect to the database only through a "
-	"Unix socket. If the system doesn't allow namespaces, 'localhsm run' prints a warning and "
-	"leaves the network available. This isolation protects against mistakes, not against "
-	"malicious code: the command can still read your files.\n\n"
-	"localhsm makes assumptions about undocumented AWS behavior. To test whether your code "
-	"depends on one of these assumptions, pass the assumption's name to --guess. localhsm then "
-	"behaves as if that assumption were wrong. The command receives the assumption's name in "
-	"the LOCALHSM_GUESS environment variable. The --guess option affects the CloudHSM tools, "
-	"the libraries, and the AWS API endpoint. It doesn't affect localhsm's own commands, such "
-	"as 'localhsm status'.\n\n"
+	"loopback interface. In that namespace, non-root users can't use sudo. If your estate is "
+	"stored in PostgreSQL, the command can connect to the database only through a Unix socket. "
+	"If the system doesn't allow namespaces, 'localhsm run' prints a warning and leaves the "
+	"network available. This isolation protects against mistakes, not against malicious code: "
+	"the command can still read your files.\n\n"
+	"To test whether your code depends on one of localhsm's guesses about undocumented AWS "
+	"behavior, pass the guess's name to --guess. localhsm then behaves as if that guess were "
+	"wrong. The command receives the guess's name in the LOCALHSM_GUESS environment variable. "
+	"The --guess option affects the CloudHSM tools, the libraries, and the AWS API endpoint. "
+	"It doesn't affect localhsm's own commands, such as 'localhsm status'.\n\n"
 	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
 	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
 	"executed, and 127 if the command is not found.",

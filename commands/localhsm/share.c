@@ -23,21 +23,21 @@ static const struct option_spec options[] = {
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_REQUIRED,
-	.help = "The path of the connection file to create. Other hosts pass this file to "
+	.help = "The path of the invitation file to create. Other hosts pass this file to "
 		"'localhsm join'"},
     [OPT_NAME] = {.name = "name",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = SHARE_DEFAULT_NAME,
-	.help = "A name for the simulated account in the database. It can contain up to 48 "
-		"letters, digits, hyphens, underscores, and periods"},
+	.help = "A name for the estate in the database. It can contain up to 48 letters, digits, "
+		"hyphens, underscores, and periods"},
     [OPT_REPLACE] = {.name = "replace",
 	.type = OPTION_FLAG,
 	.help = "Overwrite the invitation file if it already exists"},
 };
 
 static const struct example examples[] = {
-    {"Share the simulated account", "share --database postgresql://db/lab --invitation team.json"},
+    {"Share the estate", "share --database postgresql://db/lab --invitation team.json"},
     {"Write another copy of the invitation file that other hosts use to connect",
 	"share --invitation copy.json"},
 };
@@ -77,8 +77,8 @@ static int find_database(struct share_request *request, struct secret *storage, 
 	rc = sharing_use_environment(request, storage, err);
 	if (rc == 0 && !request->database)
 		rc = error_raise(err, ERR_USAGE,
-		    "the simulated account is not shared yet. Specify a PostgreSQL connection "
-		    "string with '--database <URL>', or set " DATABASE_VARIABLE);
+		    "the estate is not shared yet. Specify a PostgreSQL connection string with "
+		    "'--database <URL>', or set " DATABASE_VARIABLE);
 	return rc;
 }
 
@@ -92,12 +92,11 @@ static void show(const struct share_request *request, const struct share_view *v
 	if (snapshot)
 		reply_string(reply, "snapshot", snapshot);
 	reply_string(reply, "message",
-	    view->has_password ? "The invitation file contains the simulated account's encryption "
-				 "key and the database password, so anyone who has it can read "
-				 "every key"
-			       : "The invitation file contains the simulated account's encryption "
-				 "key, so anyone who has it and can log in to the database can "
-				 "read every key");
+	    view->has_password
+		? "The invitation file contains the estate's encryption key and the database "
+		  "password, so anyone who has it can read every key"
+		: "The invitation file contains the estate's encryption key, so anyone who has it "
+		  "and can log in to the database can read every key");
 	reply_end(reply);
 }
 
@@ -133,32 +132,31 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_share = {
     .path = "share",
-    .summary = "Share the simulated account with other hosts through PostgreSQL",
+    .summary = "Share the estate with other hosts through PostgreSQL",
     .description =
-	"Validates the simulated account, moves it to a PostgreSQL database, and writes a "
-	"connection file called an invitation. Other hosts can pass that file to 'localhsm join' "
-	"to use the same clusters, users, and keys. The documentation uses the term 'shared "
-	"estate' for a shared account. If you don't have a simulated account yet, the command "
+	"Validates the estate, moves it to a PostgreSQL database, and writes an invitation, which "
+	"is a connection file for other hosts. Each host can pass that file to 'localhsm join' to "
+	"use the same clusters, users, and keys. If you don't have an estate yet, the command "
 	"creates an empty one. The database must already exist, and your database role must have "
 	"permission to create a schema in it.\n\n"
-	"The invitation file contains the connection string that you specified and the simulated "
-	"account's encryption key. Anyone who has the invitation and can connect to the database "
-	"can read every key in the account. The file is created with mode 0600, and only after the "
-	"account has been moved. If a different file with that name exists, it is overwritten only "
-	"if you specify --replace. To keep the database password out of the invitation, store it "
-	"in ~/.pgpass on each host.\n\n"
+	"The invitation file contains the connection string that you specified and the estate's "
+	"encryption key. Anyone who has the invitation and can connect to the database can read "
+	"every key in the estate. The file is created with mode 0600, and only after the estate "
+	"has been moved. If a different file with that name exists, it is overwritten only if you "
+	"specify --replace. To keep the database password out of the invitation, store it in "
+	"~/.pgpass on each host.\n\n"
 	"The move is atomic, so if the command is killed, you can run it again. The command saves "
-	"a snapshot of the local simulated account in the LOCALHSM_HOME directory, and prints the "
-	"snapshot's path. Sessions that are still using the local account get an error on their "
-	"next command.\n\n"
-	"If the simulated account is already shared, the command only writes the invitation file.",
+	"a snapshot of the local estate in the LOCALHSM_HOME directory, and prints the snapshot's "
+	"path. Sessions that are still using the local estate get an error on their next "
+	"command.\n\n"
+	"If the estate is already shared, the command only writes the invitation file.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .progress = "Sharing the simulated account",
+    .progress = "Sharing the estate",
     .check = check,
     .run = run,
 };

@@ -32,12 +32,12 @@ static const struct option_spec load_options[] = {
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED},
     [OPT_REPLACE] = {.name = "replace",
 	.type = OPTION_FLAG,
-	.help = "Replace the existing simulated account and everything in it"},
+	.help = "Replace the existing estate and everything in it"},
 };
 
 static const struct example save_examples[] = {
-    {"Save the simulated account", "snapshot save lab.snapshot"},
-    {"Save the simulated account again, overwriting the earlier snapshot",
+    {"Save the estate", "snapshot save lab.snapshot"},
+    {"Save the estate again, overwriting the earlier snapshot",
 	"snapshot save lab.snapshot --replace"},
 };
 
@@ -77,8 +77,8 @@ static int run_save(struct command_context *context, const struct args *args, st
 	reply_object(reply, NULL);
 	reply_string(reply, "path", path);
 	reply_string(reply, "message",
-	    "This file contains the simulated account's encryption key, so anyone who can read the "
-	    "file can read every key and secret in the simulated HSMs");
+	    "This file contains the estate's encryption key, so anyone who can read the file can "
+	    "read every key and secret in the simulated HSMs");
 	reply_end(reply);
 	return 0;
 }
@@ -108,9 +108,9 @@ static bool configure_client_host(struct command_context *context)
 static int refuse_shared(const struct share_view *view, struct error *err)
 {
 	return error_raisef(err, ERR_LAB,
-	    "This simulated account is shared as '%s' in the database %s. To overwrite its "
-	    "contents for all hosts, add --replace. To load the snapshot only on this host, run "
-	    "'localhsm leave' first",
+	    "This estate is shared as '%s' in the database %s. To overwrite its contents for all "
+	    "hosts, add --replace. To load the snapshot only on this host, run 'localhsm leave' "
+	    "first",
 	    view->name, view->server);
 }
 
@@ -150,15 +150,15 @@ static int run_load(struct command_context *context, const struct args *args, st
 
 const struct command command_snapshot_save = {
     .path = "snapshot save",
-    .summary = "Save the whole simulated account to a file",
+    .summary = "Save the whole estate to a file",
     .description =
-	"Saves a consistent copy of the simulated account to a file, even while other processes "
-	"are changing the account. The snapshot includes clusters, HSMs, users, keys, audit logs, "
-	"backups, settings, and the clock. To restore the snapshot on this machine or another one, "
-	"use 'localhsm snapshot load'.\n\n"
-	"The snapshot includes the simulated account's encryption key, so anyone who can read the "
-	"file can read every key and secret in the simulated HSMs. The file is created with mode "
-	"0600. Don't make it readable by other users.\n\n"
+	"Saves a consistent copy of the estate to a file, even while other processes are changing "
+	"it. The snapshot includes clusters, HSMs, users, keys, audit logs, backups, settings, "
+	"and the clock. To restore the snapshot on this machine or another one, use 'localhsm "
+	"snapshot load'.\n\n"
+	"The snapshot includes the estate's encryption key, so anyone who can read the file can "
+	"read every key and secret in the simulated HSMs. The file is created with mode 0600. "
+	"Don't make it readable by other users.\n\n"
 	"An existing file is overwritten only if you specify --replace. If the command fails, it "
 	"doesn't leave a partial file.\n\n"
 	"A snapshot doesn't include client configuration files, CA certificate files, or client "
@@ -171,27 +171,27 @@ const struct command command_snapshot_save = {
     .n_examples = ARRAY_LENGTH(save_examples),
     .reply = &save_answer,
     .style = ANSWER_CLOUDHSM,
-    .progress = "Saving the simulated account",
+    .progress = "Saving the estate",
     .needs = NEEDS_ESTATE,
     .run = run_save,
 };
 
 const struct command command_snapshot_load = {
     .path = "snapshot load",
-    .summary = "Load a simulated account from a snapshot file",
+    .summary = "Load an estate from a snapshot file",
     .description =
-	"Restores the simulated account from a file that 'localhsm snapshot save' created. Before "
-	"it changes anything, the command verifies that the file is complete and unmodified, that "
-	"its encryption key matches its data, and that every record and key passes an integrity "
+	"Restores the estate from a file that 'localhsm snapshot save' created. Before it changes "
+	"anything, the command verifies that the file is complete and unmodified, that its "
+	"encryption key matches its data, and that every record and key passes an integrity "
 	"check. Snapshots from older versions of localhsm are converted automatically, but "
 	"snapshots from newer versions are rejected.\n\n"
-	"An existing simulated account is replaced only if you specify --replace. All of its "
-	"contents are then lost, so save a snapshot first if you might need them. The replacement "
-	"is atomic, even if the power fails or you interrupt the command. Sessions that are still "
-	"using the old account get an error on their next command.\n\n"
-	"If the simulated account is shared, it is replaced in the database for all hosts, and "
-	"existing invitation files remain valid. To load the snapshot only on this host, run "
-	"'localhsm leave' first.\n\n"
+	"An existing estate is replaced only if you specify --replace. All of its contents are "
+	"then lost, so save a snapshot first if you might need them. The replacement is atomic, "
+	"even if the power fails or you interrupt the command. Sessions that are still using the "
+	"old estate get an error on their next command.\n\n"
+	"If the estate is shared, it is replaced in the database for all hosts, and existing "
+	"invitation files remain valid. To load the snapshot only on this host, run 'localhsm "
+	"leave' first.\n\n"
 	"A snapshot doesn't include the client configuration. If this host has no configuration, "
 	"the command creates one for the clusters in the snapshot, and shows its path in the "
 	"'config' output field. The command also rewrites the configuration if the restored "
@@ -205,6 +205,6 @@ const struct command command_snapshot_load = {
     .n_examples = ARRAY_LENGTH(load_examples),
     .reply = &load_answer,
     .style = ANSWER_CLOUDHSM,
-    .progress = "Loading the simulated account",
+    .progress = "Loading the estate",
     .run = run_load,
 };

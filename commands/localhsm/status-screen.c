@@ -286,8 +286,8 @@ static void put_cluster(
 {
 	put_headline(out, cluster);
 	if (cluster->is_twin)
-		bytes_append_text(out, "\n  This cluster is a local replica of a real cluster, and "
-				       "has only dummy keys");
+		bytes_append_text(
+		    out, "\n  This cluster is a twin of a real cluster, and has only dummy keys");
 	if (*cluster->source_backup_id)
 		bytes_append_format(out,
 		    "\n  This cluster is a clone of %s\n  It was restored from backup %s",

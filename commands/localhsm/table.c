@@ -22,10 +22,10 @@ static const struct command_heading headings[] = {
 };
 
 static const struct command_group groups[] = {
-    {"snapshot", "Save the simulated account to a file, or restore it"},
+    {"snapshot", "Save the estate to a file, or restore it"},
     {"clock", "Show or change the simulated time"},
     {"fault", "Inject faults into HSMs, and list or clear them"},
-    {"set", "Show or change the simulated account's settings"},
+    {"set", "Show or change the estate's settings"},
 };
 
 static const struct example start[] = {
@@ -48,8 +48,8 @@ static const char logs[] = EXPLAINED(
     "audit-log, api-log", "use 'audit-log' to see HSM events, or 'api-log' to see AWS API calls");
 
 static const char backups[] = EXPLAINED("snapshot save, cloudhsmv2 describe-backups",
-    "use 'snapshot save' to back up the whole simulated account, or 'describe-backups' to list "
-    "cluster backups");
+    "use 'snapshot save' to back up the whole estate, or 'describe-backups' to list cluster "
+    "backups");
 
 static const char one_cluster[] =
     EXPLAINED("--cluster-id <CLUSTER_ID>", "the --cluster-id option accepts a cluster ID or name");
@@ -62,8 +62,8 @@ static const struct mistake mistakes[] = {
     {"backups", backups},
     {"export", "snapshot save"},
     {"import", EXPLAINED("snapshot load, twin",
-		   "'snapshot load' restores a saved snapshot, and 'twin' creates a local replica "
-		   "of a real cluster")},
+		   "'snapshot load' restores a saved snapshot, and 'twin' creates a twin of a "
+		   "real cluster")},
     {"snapshot create", "snapshot save"},
     {"snapshot restore", "snapshot load"},
     {"fault add", "fault set"},
@@ -99,7 +99,7 @@ static const struct mistake mistakes[] = {
     {"save", "snapshot save"},
     {"restore", "snapshot load, up --source-backup-id <BACKUP_ID>"},
     {"reset", EXPLAINED("destroy",
-		  "the 'destroy' command deletes the whole simulated account, including all keys")},
+		  "the 'destroy' command deletes the whole estate, including all keys")},
     {"delete", removes_cluster},
     {"remove", removes_cluster},
     {"rm", removes_cluster},

@@ -55,7 +55,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Create a local replica of each cluster that a saved inventory describes",
+    {"Create a twin of each cluster that an inventory describes",
 	"twin lists --password Passw0rd!"},
 };
 
@@ -145,8 +145,8 @@ static void warn_about_gaps(
 	if (gaps == 0)
 		return;
 	(void)snprintf(text, sizeof(text),
-	    "The local replica is incomplete because the inventory has %zu %s. A script that works "
-	    "on the replica might fail on the real cluster. For details, see \"%s\" in the output",
+	    "The twin is incomplete because the inventory has %zu %s. A script that works on the "
+	    "twin might fail on the real cluster. For details, see \"%s\" in the output",
 	    COUNTED(gaps, "problem"), is_text ? "Missing data" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
@@ -215,8 +215,8 @@ static void start_journal(struct command_context *context, struct estate *estate
 	if (estate_journal_start(estate, movement_begin, &err) == 0)
 		return;
 	error_after_change(&err);
-	error_prefix(&err, "The local replica was created, but localhsm couldn't start recording "
-			   "commands for 'localhsm report'");
+	error_prefix(&err, "The twin was created, but localhsm couldn't start recording commands "
+			   "for 'localhsm report'");
 	context_warn(context, err.text);
 }
 
@@ -273,14 +273,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_twin = {
     .path = "twin",
-    .summary = "Create local test replicas of real clusters from a saved inventory",
+    .summary = "Create twins (local replicas) of real clusters from an inventory",
     .description =
-	"Reads an inventory of real clusters and creates a local replica (a twin) of each cluster. "
-	"The replica contains dummy keys. It has the same HSM type, FIPS mode, HSM IDs, IP "
+	"Reads an inventory of real clusters and creates a twin of each cluster. A twin is a local "
+	"replica that contains dummy keys. It has the same HSM type, FIPS mode, HSM IDs, IP "
 	"addresses, users, quorum values, trust anchors, and backups as the real cluster. Each "
 	"dummy key has the same key reference, attributes, and owner as the real key, and is "
 	"shared with the same users. Only the key material and the passwords are new, so scripts "
-	"that were written for the real cluster run unchanged on the replica.\n\n"
+	"that were written for the real cluster run unchanged on the twin.\n\n"
 	"To save an inventory, run the collect script on a client host of the real cluster. The "
 	"script is installed in share/localhsm, and it runs only read-only commands. For details, "
 	"see localhsm-lists(7). To save an inventory manually, put the output of 'aws cloudhsmv2 "
@@ -298,29 +298,28 @@ const struct command command_twin = {
 	"getAttribute, and getMValue. The output of getKeyInfo and getAttribute doesn't identify "
 	"the key. Therefore, include the command line in the saved file, or put the key handle in "
 	"the file name. That name must contain no other number.\n\n"
-	"If the inventory is missing data, the command still creates the replicas, but prints a "
+	"If the inventory is missing data, the command still creates the twins, but prints a "
 	"warning. In the JSON output, the 'complete' field is false if any data is missing. Data "
 	"is usually missing because a key list is truncated, a crypto user's keys weren't listed, "
-	"or a file can't be parsed. A replica is also incomplete if the simulated HSMs reject one "
-	"of the keys in the inventory. The 'differences' field lists the missing data first, "
-	"followed by the values that localhsm assumed and the items that it skipped. AWS provides "
-	"no way to list the contents of a backup, so each simulated backup contains the cluster's "
-	"current users and keys.\n\n"
-	"localhsm records whether each value in a replica came from the inventory or was assumed. "
+	"or a file can't be parsed. A twin is also incomplete if the simulated HSMs reject one of "
+	"the keys in the inventory. The 'differences' field lists the missing data first, followed "
+	"by the values that localhsm assumed and the items that it skipped. AWS provides no way to "
+	"list the contents of a backup, so each simulated backup contains the cluster's current "
+	"users and keys.\n\n"
+	"localhsm records whether each value in a twin came from the inventory or was assumed. "
 	"This lets 'localhsm compare', 'localhsm plan', and 'localhsm report' distinguish assumed "
 	"values from real ones. localhsm also records the real cluster's mutual TLS enforcement "
-	"level and KMS custom key stores. However, the local replica doesn't enforce mutual TLS "
-	"and has no key stores.\n\n"
+	"level and KMS custom key stores. However, the twin doesn't enforce mutual TLS and has no "
+	"key stores.\n\n"
 	"Two real clusters are clones if they have the same cluster certificate, or if one was "
-	"restored from the other's backup. If two real clusters are clones, their local replicas "
-	"are also clones. If a user has registered a signing key for MFA or quorum approval, the "
-	"replica uses a dummy RSA key in its place. The private keys are saved in files named "
+	"restored from the other's backup. If two real clusters are clones, their twins are also "
+	"clones. If a user has registered a signing key for MFA or quorum approval, the twin uses "
+	"a dummy RSA key in its place. The private keys are saved in files named "
 	"<cluster-id>/<username>.pem. The 'user-keys' field of the JSON output shows the directory "
 	"that contains those files.\n\n"
-	"After creating the local replicas, localhsm starts recording the commands that you run "
-	"against them. To see a summary of those commands, run 'localhsm report'. If localhsm "
-	"can't create one of the replicas, it creates none of them and leaves the client "
-	"configuration unchanged.",
+	"After creating the twins, localhsm starts recording the commands that you run against "
+	"them. To see a summary of those commands, run 'localhsm report'. If localhsm can't create "
+	"one of the twins, it creates none of them and leaves the client configuration unchanged.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -136,7 +136,7 @@ static const struct example examples[] = {
 	"up --admin-password Passw0rd! --crypto-user alice:Passw0rd!"},
     {"Create a cluster in which two of three admins must approve changes",
 	"up --admin-password Passw0rd! --admins 3 --quorum 2"},
-    {"Create an hsm1.medium cluster to use as the source of a practice migration",
+    {"Create an hsm1.medium cluster to use as the source of a rehearsal",
 	"up --hsm-type hsm1.medium --admin-password Passw0rd!"},
     {"Clone a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
     {"Create a Luna appliance with one partition", "up --hsm-type luna --admin-password Passw0rd!"},
@@ -330,9 +330,9 @@ const struct command command_up = {
 	"Creates a simulated cluster that you can use immediately with cloudhsm-cli. The command "
 	"creates the cluster and its HSMs, generates a certificate authority (CA), and signs the "
 	"cluster certificate. It then initializes the cluster, activates it with a first admin "
-	"named 'admin', and adds it to the client configuration. If you don't have a simulated AWS "
-	"account yet, the command creates one. If a step fails or you interrupt the command, no "
-	"cluster is created and the configuration is unchanged.\n\n"
+	"named 'admin', and adds it to the client configuration. If you don't have an estate yet, "
+	"the command creates one. If a step fails or you interrupt the command, no cluster is "
+	"created and the configuration is unchanged.\n\n"
 	"To create crypto users at the same time, use --crypto-user. The option's value has the "
 	"form NAME:PASSWORD, like the CLOUDHSM_PIN environment variable. You can't combine "
 	"--crypto-user with --source-backup-id or --hsm-type luna.\n\n"

@@ -6,7 +6,7 @@
 #include "commands/localhsm/sharing.h"
 
 static const struct example examples[] = {
-    {"Upgrade the simulated account after installing a new version of localhsm", "upgrade"},
+    {"Upgrade the estate after installing a new version of localhsm", "upgrade"},
 };
 
 static const struct reply_node members[] = {
@@ -22,12 +22,12 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static const char *message_of(const struct share_view *view, int from, int to)
 {
 	if (!view->is_shared)
-		return "The simulated account is up to date. You don't need this command for a "
-		       "local account, because localhsm upgrades local accounts automatically";
+		return "The estate is up to date. You don't need this command for a local estate, "
+		       "because localhsm upgrades local estates automatically";
 	if (from == to)
-		return "The simulated account is up to date. Nothing was changed";
-	return "The simulated account was upgraded. Every host that shares it now needs this "
-	       "version of localhsm";
+		return "The estate is up to date. Nothing was changed";
+	return "The estate was upgraded. Every host that shares it now needs this version of "
+	       "localhsm";
 }
 
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,
@@ -57,25 +57,25 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 
 const struct command command_upgrade = {
     .path = "upgrade",
-    .summary = "Upgrade the database schema of a shared simulated account",
-    .description = "Upgrades the database schema of a shared simulated account to the schema that "
-		   "this version of localhsm uses. Every host must run a version of localhsm that "
-		   "uses the same schema as the account. No other command changes the schema, so "
-		   "installing a new version on one host doesn't lock out the other hosts. Run "
-		   "this command once, on any host that has the new version. Afterward, older "
-		   "versions of localhsm can't open the account, so you must update the other "
-		   "hosts.\n\n"
-		   "The upgrade is atomic, and other hosts wait until it finishes. You can't undo "
-		   "it, so first save a snapshot with the old version. If an older version created "
-		   "the database tables, the command also corrects two table settings. It changes "
-		   "each table's owner to the owner of the PostgreSQL schema. It also sets the "
-		   "REPLICA IDENTITY property, which PostgreSQL needs for logical replication.\n\n"
-		   "You don't need this command for a local simulated account, which is upgraded "
-		   "automatically when a newer version opens it.",
+    .summary = "Upgrade the database schema of a shared estate",
+    .description =
+	"Upgrades the database schema of a shared estate to the schema that this version of "
+	"localhsm uses. Every host must run a version of localhsm that uses the same schema as the "
+	"estate. No other command changes the schema, so installing a new version on one host "
+	"doesn't lock out the other hosts. Run this command once, on any host that has the new "
+	"version. Afterward, older versions of localhsm can't open the estate, so you must update "
+	"the other hosts.\n\n"
+	"The upgrade is atomic, and other hosts wait until it finishes. You can't undo "
+	"it, so first save a snapshot with the old version. If an older version created "
+	"the database tables, the command also corrects two table settings. It changes "
+	"each table's owner to the owner of the PostgreSQL schema. It also sets the "
+	"REPLICA IDENTITY property, which PostgreSQL needs for logical replication.\n\n"
+	"You don't need this command for a local estate, which is upgraded automatically when a "
+	"newer version opens it.",
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .progress = "Upgrading the simulated account",
+    .progress = "Upgrading the estate",
     .run = run,
 };

@@ -42,7 +42,7 @@ static const struct option_spec options[] = {
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "the destination cluster that the migration script created",
+	.default_text = "the destination cluster that the runbook created",
 	.help = "The ID or name of the destination, if the plan creates a new cluster"},
     [OPT_ALLOW_NEW_KEYS] = {.name = "allow-new-keys",
 	.type = OPTION_FLAG,

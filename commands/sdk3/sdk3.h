@@ -18,8 +18,7 @@
 	"This is localhsm " LOCALHSM_VERSION ", a simulation of AWS CloudHSM on this machine: "    \
 	"no real HSM is reached"
 #define SDK3_ENVIRONMENT                                                                           \
-	"LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated AWS "        \
-	"account.\n"                                                                               \
+	"LOCALHSM_HOME\tThe directory that stores the estate.\n"                                   \
 	"LOCALHSM_CLIENT\tThe directory to use instead of /opt/cloudhsm for the client's "         \
 	"configuration and logs."
 

@@ -33,8 +33,7 @@ static const struct command *const commands[] = {
 };
 
 static const struct manual_section manual[] = {
-    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated "
-		    "AWS account."},
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate."},
     {"FILES",
 	"The configuration file (--conf_file) begins with a section header such as [cloudhsmcli]. "
 	"Each following line sets one option, such as aws_region=us-east-1. In option names, use "
@@ -45,8 +44,8 @@ static const struct manual_section manual[] = {
 		"tools, and it doesn't log its progress. If a command fails, all of its changes "
 		"are rolled back. For example, clone-hsm fails if it can't clone a partition, "
 		"whereas the real tool only prints a warning.\n\n"
-		"For unconfirmed assumptions about the CloudHSM Classic API, see localhsm(1). The "
-		"following behavior of the CLI tools is also unconfirmed:"},
+		"For guesses about the CloudHSM Classic API, see localhsm(1). The following "
+		"behavior of the CLI tools is also unconfirmed:"},
 };
 
 const struct program cloudhsm = {

@@ -20,8 +20,7 @@ static const struct command *const commands[] = {
 };
 
 static const struct manual_section manual[] = {
-    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated "
-		    "AWS account.\n"
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate.\n"
 		    "LOCALHSM_LUNA_CLIENT\tThe host name under which this client is registered on "
 		    "the appliances. The default is localhost."},
     {"CAVEATS",

@@ -60,8 +60,7 @@ static const struct command_group groups[] = {
 };
 
 static const struct manual_section manual[] = {
-    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate, which is your simulated "
-		    "AWS account.\n"
+    {"ENVIRONMENT", "LOCALHSM_HOME\tThe directory that stores the estate.\n"
 		    "LOCALHSM_LUNA\tThe IP address, serial number, or label of the appliance to "
 		    "administer. This variable is required if you have more than one appliance."},
     {"CAVEATS",

@@ -54,10 +54,10 @@ enum key_pair_last {
 	"The crypto user who runs the command owns both keys. If the two keys have the same "      \
 	"label, select one by adding attr.class=public-key or attr.class=private-key to a filter."
 #define KEY_PAIR_SHARE_TEXT                                                                        \
-	"The --share-crypto-users option applies only to the private key, because every crypto "   \
-	"user can see every public key. The --session option applies to both keys. Persistent "    \
-	"(token) keys require at least two HSMs, unless you disable the key availability check "   \
-	"with configure-cli.\n\n" QUORUM_VALUES_TEXT(                                              \
+	"The --share-crypto-users option applies only to the private key, because every crypto " \
+	"user can see every public key. The --session option applies to both keys. Token keys " \
+	"require at least two HSMs, unless you disable the key availability check with " \
+	"configure-cli.\n\n" QUORUM_VALUES_TEXT(                                              \
 	    "the private key")
 
 /* The data of each command. */

@@ -105,8 +105,8 @@ const struct command command_key_generate_symmetric_aes = {
 	"encrypt, decrypt, derive, wrap, or unwrap, use --attributes. If you specify "
 	"extractable=false, the key can never be exported, and its never-extractable attribute is "
 	"true. To create a session key, use --session instead of the 'token' attribute.\n\n"
-	"A persistent (token) key is stored on every HSM in the cluster. The cluster must have at "
-	"least two HSMs, unless you disable the key availability check with configure-cli.\n\n"
+	"A token key is stored on every HSM in the cluster. The cluster must have at least two "
+	"HSMs, unless you disable the key availability check with configure-cli.\n\n"
 	"The output describes the new key. Its check-value attribute is the first 3 bytes of the "
 	"result of encrypting a block of zeros.\n\n" QUORUM_VALUES_TEXT("the key"),
     .options = aes_options,

@@ -114,8 +114,8 @@ const struct command command_key_import_pem = {
 	"The key's type must match --key-type-class. For an Ed25519 key, specify ec-public.\n\n"
 	"By default, the imported key can't be used for any operation. Specify --attributes "
 	"wrap=true to allow key wrapping, or --attributes verify=true to allow signature "
-	"verification. The key's 'local' attribute is false. Imported keys are always persistent "
-	"(token) keys, so there is no --session option.",
+	"verification. The key's 'local' attribute is false. Imported keys are always token keys, "
+	"so there is no --session option.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

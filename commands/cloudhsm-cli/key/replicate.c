@@ -50,10 +50,10 @@ const struct command command_key_replicate = {
     .path = "key replicate",
     .summary = "Replicate a key from a source to a destination cluster",
     .description =
-	"Copies a persistent (token) key to a clone of its cluster. The copy has the same key "
-	"reference, attributes, owner, and shared users. Two clusters are clones if one was "
-	"created from a backup of the other, or if both were created from backups of the same "
-	"cluster. Both clusters must be in the configuration file.\n\n"
+	"Copies a token key to a clone of its cluster. The copy has the same key reference, "
+	"attributes, owner, and shared users. Two clusters are clones if one was created from a "
+	"backup of the other, or if both were created from backups of the same cluster. Both "
+	"clusters must be in the configuration file.\n\n"
 	"To get a clone, find a backup of the source cluster, and create a cluster from it:\n\n"
 	"  localhsm cloudhsmv2 describe-backups --filters clusterIds=<CLUSTER_ID>\n"
 	"  localhsm up --source-backup-id <BACKUP_ID>\n\n"

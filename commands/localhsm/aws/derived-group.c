@@ -45,28 +45,28 @@ static const struct command_group kms = {
 	"time without a time zone is interpreted as UTC. Times in the output are also in UTC.\n\n"
 	"List operations return all pages of results, unless you request a single page with "
 	"--no-paginate, --limit, or --marker.\n\n"
-	"The command history (the journal) doesn't record plaintexts, messages, passwords, or the "
-	"results of cryptographic operations.",
+	"The journal doesn't record plaintexts, messages, passwords, or the results of "
+	"cryptographic operations.",
 };
 
 static const struct command_group cloudhsm = {
     .path = "cloudhsm",
     .summary = "Call the AWS CloudHSM Classic API, using AWS CLI syntax",
-    .description = "Runs an AWS CloudHSM Classic operation on the Luna appliances in the estate, "
-		   "with the same options, output, and exit statuses as AWS CLI version 2. To "
-		   "manage clusters, use 'localhsm cloudhsmv2' instead. For the shorthand syntax, "
-		   "--query, and --output, see the AWS CLI section of localhsm(1).\n\n"
-		   "After you run 'localhsm set lag realistic', the PENDING and UPDATING states "
-		   "last 15 minutes, and the TERMINATING state lasts 2 minutes. While an appliance "
-		   "isn't responding, its HSM and its high-availability partition groups are in "
-		   "the DEGRADED state. The modify-hsm and delete-hsm operations require an HSM in "
-		   "the RUNNING state, and delete-hsm also requires that the HSM be zeroized.\n\n"
-		   "You can use any subnet ID that has eight digits. The last digit determines the "
-		   "Availability Zone, so subnet-0000001b is in zone b. IAM roles, SSH keys, and "
-		   "syslog servers are checked for valid syntax, but aren't used. There is no "
-		   "quota on the number of HSMs.\n\n"
-		   "For localhsm's unconfirmed assumptions about this service, see the CAVEATS "
-		   "section of localhsm(1).",
+    .description =
+	"Runs an AWS CloudHSM Classic operation on the Luna appliances in the estate, "
+	"with the same options, output, and exit statuses as AWS CLI version 2. To "
+	"manage clusters, use 'localhsm cloudhsmv2' instead. For the shorthand syntax, "
+	"--query, and --output, see the AWS CLI section of localhsm(1).\n\n"
+	"After you run 'localhsm set lag realistic', the PENDING and UPDATING states "
+	"last 15 minutes, and the TERMINATING state lasts 2 minutes. While an appliance "
+	"isn't responding, its HSM and its high-availability partition groups are in "
+	"the DEGRADED state. The modify-hsm and delete-hsm operations require an HSM in "
+	"the RUNNING state, and delete-hsm also requires that the HSM be zeroized.\n\n"
+	"You can use any subnet ID that has eight digits. The last digit determines the "
+	"Availability Zone, so subnet-0000001b is in zone b. IAM roles, SSH keys, and "
+	"syslog servers are checked for valid syntax, but aren't used. There is no "
+	"quota on the number of HSMs.\n\n"
+	"For localhsm's guesses about this service, see the CAVEATS section of localhsm(1).",
 };
 
 /*

@@ -14,17 +14,15 @@ enum option { OPT_GROUP, OPT_OWNER };
 static const struct option_spec options[] = {
     [OPT_GROUP] = {.name = "group",
 	.type = OPTION_STRING,
-	.help = "The name or numeric ID of the group whose members can use the simulated account"},
+	.help = "The name or numeric ID of the group whose members can use the estate"},
     [OPT_OWNER] = {.name = "owner-only",
 	.type = OPTION_FLAG,
-	.help = "Allow only the user who owns the simulated account's files to use the account "
-		"(the default)"},
+	.help = "Allow only the user who owns the estate's files to use the estate (the default)"},
 };
 
 static const struct example examples[] = {
-    {"Let a web server use the simulated account through the www-data group",
-	"set access --group www-data"},
-    {"Remove the group's access to the simulated account", "set access --owner-only"},
+    {"Let a web server use the estate through the www-data group", "set access --group www-data"},
+    {"Remove the group's access to the estate", "set access --owner-only"},
 };
 
 static const struct reply_node members[] = {{.name = "access", .type = REPLY_STRING}};
@@ -72,20 +70,19 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_set_access = {
     .path = "set access",
-    .summary = "Choose which local users can use the simulated account",
+    .summary = "Choose which local users can use the estate",
     .description =
-	"By default, only the user who created a simulated account can read its files. If an "
-	"application, such as a web server, runs as a different user, grant access to a group that "
-	"both users belong to. Members of that group can read and change everything in the "
-	"simulated account. As with chgrp, you can specify a numeric group ID that has no name, "
-	"which is common in containers.\n\n"
+	"By default, only the user who created an estate can read its files. If an application, "
+	"such as a web server, runs as a different user, grant access to a group that both users "
+	"belong to. Members of that group can read and change everything in the estate. As with "
+	"chgrp, you can specify a numeric group ID that has no name, which is common in "
+	"containers.\n\n"
 	"Group members must set LOCALHSM_HOME, and they need search (x) permission on every parent "
 	"of that directory. Make sure that you belong to the group, or you may lose write access "
-	"to the simulated account.\n\n"
+	"to the estate.\n\n"
 	"If the command fails, nothing is changed. If the command is killed, you can still use the "
-	"simulated account. Run the command again to finish the change.\n\n"
-	"Changing this setting creates the simulated account if it doesn't "
-	"exist. " SHOW_DESCRIPTION,
+	"estate. Run the command again to finish the change.\n\n"
+	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -44,16 +44,15 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_set_account_id = {
     .path = "set account-id",
-    .summary = "Set the ID of the simulated AWS account",
+    .summary = "Set the estate's AWS account ID",
     .description =
 	"Sets the account ID that appears in ARNs, default key policies, the API log, and "
 	"GetCallerIdentity responses. Requests that use an ARN from a different account are "
 	"rejected.\n\n"
-	"If the simulated account already contains KMS keys, backups, or CloudHSM Classic "
-	"resources, ARNs with the previous account ID continue to work. Existing CloudHSM Classic "
-	"resources keep their ARNs.\n\n"
-	"Changing this setting creates the simulated account if it doesn't "
-	"exist. " SHOW_DESCRIPTION,
+	"If the estate already contains KMS keys, backups, or CloudHSM Classic resources, ARNs "
+	"with the previous account ID continue to work. Existing CloudHSM Classic resources keep "
+	"their ARNs.\n\n"
+	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -62,8 +62,7 @@ const struct command command_set_caller = {
 	"If you specify a role instead of a role session, the session is named 'localhsm'. If you "
 	"change the account ID with 'localhsm set account-id', the identity's ARN changes to "
 	"match. The AWS partition in the ARN depends on the Region of each call.\n\n"
-	"Changing this setting creates the simulated account if it doesn't "
-	"exist. " SHOW_DESCRIPTION,
+	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

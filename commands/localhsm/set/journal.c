@@ -49,15 +49,14 @@ static int run_off(struct command_context *context, const struct args *args UNUS
 const struct command command_set_journal_on = {
     .path = "set journal on",
     .summary = "Record commands and the changes that they make",
-    .description =
-	"Starts recording a command history, called the journal. The journal includes the commands "
-	"of every localhsm program and the API calls that 'localhsm serve' receives. Each entry "
-	"contains the arguments (without secrets), the output, the resulting changes, and any "
-	"unconfirmed assumptions about AWS that affected the result. To see a summary, run "
-	"'localhsm report'. The 'localhsm twin' command turns on the journal automatically.\n\n"
-	"If the journal is already on, recording continues. If the journal is off, this command "
-	"deletes the previously recorded history and starts a new journal.\n\n"
-	"The simulated account is created if it doesn't exist.",
+    .description = "Starts the journal, which records the commands of every localhsm program and "
+		   "the API calls that 'localhsm serve' receives. Each entry contains the "
+		   "arguments (without secrets), the output, the resulting changes, and any "
+		   "guesses that affected the result. To see a summary, run 'localhsm report'. The "
+		   "'localhsm twin' command turns on the journal automatically.\n\n"
+		   "If the journal is already on, recording continues. If the journal is off, this "
+		   "command deletes the previous journal and starts a new one.\n\n"
+		   "The estate is created if it doesn't exist.",
     .examples = on_examples,
     .n_examples = ARRAY_LENGTH(on_examples),
     .reply = &answer,
@@ -69,10 +68,9 @@ const struct command command_set_journal_on = {
 const struct command command_set_journal_off = {
     .path = "set journal off",
     .summary = "Stop recording commands (the default)",
-    .description = "Stops recording the command history (the journal). You can still view the "
-		   "history with 'localhsm report' until you start a new one with 'localhsm set "
-		   "journal on'.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+    .description = "Stops recording commands in the journal. You can still view the journal with "
+		   "'localhsm report' until you start a new one with 'localhsm set journal on'.\n\n"
+		   "The estate is created if it doesn't exist.",
     .examples = off_examples,
     .n_examples = ARRAY_LENGTH(off_examples),
     .reply = &answer,

@@ -84,7 +84,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	"another resource fail with CloudHsmResourceLimitExceededException. Lowering a quota " \
 	"doesn't delete existing resources. In a real account, you would request a quota " \
 	"increase from AWS.\n\n" \
-	"Changing this setting creates the simulated account if it doesn't exist. " SHOW_DESCRIPTION
+	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION
 
 const struct command command_set_quota_clusters = {
     .path = "set quota-clusters",

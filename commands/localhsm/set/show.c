@@ -52,8 +52,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		.style = ANSWER_CLOUDHSM, .data = (setting), .run = run                            \
 	}
 
-const struct command command_set_journal =
-    SHOW_COMMAND("journal", "Turn the command history on or off");
+const struct command command_set_journal = SHOW_COMMAND("journal", "Turn the journal on or off");
 const struct command command_set_lag =
     SHOW_COMMAND("lag", "Choose how long control plane operations take");
 const struct command command_set_logs =

@@ -5,8 +5,8 @@
 #include "cli/command.h"
 
 #define SHOW_DESCRIPTION                                                                           \
-	"If you don't specify a value, the command prints the current setting. If the simulated "  \
-	"account doesn't exist yet, the command prints the default value."
+	"If you don't specify a value, the command prints the current setting. If the estate "     \
+	"doesn't exist yet, the command prints the default value."
 
 /*
  * Opens the estate without creating it. If the estate doesn't exist, succeeds and leaves

@@ -51,7 +51,7 @@ const struct command command_set_lag_none = {
     .description = "Makes control plane operations, such as creating an HSM, complete immediately. "
 		   "This setting doesn't speed up operations that are already in progress. To "
 		   "finish them, use 'localhsm clock advance'.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("lag", "none", none_examples, lag_answer),
 };
 
@@ -73,7 +73,7 @@ const struct command command_set_lag_realistic = {
 	"enough HSMs, the client retries for 87 seconds before the operation fails. Each HSM "
 	"limits PKCS #11 certificate storage to 10 reads and 1 write per second. The 'localhsm up' "
 	"and 'localhsm apply' commands are never delayed.\n\n"
-	"The simulated account is created if it doesn't exist.",
+	"The estate is created if it doesn't exist.",
     SET_COMMAND("lag", "realistic", realistic_examples, lag_answer),
 };
 
@@ -96,11 +96,11 @@ const struct command command_set_logs_changes = {
 	"as Encrypt and DescribeClusters, from the API log. This makes those operations faster. "
 	"The setting also applies to applications and servers that are already running. Read-only "
 	"calls are omitted even if they fail, but failed attempts to make a change are still "
-	"logged. The command history (the journal) isn't affected.\n\n"
+	"logged. The journal isn't affected.\n\n"
 	"With reduced logging, each logged-in client also reserves HSM capacity for up to 64 "
 	"session keys, so that it can create them faster. Other clients can't use the reserved "
 	"capacity, so an HSM may report that it is full before it reaches its key limit.\n\n"
-	"The simulated account is created if it doesn't exist.",
+	"The estate is created if it doesn't exist.",
     SET_COMMAND("logs", "changes", changes_examples, logs_answer),
 };
 
@@ -108,7 +108,7 @@ const struct command command_set_logs_full = {
     .path = "set logs full",
     .summary = "Log everything that AWS logs (the default)",
     .description = "Resumes logging session key operations and read-only API calls.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("logs", "full", full_examples, logs_answer),
 };
 
@@ -130,7 +130,7 @@ const struct command command_set_password_cost_fast = {
     .description = "Hashes new passwords with low-cost scrypt parameters (N=2^10, r=8, p=1), which "
 		   "makes logins faster. Use this setting only for temporary test environments. "
 		   "Existing passwords aren't affected.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("password-cost", "fast", fast_examples, password_cost_answer),
 };
 
@@ -139,7 +139,7 @@ const struct command command_set_password_cost_standard = {
     .summary = "Use a password hash that resists guessing (the default)",
     .description = "Hashes new passwords with scrypt parameters that slow down password guessing "
 		   "(N=2^14, r=8, p=1). Existing passwords aren't affected.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("password-cost", "standard", standard_examples, password_cost_answer),
 };
 
@@ -162,7 +162,7 @@ const struct command command_set_sdk3_dialect_early = {
     .description = "Makes key_mgmt_util and cloudhsm_mgmt_util print the output shown in most "
 		   "examples in the AWS CloudHSM User Guide, such as 'Cluster Error Status'. "
 		   "Sessions that are already open aren't affected.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "early", early_examples, sdk3_dialect_answer),
 };
 
@@ -174,7 +174,7 @@ const struct command command_set_sdk3_dialect_late = {
 		   "-hpswd option prompts for a new password twice. Most publicly available "
 		   "scripts that use expect(1) depend on this behavior. Sessions that are already "
 		   "open aren't affected.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "late", late_examples, sdk3_dialect_answer),
 };
 
@@ -200,7 +200,7 @@ const struct command command_set_strict_on = {
 		   "In strict mode, backups, new HSMs, and HSM type changes copy the contents of a "
 		   "single HSM, so they omit any users or keys that are missing from that HSM. For "
 		   "everything that strict mode changes, see localhsm-fidelity(7).\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("strict", "on", on_examples, strict_answer),
 };
 
@@ -210,6 +210,6 @@ const struct command command_set_strict_off = {
     .description = "Turns off strict mode, so that localhsm accepts some requests that AWS rejects "
 		   "or might reject. Each such request is noted in the client log and in the "
 		   "output of 'localhsm report'.\n\n"
-		   "The simulated account is created if it doesn't exist.",
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("strict", "off", off_examples, strict_answer),
 };

@@ -93,8 +93,8 @@ static const struct option_spec set_attribute_options[] = {
 const struct command kmu_set_attribute = {
     .path = "setAttribute",
     .summary = "Sets an attribute of an object",
-    .description = "Converts a session key to a persistent token key. Enter 1 at the prompt. To "
-		   "set any other attribute, use cloudhsm_mgmt_util.",
+    .description = "Converts a session key to a token key. Enter 1 at the prompt. To set any other "
+		   "attribute, use cloudhsm_mgmt_util.",
     OPTIONS(set_attribute_options),
     EXAMPLE("Convert session key 10 to a token key", "setAttribute -o 10 -a 1"),
     .roles = KMU_CU,

@@ -173,10 +173,11 @@ static const struct option_spec get_fake_pem_options[] = {
 const struct command kmu_get_fake_pem = {
     .path = "getCaviumPrivKey",
     .summary = "Saves an RSA private key handle in fake PEM format",
-    .description = "Writes a fake PEM file for a private key. The file has the format of a private "
-		   "key, but contains only the key's handle and the public key.",
+    .description =
+	"Writes a reference file for a private key (AWS calls this a fake PEM file). The file has "
+	"the format of a private key, but contains only the key's handle and the public key.",
     OPTIONS(get_fake_pem_options),
-    EXAMPLE("Write a fake PEM file for private key 9", "getCaviumPrivKey -k 9 -out fake.pem"),
+    EXAMPLE("Write a reference file for private key 9", "getCaviumPrivKey -k 9 -out fake.pem"),
     .roles = KMU_CU,
     .data = KMU_CALL("getCaviumPrivKey"),
     .run = get_fake_pem,
