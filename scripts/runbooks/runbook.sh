@@ -1,4 +1,4 @@
-# This file contains the setup that all examples share. It creates a temporary simulated AWS account, so the examples
+# This file contains the setup that all examples share. It creates a temporary estate, so the examples
 # don't change your own clusters. It also defines helper functions that print commands and check their results. Source
 # this file from bash, with localhsm on the PATH.
 # shellcheck shell=bash
@@ -16,7 +16,7 @@ PATH=$(dirname -- "$(realpath -- "$localhsm")"):$PATH
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
-# "localhsm drill" sets LOCALHSM_TRIAL, and provides its own simulated account. Keep that account, because the drill
+# "localhsm drill" sets LOCALHSM_TRIAL, and provides its own estate. Keep that estate, because the drill
 # can't inject failures into any other.
 [ -n "${LOCALHSM_TRIAL-}" ] || export LOCALHSM_HOME="$work/estate"
 unset LOCALHSM_CLIENT LOCALHSM_ADMIN_PASSWORD LOCALHSM_ERROR_DETAIL
