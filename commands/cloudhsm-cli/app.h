@@ -38,8 +38,8 @@ struct hint_reader;
 
 struct app {
 	/*
-	 * The client configuration and the simulator's state. They are opened on first use, and
-	 * stay open until the program exits.
+	 * The client configuration and the estate. They are opened on first use, and stay open
+	 * until the program exits.
 	 */
 	struct host host;
 

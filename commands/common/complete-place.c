@@ -1,6 +1,6 @@
 /*
- * Completes Regions, Availability Zones, subnets, and IP addresses. Each callback opens the
- * simulator's state itself, so it works in any program.
+ * Completes Regions, Availability Zones, subnets, and IP addresses. Each callback opens the estate
+ * itself, so it works in any program.
  */
 #include "commands/common/complete-place.h"
 

@@ -1,7 +1,4 @@
-/*
- * Completes resource IDs. Each callback opens the simulator's state itself, so it works in any
- * program.
- */
+/* Completes resource IDs. Each callback opens the estate itself, so it works in any program. */
 #include "commands/common/complete.h"
 
 #include "base/error.h"

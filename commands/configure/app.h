@@ -20,10 +20,7 @@
 struct error;
 
 struct app {
-	/*
-	 * The client configuration and the simulator's state. app_record() closes them after each
-	 * command.
-	 */
+	/* The client configuration and the estate. app_record() closes them after each command. */
 	struct host host;
 	const char *name; /* The name of the program. */
 };

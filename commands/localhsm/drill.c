@@ -317,9 +317,9 @@ static int run_trials(struct command_context *context, const struct args *args,
 }
 
 /*
- * Builds a 'localhsm drill' command line that the user can run to repeat one fault-injection test.
- * The command line is returned in two parts, 'before' and 'after', so that the caller can insert
- * the --only option between them.
+ * Builds a 'localhsm drill' command line that the user can run to repeat one trial. The command
+ * line is returned in two parts, 'before' and 'after', so that the caller can insert the --only
+ * option between them.
  */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {
@@ -396,8 +396,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = create_initial_estate(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
 	/*
-	 * Block network access once, before the fault-injection tests start. Otherwise, each test
-	 * would repeat any warning about network isolation.
+	 * Block network access once, before the trials start. Otherwise, each trial would repeat
+	 * any warning about network isolation.
 	 */
 	if (rc == 0)
 		rc = network_guard(NETWORK_DENIED, app_warn, context, err);

@@ -41,7 +41,7 @@ static bool log_has_change(const char *directory, const char *name)
 
 /*
  * Returns true if the runbook has changed a cluster, according to its logs in 'directory'. If the
- * script's results file exists but its logs don't, the user may have moved the logs, so we assume
+ * runbook's results file exists but its logs don't, the user may have moved the logs, so we assume
  * that a cluster was changed.
  */
 static bool has_run_made_changes(const char *directory)

@@ -12,7 +12,7 @@ struct saved_inventory;
 
 /*
  * Creates a migration plan from the inventory in 'directory'. The plan is computed on temporary
- * twins of those clusters. Ctrl-C is deferred until the twins have been deleted.
+ * twins of the inventory's clusters. Ctrl-C is deferred until the twins have been deleted.
  *
  * The plan points into 'lists'. The caller must free both, even on failure. Returns ERR_USAGE if
  * the source cluster is ambiguous. Can also return an error from saved_inventory_read(),
