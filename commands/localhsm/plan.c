@@ -398,13 +398,13 @@ const struct command command_plan = {
 	"and CSV output, keys that you exclude with --leave-key also have the status 'stays'. The "
 	"status 'undecided' means that you must first fix the problem that the plan reports for "
 	"the key.\n\n"
-	"With --runbook, the command also writes migrate.sh, a script that performs the migration "
-	"and verifies each key. The script requires Python 3.7 or later. To rehearse the "
-	"migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal --credentials FILE'. The "
-	"script has been tested only against the localhsm simulator, never against AWS. If the "
-	"--runbook directory already contains a plan.json file, the command replaces that file. If "
-	"migrate.sh has already used the old plan to change a cluster, the command first saves the "
-	"old plan as plan-DATE.json.",
+	"With --runbook, the command also writes the runbook, a script named migrate.sh that "
+	"performs the migration and verifies each key. The runbook requires Python 3.7 or later. "
+	"To rehearse the migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal "
+	"--credentials FILE'. The runbook has been tested only against the localhsm simulator, "
+	"never against AWS. If the --runbook directory already contains a plan.json file, the "
+	"command replaces that file. If the runbook has already used the old plan to change a "
+	"cluster, the command first saves the old plan as plan-DATE.json.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

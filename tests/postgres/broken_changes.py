@@ -146,7 +146,7 @@ class KeyTest(SharedTest):
         cut = Cut(self.cutter, 1, Link.lose_request, lambda request: (writes if cut.seen else commits)(request))
         warning = self.host.cli(*make_key("key"), as_user=ALICE, check=True).stderr
         self.assertTrue(cut.end())
-        self.assertRegex(warning, "couldn't be saved in the command history .*: .* was lost")
+        self.assertRegex(warning, "couldn't be saved in the journal: .* was lost")
         self.assertNotRegex(warning, "Try again|Nothing was changed")
         self.assert_keys("key")
 

@@ -232,7 +232,7 @@ class SharingTest(lab.LabTest):
         self.assertEqual(files_of(second), [])
         ca_file = os.path.join(self.first.client, "etc", "customerCA.crt")
         second.run("configure-cli", "-a", "10.9.9.9", "--hsm-ca-cert", ca_file, check=True)
-        self.assertFails(second, "join", self.invitation, saying="not in this simulated account")
+        self.assertFails(second, "join", self.invitation, saying="not in this estate")
         self.assertEqual(files_of(second), [])
 
     def test_join_does_not_overwrite_a_local_estate(self):
@@ -277,7 +277,7 @@ class SharingTest(lab.LabTest):
         self.make_shared()
         second = self.host()
         second.lab_command("set", "password-cost", "fast")
-        self.assertFails(second, "leave", "--yes", saying="local simulated account, use 'localhsm destroy'")
+        self.assertFails(second, "leave", "--yes", saying="local estate, use 'localhsm destroy'")
         self.assertFails(second, "join", self.invitation, saying="run 'localhsm destroy' to delete")
         second.lab_command("destroy", "--yes")
         self.assertEqual(files_of(second), [])

@@ -65,7 +65,7 @@ KEYS_SINCE = {"cloudhsm-cli crypto sign ml-dsa": (3, 5), "cloudhsm-cli crypto ve
 # What may be said of an example that leads to several clusters.
 SEVERAL = re.compile(r"\A(Warning: The configuration now has \d+ clusters,.*\n(  --cluster-id \S+\n){2,})?\Z")
 # The example lists show only the label of one key.
-ONE_GAP = r"\AWarning: The local replica is incomplete .* has 1 problem\..*\nWarning: key 0x0000000000040007: .*\n\Z"
+ONE_GAP = r"\AWarning: The twin is incomplete .* has 1 problem\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 PLANNED_GAP = r"\AWarning: .* the inventory is missing data\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 # tests/postgres/commands.py runs these.
 NEEDS_DATABASE = re.compile(r"(share|join|leave) ")

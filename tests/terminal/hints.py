@@ -420,7 +420,7 @@ class HintTest(LabTest):
         for command in "destroy", "down":
             refusal = self.estate.run("localhsm", command, "--yes", env=DETAIL)
             self.assertEqual(self.error_of(refusal), ("ESTATE_MISSING", ""))
-            self.assertIn("Nothing was removed. If the simulated account is stored in another", refusal.stderr)
+            self.assertIn("Nothing was removed. If the estate is stored in another", refusal.stderr)
 
     def test_error_detail_follows_the_aws_error_line(self):
         self.estate = self.lab.estate("hsm2m")

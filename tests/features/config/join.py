@@ -86,7 +86,7 @@ class JoinTest(LabTest):
 
     def test_unknown_or_invalid_configuration_is_not_overwritten(self):
         self.there("configure-cli", "-a", "172.16.0.9")
-        self.assertKept(r"refers to a cluster \(172.16.0.9\) that is not in this simulated account")
+        self.assertKept(r"refers to a cluster \(172.16.0.9\) that is not in this estate")
         self.edit(lambda cluster: cluster.update(servers=[]))
         self.assertKept(r"refers to a cluster \(no ID or address\)")
         self.edit(lambda cluster: cluster.update(cluster_id="cluster-aaaaaaaaaaa"))
@@ -104,12 +104,12 @@ class JoinTest(LabTest):
         self.join()
         self.there("configure-pkcs11", "--log-level", "warn")
         shutil.rmtree(self.estate.home)
-        self.assertKept("There is no simulated account")
+        self.assertKept("There is no estate")
         self.estate.lab_command("set", "password-cost", "fast")
         self.assertKept("has no cluster")
         shutil.rmtree(self.estate.client)
         new = self.estate.up("new")["cluster-id"]
-        self.assertIn("a different simulated account", self.join().stderr)
+        self.assertIn("a different estate", self.join().stderr)
         self.use()
         self.assertIn(new, (self.host / "etc/cloudhsm-pkcs11.cfg").read_text())
 

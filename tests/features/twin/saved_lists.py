@@ -85,7 +85,7 @@ class Lists(LabTest):
             with self.subTest(way):
                 self.assertIn(words, gaps_of(result.data, way))
         self.assertEqual(next(iter(result.data.items())), ("complete", False))
-        self.assertRegex(result.stderr, r"\AWarning: The local replica is incomplete")
+        self.assertRegex(result.stderr, r"\AWarning: The twin is incomplete")
         return estate
 
     def test_ways_of_saving_an_inventory(self):
