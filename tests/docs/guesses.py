@@ -69,7 +69,9 @@ def table():
 
 
 def figures(folder=os.path.join(markdown.ROOT, "tests", "parity")):
-    """Returns the first line of each .known file as a Markdown list. The parity-recordings test verifies those lines.
+    """Returns the first line of each .known file as a Markdown list.
+
+    The test features/parity/recordings verifies those lines.
     """
     lines = [markdown.read(path).partition("\n")[0] for path in sorted(glob.glob(f"{folder}/*.known"))]
     return "".join(["\n", *(f"* {line}\n" for line in lines)]) if lines else NO_RECORDING

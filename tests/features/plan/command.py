@@ -35,7 +35,7 @@ def rsa(number, bits=2048, **attributes):
 
 
 # Maps each key label to the key's attributes and its expected migration methods: first to a FIPS cluster that isn't a
-# clone, then to KMS. The unit test plan-routes has more cases.
+# clone, then to KMS. The test unit/lab/plan/routes has more cases.
 TABLE = {
     "aes": (secret("aes", 32), "wrap", "kms"),
     "aes-128": (secret("aes", 16), "wrap", "stays"),
