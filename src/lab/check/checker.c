@@ -296,10 +296,9 @@ static void note_scope(struct checker *checker)
 		    "keys weren't checked.");
 	if (cluster->is_twin)
 		checker_note_limit(checker,
-		    "This cluster is a local replica of a real cluster, and has only "
-		    "dummy keys. The real cluster might have problems that the replica "
-		    "doesn't have. To check the real cluster, run 'localhsm check "
-		    "--inventory DIR' on that cluster's saved inventory.");
+		    "This cluster is a twin, and has only dummy keys. The real cluster might have "
+		    "problems that the twin doesn't have. To check the real cluster, run 'localhsm "
+		    "check --inventory DIR' on that cluster's inventory.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)

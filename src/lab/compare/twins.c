@@ -92,10 +92,10 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix)
 	if (only_adds(fix))
 		return NULL;
 	if (lacks_facts(compare, SIDE_SOURCE) || lacks_facts(compare, SIDE_DESTINATION))
-		return "This local replica was created by an older version of localhsm, so it "
-		       "might not match the real cluster. It therefore isn't safe to change or "
-		       "delete anything on the real cluster based on this comparison. To re-create "
-		       "the replica, run 'localhsm twin'";
+		return "This twin was created by an older version of localhsm, so it might not "
+		       "match the real cluster. It therefore isn't safe to change or delete "
+		       "anything on the real cluster based on this comparison. To re-create the "
+		       "twin, run 'localhsm twin'";
 	if (compare_has_gaps(compare, SIDE_SOURCE) || compare_has_gaps(compare, SIDE_DESTINATION))
 		return "The inventory is missing data, so it isn't safe to change or delete "
 		       "anything. Collect a complete inventory, and run 'localhsm twin' again";
@@ -173,9 +173,8 @@ void compare_tell_gaps(struct compare *compare)
 		clones[i] = !old[i] && presumes_clones(compare);
 	}
 	report_unknown_property(compare, old, "facts",
-	    "This local replica was created by an older version of localhsm, so the comparison "
-	    "might not be accurate for the real cluster. To re-create the replica, run 'localhsm "
-	    "twin'");
+	    "This twin was created by an older version of localhsm, so the comparison might not be "
+	    "accurate for the real cluster. To re-create the twin, run 'localhsm twin'");
 	report_unknown_property(compare, gaps, "lists",
 	    "The inventory is missing data, so the real cluster might have more users and keys. "
 	    "The output of 'localhsm twin' shows what is missing");

@@ -141,10 +141,9 @@ static void report_damaged_estate(
 		doctor_report(doctor, check, DOCTOR_BROKEN, "%s", error_fact(error).text);
 	else
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "%s. If you have a copy or a snapshot of your simulated AWS account, restore "
-		    "it. Otherwise, run the suggested command to start over with a new simulated "
-		    "account. The command keeps the damaged directory, and renames it with the "
-		    "suffix '.broken'",
+		    "%s. If you have a copy or a snapshot of your estate, restore it. Otherwise, "
+		    "run the suggested command to start over with a new estate. The command keeps "
+		    "the damaged directory, and renames it with the suffix '.broken'",
 		    error_fact(error).text);
 	if (needs_snapshot) {
 		doctor_localhsm(doctor, "snapshot", "load", "--replace");
@@ -248,8 +247,8 @@ static void open_estate(struct doctor *doctor, const struct share_view *view, st
 		doctor->estate = NULL;
 	} else if (view->is_shared) {
 		doctor_report(doctor, "database", DOCTOR_OK,
-		    "The simulated account '%s' in database %s is readable and writable. The "
-		    "database schema is up to date",
+		    "The estate '%s' in database %s is readable and writable. The database schema "
+		    "is up to date",
 		    view->name, view->server);
 	} else if (!report_removed_files(doctor)) {
 		doctor_report(doctor, "estate", DOCTOR_OK,

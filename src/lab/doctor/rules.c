@@ -107,8 +107,8 @@ static const char *explain_repair(
 		return pool_format(
 		    &doctor->pool, " After you log in, enter this command: %s", finding->command);
 	return finding->needs_restore && !has_command(entry, finding)
-		   ? " Loading a snapshot replaces your entire simulated AWS account, so you lose "
-		     "all changes made since the snapshot."
+		   ? " Loading a snapshot replaces your entire estate, so you lose all changes "
+		     "made since the snapshot."
 		   : "";
 }
 

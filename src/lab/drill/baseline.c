@@ -110,10 +110,10 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 		    setup->limit_ms / 1000);
 	if (setup->n_baseline_runs > 1)
 		return error_raisef(err, ERR_RUN,
-		    "The drill ran the command twice without injecting faults. The first run "
-		    "succeeded, but the second run failed with exit status %d. The command may "
-		    "depend on a file that all runs share, such as one in /var. Keep the command's "
-		    "state in the working directory",
+		    "The drill ran the command twice to get a baseline. The first run succeeded, "
+		    "but the second run failed with exit status %d. The command may depend on a "
+		    "file that all runs share, such as one in /var. Keep the command's state in "
+		    "the working directory",
 		    run->status);
 	return explain_status(setup, run, err);
 }
@@ -234,14 +234,14 @@ static int check_baselines_match(
 		return rc;
 	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
 		bytes_append_format(explanation,
-		    "Two runs without faults ended in different states. The second run differed "
-		    "from the first in this way: %s %s.\n",
+		    "Two baseline runs ended in different states. The second run differed from the "
+		    "first in this way: %s %s.\n",
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
-	    "Two runs without faults produced different results (differences found: %zu). The "
-	    "drill can't tell which result is correct. Change the command so that it creates the "
-	    "same resources in every run. Key labels and resource names are allowed to differ "
-	    "between runs",
+	    "Two baseline runs produced different results (differences found: %zu). The drill "
+	    "can't tell which result is correct. Change the command so that it creates the same "
+	    "resources in every run. Key labels and resource names are allowed to differ between "
+	    "runs",
 	    differences.count);
 }
 

@@ -185,8 +185,8 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 		if (is_elsewhere && !is_read)
 			rc = error_raise(err, ERR_RUN,
 			    "The drill can't test this command, because the command doesn't use "
-			    "the simulated AWS account that the drill provides. Change the command "
-			    "to use the account in the directory that LOCALHSM_HOME points to");
+			    "the estate that the drill provides. Change the command to use the "
+			    "estate in the directory that LOCALHSM_HOME points to");
 		else if (!is_elsewhere && (is_read || is_applied_change(columns)))
 			add_change(drill, &request_log, columns, ordinal);
 	}

@@ -189,8 +189,8 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 	if (copy->megabytes > 0 && copy->bytes > copy->megabytes * 1000000)
 		return error_raisef(copy->err, ERR_RUN,
 		    "The working directory %s is larger than %" PRIu64
-		    " MB, which is the most that the drill will copy for each test case. Run the "
-		    "drill in a smaller directory, or increase --max-copy",
+		    " MB, which is the most that the drill will copy for each trial. Run the drill "
+		    "in a smaller directory, or increase --max-copy",
 		    copy->root, copy->megabytes);
 	if (S_ISDIR(status.st_mode))
 		return copy_directory(copy, from, to, status.st_mode);

@@ -80,8 +80,7 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_s
 	if (trial->n_wraps < setup->n_wraps)
 		detail = pool_format(setup->pool,
 		    "is lost. The command deleted a key that it hadn't exported. The command "
-		    "exported only %zu key%s in this run, compared with %zu in a run without "
-		    "faults",
+		    "exported only %zu key%s in this run, compared with %zu in the baseline run",
 		    trial->n_wraps, plural(trial->n_wraps, "", "s"), setup->n_wraps);
 	else if (setup->n_saved > 0)
 		rc = count_saved(setup, number, &n_saved, err);

@@ -149,8 +149,8 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 			return pool_format(setup->pool,
 			    "The drill blocked a connection to port %s, because 'localhsm serve' "
 			    "might be listening on that port. Requests to that server could change "
-			    "your simulated AWS account instead of the drill's temporary copy. "
-			    "Change the command to use the address in AWS_ENDPOINT_URL instead.",
+			    "your estate instead of the drill's temporary copy. Change the command "
+			    "to use the address in AWS_ENDPOINT_URL instead.",
 			    port);
 	}
 	return NULL;

@@ -204,8 +204,7 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 	if (child == 0)
 		execute(setup, number, target, guess, feed.reader, output);
 	if (child < 0) {
-		rc = error_raisef(
-		    err, ERR_RUN, "Cannot start a test run of the command: %s", strerror(errno));
+		rc = error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
 	} else {
 		rc = watch(setup, number, child, &feed, run, err);
 		(void)kill(-child, SIGKILL);
@@ -241,8 +240,7 @@ static int claim_sandbox(
 	if (setenv(TRIAL_DIRECTORY, trial_path(setup, number, "", path), 1) == 0 &&
 	    sandbox_become_keeper(path))
 		return 0;
-	return error_raisef(
-	    err, ERR_RUN, "Cannot start a test run of the command: %s", strerror(errno));
+	return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
 }
 
 int drill_run_process(const struct setup *setup, size_t number, const char *target,
@@ -265,10 +263,10 @@ int drill_run_process(const struct setup *setup, size_t number, const char *targ
 	 */
 	if (sigtimedwait(&denial, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,
-		    "The drill gives the command temporary copies of your simulated AWS account "
-		    "and client configuration. The command tried to use a different account or "
-		    "configuration. The drill blocked the attempt, but the command ignored the "
-		    "error. The drill stopped, because it can't test the part of the command that "
-		    "was blocked. Don't override LOCALHSM_HOME or LOCALHSM_CLIENT in the command");
+		    "The drill gives the command temporary copies of your estate and client "
+		    "configuration. The command tried to use a different estate or configuration. "
+		    "The drill blocked the attempt, but the command ignored the error. The drill "
+		    "stopped, because it can't test the part of the command that was blocked. "
+		    "Don't override LOCALHSM_HOME or LOCALHSM_CLIENT in the command");
 	return rc;
 }

@@ -398,12 +398,12 @@ int trial_load(
 	if (rc == 0 && failure[0] != '\0' && !trial->name)
 		rc = error_raisef(err, ERR_RUN, "%s", failure);
 	else if (rc == 0 && failure[0] != '\0')
-		rc = error_raisef(err, ERR_RUN,
-		    "The drill could not complete the test case '%s': %s", name, failure);
+		rc = error_raisef(
+		    err, ERR_RUN, "The drill could not complete the trial '%s': %s", name, failure);
 	else if (rc != 0 || !read_result(setup->pool, &reader, trial))
 		rc = error_raisef(err, ERR_RUN,
-		    "The process that ran the test case '%s' ended without reporting a result. "
-		    "Check that there is enough free memory, and enough disk space in %s",
+		    "The process that ran the trial '%s' ended without reporting a result. Check "
+		    "that there is enough free memory, and enough disk space in %s",
 		    name, setup->request->workspace);
 	bytes_done(&text);
 	return rc;

@@ -241,9 +241,9 @@ static int report_changes(struct changes *changes, struct error *err)
 	if (changes->has_estate)
 		return error_raisef(err, ERR_RUN,
 		    "The drill stopped because the command or another program changed your own "
-		    "simulated AWS account (%s). The changes have not been undone. If the command "
-		    "connects to your own 'localhsm serve' process, change the command to use the "
-		    "address in AWS_ENDPOINT_URL instead",
+		    "estate (%s). The changes have not been undone. If the command connects to "
+		    "your own 'localhsm serve' process, change the command to use the address in "
+		    "AWS_ENDPOINT_URL instead",
 		    bytes_text(&changes->text));
 	return error_raisef(err, ERR_RUN,
 	    "The drill stopped because your original files changed while the command was running "

@@ -25,8 +25,8 @@ static const struct {
 	"the 'describe-clusters' output doesn't show the cluster's VPC, so localhsm uses the "
 	"default VPC"},
     {"SecurityGroup", false,
-	"the 'describe-clusters' output doesn't show the cluster's security group, so the local "
-	"replica gets a new security group"},
+	"the 'describe-clusters' output doesn't show the cluster's security group, so the twin "
+	"gets a new security group"},
 };
 
 struct listed_cluster *reader_add_cluster(struct saved_inventory *saved, const char *cluster_id)
@@ -234,7 +234,7 @@ static void note_missing_fields(
 	if (json_member(object, "State") &&
 	    strcmp(json_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
 		reader_note(saved, cluster, "State",
-		    "the real cluster's state is %s, but the local replica's state is ACTIVE",
+		    "the real cluster's state is %s, but the twin's state is ACTIVE",
 		    json_text(object, "State"));
 }
 
@@ -249,7 +249,7 @@ static void parse_network_type(
 	if (*type && !cluster->evidence->has_network_type)
 		reader_note(saved, cluster, "NetworkType",
 		    "this version of localhsm doesn't recognize the cluster's network type, so the "
-		    "local replica uses only IPv4");
+		    "twin uses only IPv4");
 }
 
 static void fill_cluster(

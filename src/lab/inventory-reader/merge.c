@@ -109,8 +109,8 @@ static bool check_key(struct saved_inventory *saved, const struct listed_cluster
 		    "cluster");
 	if (key->is_inconsistent)
 		reader_note(saved, cluster, name,
-		    "the key is inconsistent across the real cluster's HSMs. In the local replica, "
-		    "the key is identical on every HSM");
+		    "the key is inconsistent across the real cluster's HSMs. In the twin, the key "
+		    "is identical on every HSM");
 	else if (strcmp(key->view.label, "inconsistent") == 0)
 		reader_note(saved, cluster, name,
 		    "localhsm assumes that this key's label is literally 'inconsistent'. However, "

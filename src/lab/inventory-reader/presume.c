@@ -75,8 +75,7 @@ static void assume_hardware(struct saved_inventory *saved, struct listed_cluster
 	}
 	if (evidence->n_serials == 0)
 		reader_gap_presumed(saved, cluster, "HSMs",
-		    "the inventory doesn't show any HSMs, so the local replica gets one HSM with a "
-		    "new ID");
+		    "the inventory doesn't show any HSMs, so the twin gets one HSM with a new ID");
 	else if (evidence->is_described)
 		reader_gap_presumed(saved, cluster, "HSMs",
 		    "the HSMs' IDs and IP addresses are missing from the 'describe-clusters' "
@@ -141,14 +140,14 @@ static void note_mtls_and_key_stores(
 	else if (cluster->mtls_level != MTLS_NONE)
 		reader_note(saved, cluster, "mutual TLS", "%s",
 		    cluster->mtls_level == MTLS_CLUSTER
-			? "the real cluster enforces mutual TLS, but the local replica doesn't "
-			  "require a client certificate"
-			: "some of the real cluster's HSMs enforce mutual TLS, but the local "
-			  "replica doesn't require a client certificate");
+			? "the real cluster enforces mutual TLS, but the twin doesn't require a "
+			  "client certificate"
+			: "some of the real cluster's HSMs enforce mutual TLS, but the twin "
+			  "doesn't require a client certificate");
 	for (size_t i = 0; i < cluster->n_key_stores; i++)
 		reader_note(saved, cluster, cluster->key_stores[i].id,
 		    "this KMS custom key store uses the real cluster, but localhsm doesn't copy "
-		    "key stores to the local replica");
+		    "key stores to the twin");
 }
 
 static bool shows_quorum(const struct listed_cluster *cluster)

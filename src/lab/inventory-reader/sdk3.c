@@ -137,8 +137,8 @@ static void end_users(struct saved_inventory *saved, const struct listed_cluster
 
 	if (evidence->sdk3_users > 0 && evidence->sdk3_users != count)
 		reader_note(saved, cluster, "users",
-		    "the real cluster's HSMs have different numbers of users. In the local "
-		    "replica, every HSM has all of the users");
+		    "the real cluster's HSMs have different numbers of users. In the twin, every "
+		    "HSM has all of the users");
 	evidence->sdk3_users = count;
 	evidence->has_users = true;
 	/*

@@ -136,12 +136,12 @@ static void note_user(struct saved_inventory *saved, const struct listed_cluster
 		    "default, localhsm assumes that a user is not locked and doesn't use MFA");
 	if (is_inconsistent(object))
 		reader_note(saved, cluster, what,
-		    "the user is inconsistent across the real cluster's HSMs. In the local "
-		    "replica, the user exists on every HSM and is not locked");
+		    "the user is inconsistent across the real cluster's HSMs. In the twin, the "
+		    "user exists on every HSM and is not locked");
 	if (has_inconsistent_registration(object))
 		reader_note(saved, cluster, what,
 		    "the HSMs in the real cluster disagree about this user's MFA or quorum signing "
-		    "key. In the local replica, that signing key is not registered");
+		    "key. In the twin, that signing key is not registered");
 }
 
 void reader_parse_user(
@@ -173,7 +173,7 @@ void reader_parse_user(
 	} else if (user.role == ROLE_NONE) {
 		reader_gap_presumed(saved, cluster, what,
 		    "the user has different roles on different HSMs, so 'user list' shows the role "
-		    "as '%s'. The local replica can't reproduce this inconsistency",
+		    "as '%s'. The twin can't reproduce this inconsistency",
 		    role);
 		if (reader_copy_username(name, kept))
 			reader_add_text(saved, &cluster->evidence->mixed_role_users,
@@ -194,8 +194,8 @@ void reader_parse_anchor(
 	    strcmp(json_text(object, "cluster-coverage"), inconsistent) != 0)
 		return;
 	reader_note(saved, cluster, "a trust anchor",
-	    "the trust anchor is missing from some of the real cluster's HSMs. In the local "
-	    "replica, every HSM has the trust anchor");
+	    "the trust anchor is missing from some of the real cluster's HSMs. In the twin, every "
+	    "HSM has the trust anchor");
 	if (cluster->n_anchors <= 64)
 		cluster->evidence->inconsistent_anchors |= UINT64_C(1) << (cluster->n_anchors - 1);
 }

@@ -219,9 +219,8 @@ static void put_refuted_guesses(struct page *page, const struct json *report)
 	if (!guess)
 		return;
 	page_put(page, PAGE_HEADING, "Refuted guesses");
-	page_put(page, PAGE_PARAGRAPH,
-	    "localhsm makes assumptions about undocumented AWS behavior. The real cluster's output "
-	    "contradicts the following assumptions.");
+	page_put(
+	    page, PAGE_PARAGRAPH, "The real cluster's output contradicts the following guesses.");
 	for (; guess; guess = find(json_next(guess), "result", "refuted"))
 		put_refuted(page, first(report, "steps"), guess);
 }
@@ -239,11 +238,11 @@ static void put_other_guesses(struct page *page, const struct json *report)
 		return;
 	page_put(page, PAGE_HEADING, "Confirmed and open guesses");
 	page_put(page, PAGE_PARAGRAPH,
-	    "localhsm's assumptions about AWS are listed below by name. To see a description of "
-	    "each assumption, use --output json.");
-	put_names(page, "The real cluster's output confirms these assumptions", guesses, "result",
+	    "localhsm's guesses are listed below by name. To see a description of each guess, use "
+	    "--output json.");
+	put_names(page, "The real cluster's output confirms these guesses", guesses, "result",
 	    "confirmed", "name");
-	put_names(page, "The real cluster's output neither confirms nor refutes these assumptions",
+	put_names(page, "The real cluster's output neither confirms nor refutes these guesses",
 	    guesses, "result", "open", "name");
 }
 
@@ -275,13 +274,13 @@ static void put_facts(struct page *page, const struct json *report)
 	page_fact(page, "Steps");
 	if (json_bool(json_member(report, "self-check")))
 		page_say(page,
-		    "These results depend on %zu assumptions that localhsm makes about AWS. To "
-		    "confirm the assumptions, run the probe script on a real cluster",
+		    "These results depend on %zu guesses. To confirm the guesses, run the probe "
+		    "script on a real cluster",
 		    json_count(json_member(report, "guesses")));
 	else
 		page_say(page,
-		    "The real cluster confirmed %zu of localhsm's assumptions about AWS and "
-		    "refuted %zu. Another %zu assumptions are still unconfirmed",
+		    "The real cluster confirmed %zu of localhsm's guesses and refuted %zu. Another "
+		    "%zu guesses remain",
 		    count_guesses(report, "confirmed"), count_guesses(report, "refuted"),
 		    count_guesses(report, "open"));
 	page_fact(page, "Guesses");

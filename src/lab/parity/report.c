@@ -298,8 +298,8 @@ int parity_compare(const struct recording *local, const struct journal_report *j
 		return error_raise(err, ERR_MEMORY);
 	if (!list_steps(&comparison, local, journal, recorded))
 		rc = error_raise(err, ERR_INTERNAL,
-		    "Can't compare the results, because localhsm's command history doesn't match "
-		    "the commands that the probe script ran. This is probably a bug in localhsm");
+		    "Can't compare the results, because localhsm's journal doesn't match the "
+		    "commands that the probe script ran. This is probably a bug in localhsm");
 	else if ((*report = make_report(&comparison, recorded)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)

@@ -83,16 +83,15 @@ static void write_result(const struct movement *movement, struct bytes *out)
 
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
-		bytes_append_text(out, "localhsm can't tell whether all keys were migrated, "
-				       "because the command history doesn't show which keys "
-				       "existed before the rehearsal.");
+		bytes_append_text(out,
+		    "localhsm can't tell whether all keys were migrated, because the journal "
+		    "doesn't show which keys existed before the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		if (imported > 0)
 			bytes_append_format(out,
-			    imported == 1
-				? "%zu key was imported from outside the simulated account."
-				: "%zu keys were imported from outside the simulated account.",
+			    imported == 1 ? "%zu key was imported from outside the estate."
+					  : "%zu keys were imported from outside the estate.",
 			    imported);
 		else
 			bytes_append_text(out, "No keys were migrated.");

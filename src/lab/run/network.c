@@ -210,8 +210,8 @@ int network_check_estate(const char *home, struct error *err)
 		return rc;
 	return error_raisef(err, ERR_RUN,
 	    "The command can't connect to the database server %s, because 'localhsm run' blocks "
-	    "network access. Your simulated AWS account is stored on that server. To allow network "
-	    "access, add --network. To use a local copy of the account instead, run 'localhsm "
-	    "snapshot save FILE', and then add --snapshot FILE to 'localhsm run'",
+	    "network access. Your estate is stored on that server. To allow network access, add "
+	    "--network. To use a local copy of the estate instead, run 'localhsm snapshot save "
+	    "FILE', and then add --snapshot FILE to 'localhsm run'",
 	    view.server);
 }

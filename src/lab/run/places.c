@@ -72,7 +72,6 @@ int run_hide_user_directories(
 	drop_capabilities();
 	if ((is_new && !sandbox_describe(directory, places)) || !sandbox_become_keeper(directory))
 		return error_raisef(err, ERR_RUN,
-		    "Cannot block the command's access to your permanent simulated AWS account: %s",
-		    strerror(errno));
+		    "Cannot block the command's access to your own estate: %s", strerror(errno));
 	return 0;
 }

@@ -49,17 +49,16 @@ void twin_write_page(struct bytes *out, const struct saved_inventory *twin, cons
 
 	page_begin(&page, medium, "Cluster twin", out);
 	if (gaps == 0)
-		page_say(&page,
-		    "The local replica was created from a complete inventory of the real cluster.");
+		page_say(
+		    &page, "The twin was created from a complete inventory of the real cluster.");
 	else
 		page_say(&page,
-		    "The local replica was created, but it is incomplete because the inventory has "
-		    "%zu %s.",
+		    "The twin was created, but it is incomplete because the inventory has %zu %s.",
 		    COUNTED(gaps, "problem"));
 	page_banner(&page, gaps == 0 ? PAGE_GOOD : PAGE_WARNING);
 	page_put(&page, PAGE_PARAGRAPH,
-	    "The local replica has the real cluster's IDs, users, and key attributes, but its key "
-	    "material and passwords are new.");
+	    "The twin has the real cluster's IDs, users, and key attributes, but its key material "
+	    "and passwords are new.");
 	page_end_banner(&page);
 	for (size_t i = 0; i < twin->n_clusters; i++)
 		put_cluster(&page, &twin->clusters[i]);

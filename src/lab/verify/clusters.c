@@ -28,8 +28,7 @@ static void report_other_cluster(struct verification *verification, const struct
 	verify_fail(verification, TOPIC_LISTS,
 	    "The certificate of cluster %s in the inventory doesn't match the certificate in the "
 	    "migration plan. The inventory therefore comes from a different cluster, such as a "
-	    "local replica. Run the 'collect' script against the %s cluster that the plan "
-	    "specifies.",
+	    "twin. Run the 'collect' script against the %s cluster that the plan specifies.",
 	    side->id, side->name);
 }
 
@@ -65,15 +64,14 @@ void verify_find_source(struct verification *verification)
 	if (verification->is_rehearsal)
 		verify_unchecked(verification,
 		    "The real clusters weren't checked, because this inventory comes "
-		    "from a rehearsal on a local replica with dummy keys.");
+		    "from a rehearsal on a twin with dummy keys.");
 	else if (identity == IDENTITY_OTHER)
 		report_other_cluster(verification, source);
 	else if (!verification->knows_material && source->cluster)
 		verify_warn(verification, TOPIC_PLAN,
-		    "The inventory might come from a local replica with dummy keys. No certificate "
-		    "or key in the inventory identifies the real source cluster. As a result, "
-		    "localhsm didn't use the plan's public keys and key check values to verify the "
-		    "keys.");
+		    "The inventory might come from a twin with dummy keys. No certificate or key "
+		    "in the inventory identifies the real source cluster. As a result, localhsm "
+		    "didn't use the plan's public keys and key check values to verify the keys.");
 }
 
 static bool has_runbook_tag(const struct listed_cluster *cluster)

@@ -640,7 +640,7 @@ static void report(struct verification *verification, const struct tally *tally)
 		verify_fail(verification, TOPIC_PLAN,
 		    "The plan doesn't specify how to migrate %zu %s. Fix the problems that the "
 		    "plan reports, or exclude the affected keys with 'localhsm plan --leave-key'. "
-		    "Then create a new plan and run its migration script.",
+		    "Then create a new plan and run its runbook.",
 		    COUNTED(verification->undecided_keys, "key"));
 	if (has_empty_selection(&verification->plan))
 		verify_warn(verification, TOPIC_PLAN,

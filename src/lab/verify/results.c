@@ -119,7 +119,7 @@ static int read_table(struct verification *verification, const char *path, struc
 	if (rc == 0 && !read_header(&table))
 		rc = error_raisef(err, ERR_VERIFY,
 		    "The file %s doesn't have the columns 'old-reference', 'new-reference', and "
-		    "'result'. For --results, specify the CSV file that migrate.sh created",
+		    "'result'. For --results, specify the CSV file that the runbook created",
 		    path);
 	while (rc == 0 && table.at < table.end)
 		read_row(verification, &table);

@@ -64,8 +64,7 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 	    [TOPIC_LISTS] = "The inventory is incomplete, is outdated, or describes the wrong "
 			    "clusters.",
 	    [TOPIC_CLUSTER] = "The destination cluster doesn't meet the plan's requirements.",
-	    [TOPIC_TRANSPORT_KEY] =
-		"Some temporary wrapping keys from the migration weren't deleted.",
+	    [TOPIC_TRANSPORT_KEY] = "Some transport keys weren't deleted.",
 	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
 	    [TOPIC_QUORUM] = "A quorum value on the destination is either lower than on the source "
 			     "or higher than the number of approvers.",

@@ -39,19 +39,19 @@ static void add_transport_keys(struct verification *verification, const struct v
 		    reference;
 		row.state = STATE_FAILED;
 		row.has_finding = true;
-		row.detail = is_certain
-				 ? "This is a temporary wrapping key that migrate.sh created."
-				 : "This key might be left over from a migration. The key isn't in "
-				   "the plan, and it has a label that migrate.sh uses for "
-				   "temporary wrapping keys.";
+		row.detail =
+		    is_certain
+			? "This is a transport key that the runbook created."
+			: "This key might be left over from a migration. The key isn't in the "
+			  "plan, and it has a label that the runbook uses for transport keys.";
 		verify_add_row(verification, &verification->keys, &row);
 		verify_fail(verification, TOPIC_TRANSPORT_KEY,
-		    "The temporary wrapping key %s of user %s still exists on the %s cluster%s. %s",
+		    "The transport key %s of user %s still exists on the %s cluster%s. %s",
 		    reference, row.owner, side->name, key->is_inconsistent ? " (on some HSMs)" : "",
 		    is_certain
-			? "Run migrate.sh again to remove the temporary key, or delete it yourself."
-			: "This key has a label that migrate.sh uses for temporary keys. However, "
-			  "the key's 'id' attribute suggests that migrate.sh didn't create it. If "
+			? "Run migrate.sh again to remove the transport key, or delete it yourself."
+			: "This key has a label that the runbook uses for transport keys. However, "
+			  "the key's 'id' attribute suggests that the runbook didn't create it. If "
 			  "you created this key for another purpose, change its label.");
 	}
 }

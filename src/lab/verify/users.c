@@ -146,7 +146,7 @@ static void judge_unmigrated_user(const struct planned_user *user, bool is_there
 	static const char *const reasons[WAIVERS] = {
 	    [WAIVER_NONE] = ("The plan doesn't specify how to migrate this user. Fix the problem "
 			     "that the plan reports, or exclude the user with 'localhsm plan "
-			     "--leave-user'. Then create a new plan and run its migration script."),
+			     "--leave-user'. Then create a new plan and run its runbook."),
 	    [WAIVER_FILTER] = ("This user was excluded, because the user has no access to any of "
 			       "the migrated keys."),
 	    [WAIVER_USER] = "This user was excluded with --leave-user.",
@@ -241,9 +241,9 @@ static void judge_new_user(
 		row->state = STATE_FAILED;
 		if (!verification->request.allows_new_keys)
 			verify_add_detail(verification, row,
-			    "To migrate this user, create a new plan and run its migration script. "
-			    "To pass verification without migrating this user, specify "
-			    "--allow-new-keys, which also applies to new users.");
+			    "To migrate this user, create a new plan and run its runbook. To pass "
+			    "verification without migrating this user, specify --allow-new-keys, "
+			    "which also applies to new users.");
 	}
 	if (row->state == STATE_FAILED && verification->request.allows_new_keys) {
 		row->state = STATE_NOT_REQUIRED;

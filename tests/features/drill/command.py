@@ -138,7 +138,7 @@ class CommandTest(DrillCase):
         self.assertIn("key-", result.stderr)
 
     def test_command_that_uses_its_own_estate_is_rejected(self):
-        self.assertIn("account that the drill provides",
+        self.assertIn("estate that the drill provides",
                       self.run_drill("LOCALHSM_HOME=$(mktemp -d) localhsm kms create-key").data)
 
     def test_script_can_create_its_own_cluster_and_admin(self):

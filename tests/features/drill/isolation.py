@@ -377,7 +377,7 @@ except OSError:
                 if LANDLOCK_VERSION >= 4:
                     self.assertIn("blocked a connection", self.estate.run(*machine, *drill, env=self.env).data)
                     self.assertEqual(self.estate.lab_command("kms", "list-keys").answer["Keys"], [])
-                self.assertIn("changed your own simulated AWS account",
+                self.assertIn("changed your own estate",
                               self.estate.run(*machine, *WITHOUT_LANDLOCK, *drill, env=self.env).data)
 
     def test_redirected_drill_output_is_not_reported_as_a_file_change(self):

@@ -101,7 +101,7 @@ class Wrapping(Rehearsal):
                            left_over="t-pub t-pub t-priv")
         self.assertSays("2 of 6 keys were migrated, and 4 exist only on the source.", "not extractable",
                         "can't tell whether you excluded a key or the key can't be migrated",
-                        "3 temporary wrapping keys were not deleted.",
+                        "3 transport keys were not deleted.",
                         f"point your clients to source cluster {self.source}")
 
         self.remove_transport()

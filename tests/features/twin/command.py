@@ -111,7 +111,7 @@ class RoundTrip(LabTest):
         collected = self.collect(estate, "lists")
         twin, _ = self.twin_of(collected, "hsm2m-twin")
         refused = twin.run("localhsm", "twin", collected, "--password", PASSWORD)
-        self.assertRefused(refused, re.compile("already exists in this simulated AWS account"))
+        self.assertRefused(refused, re.compile("already exists in this estate"))
 
 
 class EarlierKeys(LabTest):

@@ -240,7 +240,7 @@ class Report(TwinTest):
         self.assertEqual([each["label"] for each in self.migration["lowered"]], ["alpha", "zulu"])
         self.assertIn("3 of 4 keys were migrated. 1 key couldn't be checked, so it might exist only on the source.",
                       self.text)
-        self.assertIn("local replica that has dummy keys", self.text)
+        self.assertIn("twin that has dummy keys", self.text)
 
     def test_equal_references_do_not_prove_that_generic_secrets_match(self):
         self.pair([aes(1, "new"), generic(2, "hmac"), aes(3, "left", local=True)], [generic(2, "hmac", local=True)],

@@ -244,8 +244,7 @@ void check_write_page(
 	if (tone == PAGE_NEUTRAL && result->n_rows[CHECK_OMITTED] == 0)
 		tone = PAGE_GOOD;
 	page_begin(&page, medium,
-	    report->is_from_lists ? "Cluster check (saved inventory)"
-				  : "Cluster check (simulated account)",
+	    report->is_from_lists ? "Cluster check (saved inventory)" : "Cluster check (estate)",
 	    out);
 	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
 	/* Markdown and HTML start with the summary. Text output ends with it instead. */

@@ -546,11 +546,11 @@ static void advise_for_real_cluster(struct checker *checker)
 	    "\"Client SDK 5 user contains inconsistent values\"). Log in as the admin whose "
 	    "account is inconsistent, and repeat the procedure until 'user list' shows no "
 	    "inconsistencies. The procedure might fail if the admin's account is locked or missing "
-	    "on some HSMs. localhsm's assumptions about such accounts haven't been confirmed on "
-	    "AWS. For details, search for PARTIAL_LOCK and SELF_REPAIR in the localhsm-fidelity(7) "
-	    "man page. If the procedure fails, use the audit logs to find the HSMs that are out of "
-	    "sync, and replace them. No repair command is shown, because replacing an HSM could "
-	    "destroy the only copy of a user or key.");
+	    "on some HSMs. How localhsm treats such accounts is a guess. For details, search for "
+	    "PARTIAL_LOCK and SELF_REPAIR in the localhsm-fidelity(7) man page. If the procedure "
+	    "fails, use the audit logs to find the HSMs that are out of sync, and replace them. No "
+	    "repair command is shown, because replacing an HSM could destroy the only copy of a "
+	    "user or key.");
 }
 
 void repair_by_replacement(struct checker *checker)

@@ -518,8 +518,8 @@ static void examine_transport(struct checker *checker, const struct key_record *
 	if (!key_knows(key, ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) || !plan_is_transport_key(key))
 		return;
 	finding_begin_key(checker, key);
-	say(checker, "The key's label and ID identify it as a temporary wrapping key that "
-		     "localhsm's migration script created.");
+	say(checker,
+	    "The key's label and ID identify it as a transport key that the runbook created.");
 	if (may_be_false(checker->cluster, key, ATTR_DESTROYABLE)) {
 		advise(checker,
 		    "The key can't be deleted while its 'destroyable' attribute is false.");

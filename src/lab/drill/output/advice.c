@@ -62,7 +62,7 @@ static const struct row {
     {PROBLEM_NOT_INJECTED, RESOURCE_OTHER,
 	{"shared-state", "The command behaves differently from one run to the next",
 	    "Keep the script's state files in the working directory, because the drill makes a "
-	    "fresh copy of that directory for each test case.",
+	    "fresh copy of that directory for each trial.",
 	    "state=./state\n"
 	    "mkdir -p \"$state\"\n"}},
     {PROBLEM_TIMEOUT, RESOURCE_OTHER,

@@ -86,10 +86,9 @@ static bool is_probed(enum guess_id guess)
 static void put_guess(struct page *page, enum guess_id guess)
 {
 	page_say_visible(page, guess_text(guess));
-	page_fact(page, "Assumption");
+	page_fact(page, "Guess");
 	page_say_visible(page, guess_alternative(guess));
-	page_say(page, " This test case simulated the possible AWS behavior instead of localhsm's "
-		       "default behavior.");
+	page_say(page, " This trial simulated the alternative behavior.");
 	if (is_probed(guess))
 		page_say(page, " To check how AWS behaves, run the script share/localhsm/probe "
 			       "against a real cluster, as described in localhsm-probe(7).");
@@ -180,11 +179,11 @@ static void put_differences(struct page *page, const struct drill_differences *a
 	if (all->count > max) {
 		page_say(page,
 		    "To see the remaining differences (%zu), run the drill again, and pass the "
-		    "name of this test case to --only.",
+		    "name of this trial to --only.",
 		    all->count - max);
 		page_fact(page, "Also");
 	} else if (all->count == 0) {
-		page_say(page, "The final state matches that of a run without faults.");
+		page_say(page, "The final state matches that of the baseline run.");
 		page_fact(page, "Final state");
 	}
 }

@@ -278,8 +278,7 @@ static void put_guesses(const struct grid *grid, const struct drill_trial *trial
 	int widest = 0;
 
 	page_put(page, PAGE_PARAGRAPH,
-	    "localhsm makes assumptions about undocumented AWS behavior. Each of the following "
-	    "trials tests what happens if one of those assumptions is wrong:");
+	    "Each of the following trials tests what happens if a guess is wrong:");
 	if (page->form != PAGE_TEXT) {
 		page_table(page, heads, ARRAY_LENGTH(heads));
 		for (size_t i = 0; i < count; i++) {
@@ -343,19 +342,17 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 		has_at_once = has_at_once || trials[i].variant == VARIANT_AT_ONCE;
 		has_rerun = has_rerun || trials[i].variant == VARIANT_RERUN;
 	}
-	page_say(page,
-	    "Some test cases were repeated under different conditions, such as different "
-	    "timing. A suffix on the name of the test case shows what was different.");
+	page_say(page, "Some trials were repeated under different conditions, such as different "
+		       "timing. A suffix on the name of the trial shows what was different.");
 	if (has_guess)
-		page_say(page,
-		    " An uppercase suffix names one of localhsm's assumptions about AWS. The "
-		    "test case shows what happens if that assumption is wrong.");
+		page_say(page, " An uppercase suffix names a guess. The trial shows what happens "
+			       "if that guess is wrong.");
 	if (has_at_once)
-		page_say(page, " If the name of a test case ends in '+at-once', the command is "
-			       "rerun immediately, while background operations such as key "
+		page_say(page, " If the name of a trial ends in '+at-once', the command is rerun "
+			       "immediately, while background operations such as key "
 			       "synchronization are still in progress.");
 	if (has_rerun)
-		page_say(page, " If the name of a test case ends in '+rerun', the command runs "
+		page_say(page, " If the name of a trial ends in '+rerun', the command runs "
 			       "successfully once, and the fault is injected into a second run.");
 	page_end_block(page, PAGE_PARAGRAPH);
 }

@@ -90,12 +90,12 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "These failures occurred only when the drill simulated a possible difference "
-		    "between AWS and localhsm.");
+		    "These failures occurred only when the drill tested a guess's alternative "
+		    "behavior.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "%zu of these failures occurred only when the drill simulated a possible "
-		    "difference between AWS and localhsm.",
+		    "%zu of these failures occurred only when the drill tested a guess's "
+		    "alternative behavior.",
 		    n_guessed);
 }
 
@@ -106,9 +106,9 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "In the test cases that are marked 'stuck', the command and its rerun both "
-		    "failed, but caused no damage. To make the drill fail in such cases, add "
-		    "'--fail-on stuck'.");
+		    "In the trials that are marked 'stuck', the command and its rerun both failed, "
+		    "but caused no damage. To make the drill fail in such cases, add '--fail-on "
+		    "stuck'.");
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 
@@ -155,8 +155,8 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 	if (view->drill->n_trials > 0)
 		page_put(&page, PAGE_PARAGRAPH,
 		    "Each trial injects one fault and reruns the command if it fails. The drill "
-		    "then compares the users, keys, and clusters with those from a run without "
-		    "faults.");
+		    "then compares the users, keys, and clusters with those from the baseline "
+		    "run.");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);
@@ -169,8 +169,8 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 	page_put(&page, PAGE_PARAGRAPH, "%s", drill_protection(view->drill));
 	if (view->drill->has_input)
 		page_put(&page, PAGE_PARAGRAPH,
-		    "Every run received the same standard input. To reproduce a test case, pipe "
-		    "the same input to the drill.");
+		    "Every run received the same standard input. To reproduce a trial, pipe the "
+		    "same input to the drill.");
 	if (page.is_screen)
 		put_banner(&page, view);
 	page_end(&page);

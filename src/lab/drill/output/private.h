@@ -15,9 +15,8 @@
 /* summary.c */
 
 #define DRILL_PRIVATE                                                                              \
-	"Each trial used private copies of your simulated AWS account and client configuration. "  \
-	"The working directory, your home directory, and your script's directory were also "       \
-	"copied."
+	"Each trial used private copies of your estate and client configuration. The working "     \
+	"directory, your home directory, and your script's directory were also copied."
 #define DRILL_SHARED                                                                               \
 	"Other locations, such as /etc and /var, are shared by all trials, and changes to them "   \
 	"are not undone."

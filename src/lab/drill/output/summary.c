@@ -233,10 +233,9 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 
 	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
-		    "All admins are locked out of cluster '%s' after your command runs, even when "
-		    "no fault is "
-		    "injected. The drill assumes that the lockout is intentional, and doesn't "
-		    "report admin lockouts in that cluster.",
+		    "All admins are locked out of cluster '%s' after your command runs, even in "
+		    "the baseline run. The drill assumes that the lockout is intentional, and "
+		    "doesn't report admin lockouts in that cluster.",
 		    drill->locked_clusters.items[index]);
 	else if (user < drill->untraced_users.count)
 		bytes_append_format(out,

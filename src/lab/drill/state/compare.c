@@ -100,7 +100,7 @@ static void report_pair(
 		bytes_append_text(&c->detail, *is ? is : "is consistent across HSMs");
 		if (*was)
 			bytes_append_format(&c->detail,
-			    ". By comparison, when no fault is injected, this resource ends up "
+			    ". By comparison, in the baseline run, this resource ends up "
 			    "inconsistent because it %s",
 			    was);
 		report(c, *was ? DIFF_CHANGED : DIFF_INCONSISTENT, item,

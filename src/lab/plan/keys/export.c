@@ -101,8 +101,8 @@ int plan_step_transport_key(struct candidate *candidate, struct error *err UNUSE
 		    error_advice(&refusal).text);
 	if (candidate->needs_trust && !plan_has_admin(source))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "An admin must mark the temporary wrapping key as trusted, but all admins on "
-		    "the source are locked out.");
+		    "An admin must mark the transport key as trusted, but all admins on the source "
+		    "are locked out.");
 	return 0;
 }
 

@@ -188,14 +188,14 @@ static int step_recreate(struct candidate *candidate, struct error *err UNUSED)
 		    present);
 	if (candidate->needs_trust)
 		return DECIDE(candidate, ROUTE_TRUSTED_WRAP, guess_text(GUESS_TRUSTED_RSA),
-		    "migrate.sh generates a temporary wrapping key on the destination. The script "
-		    "then logs in to the source as the key's owner and wraps the key. An admin "
-		    "must mark the wrapping key as trusted, because the key to be migrated has the "
+		    "The runbook generates a transport key on the destination. The runbook then "
+		    "logs in to the source as the key's owner and wraps the key. An admin must "
+		    "mark the wrapping key as trusted, because the key to be migrated has the "
 		    "'wrap-with-trusted' attribute.%s",
 		    present);
 	return DECIDE(candidate, ROUTE_WRAP, NULL,
-	    "migrate.sh generates a temporary wrapping key on the destination. The script then "
-	    "logs in to the source as the key's owner and wraps the key.%s",
+	    "The runbook generates a transport key on the destination. The runbook then logs in to "
+	    "the source as the key's owner and wraps the key.%s",
 	    present);
 }
 

@@ -94,8 +94,7 @@ static void say_reason(struct page *page, const struct plan_decision *decision)
 {
 	page_say_visible(page, decision->reason);
 	if (decision->guess)
-		page_say(page, " This result depends on an unconfirmed assumption about AWS (see "
-			       "the Assumptions section).");
+		page_say(page, " This result depends on a guess (see the Assumptions section).");
 }
 
 static void put_reason(

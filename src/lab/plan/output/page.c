@@ -150,8 +150,7 @@ static void put_method(struct page *page, const struct plan *plan)
 {
 	page_put(page, PAGE_HEADING, "Migration method");
 	page_say_visible(page,
-	    "The migration is performed by migrate.sh, the script that 'localhsm plan "
-	    "--runbook' generates.");
+	    "The runbook performs the migration. To generate it, run 'localhsm plan --runbook'.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	put_notes(page, plan, NOTES(NOTE_METHOD), PAGE_PARAGRAPH);
 	put_notes(page, plan, NOTES(NOTE_DESTINATION), PAGE_PARAGRAPH);

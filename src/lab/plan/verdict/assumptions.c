@@ -34,12 +34,11 @@ static void note_unknown_settings(
 
 	if (side->cluster.twin && !side->cluster.twin->has_facts) {
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The %s cluster is a local replica that was created by an earlier version of "
-		    "localhsm. That version didn't record which settings it copied from the real "
-		    "cluster. As a result, the replica might have inaccurate data about key "
-		    "attributes, HSMs, backup retention, quorum values, mutual TLS settings, and "
-		    "key stores. To use the real cluster's data, run 'localhsm plan' with "
-		    "--inventory.",
+		    "The %s cluster is a twin that was created by an earlier version of localhsm. "
+		    "That version didn't record which settings it copied from the real cluster. As "
+		    "a result, the twin might have inaccurate data about key attributes, HSMs, "
+		    "backup retention, quorum values, mutual TLS settings, and key stores. To use "
+		    "the real cluster's data, run 'localhsm plan' with --inventory.",
 		    plan_side_name(planner, side));
 		return;
 	}

@@ -71,8 +71,8 @@ static void note_users(struct planner *planner)
 
 	if (created.count > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "Passwords aren't copied. The migration script reads the new passwords for "
-		    "these users from the credentials file: %s.",
+		    "Passwords aren't copied. The runbook reads the new passwords for these users "
+		    "from the credentials file: %s.",
 		    name_list_text(planner, &created));
 	if (signers.count > 0)
 		plan_note(planner, NOTE_CHANGE,

@@ -63,7 +63,7 @@ static void note_logins(struct planner *planner)
 		plan_note(planner, NOTE_PARTICIPANTS,
 		    "AWS doesn't need the crypto users' passwords to perform an in-place "
 		    "migration. If you can't get a user's password, pass --allow-missing-passwords "
-		    "to migrate.sh. Without the password, the script can't check whether any of "
+		    "to migrate.sh. Without the password, the runbook can't check whether any of "
 		    "that user's keys were lost.");
 	if (with_mfa.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
@@ -163,13 +163,13 @@ static void note_passwords(struct planner *planner)
 	if (listers.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
 		    "%s Also get the password for each crypto user (%s). Put the passwords in the "
-		    "credentials file for migrate.sh. The script logs in as each of these users. "
-		    "Each line of the file has the format 'ROLE USERNAME:PASSWORD'.",
+		    "runbook's credentials file. The runbook logs in as each of these users. Each "
+		    "line of the file has the format 'ROLE USERNAME:PASSWORD'.",
 		    admin, name_list_text(planner, &listers));
 	else
 		plan_note(planner, NOTE_PASSWORDS,
-		    "%s Put each password in the credentials file for migrate.sh. Each line of the "
-		    "file has the format 'ROLE USERNAME:PASSWORD'.",
+		    "%s Put each password in the runbook's credentials file. Each line of the file "
+		    "has the format 'ROLE USERNAME:PASSWORD'.",
 		    admin);
 	if (admins.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,

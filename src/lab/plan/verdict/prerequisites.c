@@ -49,10 +49,9 @@ static void note_keys(struct planner *planner)
 		    name_list_text(planner, &undecided));
 	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. The "
-		    "migration script can't copy these keys, because their details are missing "
-		    "from the inventory. For example, key details can't be collected from a "
-		    "connected KMS key store.",
+		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. The runbook "
+		    "can't copy these keys, because their details are missing from the inventory. "
+		    "For example, key details can't be collected from a connected KMS key store.",
 		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
@@ -303,8 +302,7 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Look up your CloudHSM quotas for Region %s in Service Quotas, because the "
 		    "inventory doesn't show them. %s The AWS defaults are %d clusters and %d HSMs "
-		    "per Region. To practice the migration in the simulator, raise the simulated "
-		    "quotas with 'localhsm set'.",
+		    "per Region. For a rehearsal, raise the simulated quotas with 'localhsm set'.",
 		    region, need, DEFAULT_CLUSTERS, DEFAULT_HSMS);
 }
 
@@ -364,8 +362,8 @@ static void note_new_cluster(struct planner *planner)
 	else
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Be ready to attach the new cluster's security group to the host that runs "
-		    "migrate.sh. The script can't reach the new HSMs until you attach the security "
-		    "group.");
+		    "migrate.sh. The runbook can't reach the new HSMs until you attach the "
+		    "security group.");
 }
 
 /*
@@ -376,14 +374,14 @@ static void note_freeze(struct planner *planner)
 {
 	plan_note(planner, NOTE_PREREQUISITE,
 	    planner->plan->kind == DESTINATION_IN_PLACE
-		? "Don't change users or token (persistent) keys until the migration ends. If the "
-		  "users or keys no longer match this plan, create a new plan. Alternatively, to "
-		  "keep using the outdated plan, pass --allow-new-keys and --allow-warnings to "
-		  "migrate.sh. If you do, the script can't verify new or changed keys."
-		: "Don't create token (persistent) keys on the source until cutover. If the source "
-		  "has keys that aren't in this plan, create a new plan. Alternatively, to keep "
-		  "using the outdated plan, pass --allow-new-keys to migrate.sh. If you do, you "
-		  "might need a second migration to copy the new keys.");
+		? "Don't change users or token keys until the migration ends. If the users or keys "
+		  "no longer match this plan, create a new plan. Alternatively, to keep using the "
+		  "outdated plan, pass --allow-new-keys and --allow-warnings to migrate.sh. If you "
+		  "do, the runbook can't verify new or changed keys."
+		: "Don't create token keys on the source until cutover. If the source has keys "
+		  "that aren't in this plan, create a new plan. Alternatively, to keep using the "
+		  "outdated plan, pass --allow-new-keys to migrate.sh. If you do, you might need a "
+		  "second migration to copy the new keys.");
 }
 
 void plan_note_prerequisites(struct planner *planner)

@@ -55,12 +55,12 @@ static void note_backup(struct planner *planner)
 
 	if (!(plan->source.presumed & SHOWN_SUBNETS) && plan_name_is_plain(plan->extra_hsm_zone))
 		plan_note(planner, NOTE_METHOD,
-		    "To trigger the backup, the script temporarily adds an HSM to the source. That "
-		    "HSM is created in Availability Zone %s.",
+		    "To trigger the backup, the runbook temporarily adds an HSM to the source. "
+		    "That HSM is created in Availability Zone %s.",
 		    plan->extra_hsm_zone);
 	else
 		plan_note(planner, NOTE_METHOD,
-		    "To trigger the backup, the script temporarily adds an HSM to the source.");
+		    "To trigger the backup, the runbook temporarily adds an HSM to the source.");
 	plan_note(planner, NOTE_METHOD,
 	    "To use an existing backup instead of a new one, pass --backup-id to migrate.sh. If "
 	    "you restore an older backup, the clone will include any users and keys that you "
@@ -256,8 +256,7 @@ static void note_downtime(struct planner *planner)
 	if (kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_DOWNTIME,
 		    "For about %zu minutes, you can't create, change, or delete users or token "
-		    "(persistent) keys. Keys remain usable, but operations can fail while AWS "
-		    "creates a backup.",
+		    "keys. Keys remain usable, but operations can fail while AWS creates a backup.",
 		    plan->source.n_hsms * MINUTES_PER_HSM);
 	else if (kind == DESTINATION_KMS)
 		plan_note(planner, NOTE_DOWNTIME,

@@ -306,7 +306,7 @@ static void put_outcome(struct page *page, const struct movement *movement,
 	    [OUTCOME_LEFT] = "Keys that were not migrated",
 	    [OUTCOME_MOVED] = "Migrated keys",
 	    [OUTCOME_ARRIVED] = "Keys imported from an external source",
-	    [OUTCOME_LEFT_OVER] = "Temporary wrapping keys that were not deleted",
+	    [OUTCOME_LEFT_OVER] = "Transport keys that were not deleted",
 	    [OUTCOME_UNKNOWN] = "Keys that might already be on a destination"};
 	bool is_success = outcome == OUTCOME_MOVED || outcome == OUTCOME_ARRIVED;
 	size_t count = movement->counts[outcome];

@@ -332,9 +332,8 @@ static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 		    "This report doesn't track changes to CloudHSM Classic (Luna) appliances.");
 	if (movement_has_twins(&rehearsal->movement))
 		page_put(page, PAGE_NOTE,
-		    "These commands ran on a local replica that has dummy keys. The key check "
-		    "values and public keys in the commands therefore differ from those on the "
-		    "real cluster.");
+		    "These commands ran on a twin that has dummy keys. The key check values and "
+		    "public keys in the commands therefore differ from those on the real cluster.");
 	if (is_summed)
 		put_by_kind(page, report);
 	if (page->form == PAGE_HTML) {
@@ -435,10 +434,9 @@ static void put_others(struct page *page, const struct rehearsal *rehearsal)
 		return;
 	page_say(page, "Other changes");
 	page_end_block(page, PAGE_HEADING);
-	page_say(page,
-	    "The following changes don't belong to any command in the command history. These "
-	    "changes were made by client libraries, by interrupted programs, or by the CloudHSM "
-	    "service itself.");
+	page_say(page, "The following changes don't belong to any command in the journal. These "
+		       "changes were made by client libraries, by interrupted programs, or by the "
+		       "CloudHSM service itself.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	if (report->n_others > CHANGES_MAX && !rehearsal->options.shows_all) {
 		put_change_counts(page, &all, 1, PAGE_ITEM);
@@ -470,7 +468,7 @@ static void put_differences(struct page *page, const struct journal_report *repo
 {
 	static const char *const heads[] = {"Cluster", "User", "Resource", "Before", "After"};
 
-	page_say(page, "Resources before and after the practice migration");
+	page_say(page, "Resources before and after the rehearsal");
 	page_end_block(page, PAGE_HEADING);
 	if (report->n_differences == 0) {
 		page_say(page, "The clusters have the same resources as before the rehearsal.");

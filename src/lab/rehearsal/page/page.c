@@ -41,15 +41,14 @@ static void put_leniencies(struct page *page, const struct guess_usages *lenienc
 
 static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 {
-	page_say(page, "Assumptions to confirm on AWS");
+	page_say(page, "Guesses to confirm on AWS");
 	page_end_block(page, PAGE_HEADING);
 	if (rehearsal->guesses.count == 0) {
-		page_say(
-		    page, "The commands didn't rely on any unconfirmed assumptions about AWS.");
+		page_say(page, "The commands didn't rely on any guesses.");
 		page_end_block(page, PAGE_PARAGRAPH);
 		return;
 	}
-	page_say(page, "The simulation relied on these unconfirmed assumptions about AWS:");
+	page_say(page, "The rehearsal relied on these guesses:");
 	page_end_block(page, PAGE_PARAGRAPH);
 	for (size_t i = 0; i < rehearsal->guesses.count; i++) {
 		if (rehearsal->guesses.at[i].is_error_message) {
@@ -89,9 +88,9 @@ static void put_subtitle(struct page *page, const struct rehearsal *rehearsal)
 	if (calls > 0)
 		page_say(page, " %zu library %s failed.", COUNTED(calls, "call"));
 	if (!report->is_on)
-		page_say(page, " Command recording was turned off during the rehearsal, so "
-			       "commands that ran after that point are not listed. The key "
-			       "locations in this report are still up to date.");
+		page_say(page, " The journal was turned off during the rehearsal, so commands that "
+			       "ran after that point are not listed. The key locations in this "
+			       "report are still up to date.");
 	page_end_block(page, PAGE_NOTE);
 }
 
@@ -123,7 +122,7 @@ static void put_log_gap(struct page *page, const struct log_gap *gap)
 		return;
 	log_gap_describe(gap, "Session keys and read-only calls", &text);
 	page_say(page, "%s ", bytes_text(&text));
-	page_say(page, "Reduced logging doesn't affect the command history in this report.");
+	page_say(page, "Reduced logging doesn't affect the journal in this report.");
 	page_fact(page, "Logs");
 	bytes_done(&text);
 }
@@ -140,10 +139,9 @@ static void put_uncertainty_facts(struct page *page, const struct rehearsal *reh
 	}
 	if (rehearsal->guesses.count == 0)
 		return;
-	page_say(page,
-	    "The simulation relied on %zu unconfirmed %s about how AWS behaves. See the details.",
-	    COUNTED(rehearsal->guesses.count, "assumption"));
-	page_fact(page, "Assumptions");
+	page_say(page, "The rehearsal relied on %zu %s. See the details.", rehearsal->guesses.count,
+	    plural(rehearsal->guesses.count, "guess", "guesses"));
+	page_fact(page, "Guesses");
 }
 
 void rehearsal_write_page(

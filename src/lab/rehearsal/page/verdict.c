@@ -102,9 +102,9 @@ static void say_explanation(struct page *page, const struct movement *movement)
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
 		page_say(page,
-		    "The command history comes from an older version of localhsm, which didn't "
-		    "record the keys that existed before the rehearsal. Run 'localhsm set journal "
-		    "off' and 'localhsm set journal on', and then repeat the rehearsal.");
+		    "The journal comes from an older version of localhsm, which didn't record the "
+		    "keys that existed before the rehearsal. Run 'localhsm set journal off' and "
+		    "'localhsm set journal on', and then repeat the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		page_say(page, "%s",
@@ -112,8 +112,8 @@ static void say_explanation(struct page *page, const struct movement *movement)
 			? "The imported keys didn't come from a simulated cluster. This report "
 			  "can't tell whether their source has other keys that still need to be "
 			  "migrated."
-			: "The command history shows no migration: no key was copied to another "
-			  "cluster or to KMS, and no cluster changed its HSM type.");
+			: "The journal shows no migration: no key was copied to another cluster or "
+			  "to KMS, and no cluster changed its HSM type.");
 		break;
 	case VERDICT_ROLLED_BACK:
 		page_say(page, "The cluster has returned to its original HSM type.");
@@ -137,8 +137,8 @@ static void say_caveats(struct page *page, const struct movement *movement)
 
 	if (leftover > 0)
 		page_say(next_sentence(page),
-		    leftover == 1 ? "%zu temporary wrapping key was not deleted."
-				  : "%zu temporary wrapping keys were not deleted.",
+		    leftover == 1 ? "%zu transport key was not deleted."
+				  : "%zu transport keys were not deleted.",
 		    leftover);
 	if (movement->n_deleted_copies > 0)
 		page_say(next_sentence(page),
@@ -153,9 +153,9 @@ static void say_caveats(struct page *page, const struct movement *movement)
 		    COUNTED(movement->gaps, "item"));
 	if (movement->presumed & 1U << PRESUMED_COVERAGE)
 		page_say(next_sentence(page),
-		    "Some users or keys are inconsistent across the real cluster's HSMs. The local "
-		    "replica doesn't reproduce these inconsistencies. The real migration might "
-		    "lose those users or keys.");
+		    "Some users or keys are inconsistent across the real cluster's HSMs. The twin "
+		    "doesn't reproduce these inconsistencies. The real migration might lose those "
+		    "users or keys.");
 	if (movement->signed_with_twin_keys)
 		page_say(next_sentence(page),
 		    "The signatures in this rehearsal were created with dummy signing keys. In the "

@@ -261,8 +261,8 @@ static void put_twins(struct page *page, const struct status *status)
 		status_page_say_cluster(page, &status->clusters[i]);
 		page_say(page, ": ");
 		page_put(page, PAGE_PARAGRAPH,
-		    "This cluster is a local replica (twin) of a real cluster, and has only dummy "
-		    "keys. This page doesn't show the state of the real cluster.");
+		    "This cluster is a twin, and has only dummy keys. This page doesn't show the "
+		    "state of the real cluster.");
 	}
 	if (count > 0)
 		page_end_section(page);

@@ -499,9 +499,8 @@ static int add(struct cluster_builder *builder, const char *clone_of, struct hsm
 	if (rc == 0 && found) {
 		cluster_row_done(&existing);
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s already exists in this simulated AWS account. To create the "
-		    "replica in a separate account, set LOCALHSM_HOME and LOCALHSM_CLIENT to new "
-		    "directories",
+		    "Cluster %s already exists in this estate. To create the twin in a separate "
+		    "estate, set LOCALHSM_HOME and LOCALHSM_CLIENT to new directories",
 		    builder->listed->cluster_id);
 	}
 	if (rc == 0)

@@ -91,8 +91,8 @@ static void replace_unknown_region(struct saved_inventory *twin, struct listed_c
 	if (estate_is_region(cluster->region))
 		return;
 	reader_note(twin, cluster, cluster->region,
-	    "this version of localhsm doesn't recognize the cluster's Region, so the local replica "
-	    "uses Region %s",
+	    "this version of localhsm doesn't recognize the cluster's Region, so the twin uses "
+	    "Region %s",
 	    other);
 	memcpy(cluster->region, other, strlen(other) + 1);
 	cluster->shown &= ~(unsigned)SHOWN_REGION;
