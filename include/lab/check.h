@@ -156,20 +156,40 @@ MUST_CHECK int check_lists(const char *directory, int64_t now, const struct chec
 /* Records that this host's client configuration exists but could not be loaded. */
 void check_note_unreadable_config(struct check_report *report, const struct error *cause);
 
+/* Describes how to repair one user or key. All fields are zero if no repair was determined. */
+struct check_repair {
+	const char *command; /* The repair command, or NULL. */
+	/*
+	 * Explains who must run the command and what it requires. If there is no command, explains
+	 * why.
+	 */
+	const char *advice;
+	struct repair_prerequisites terms;
+};
+
+/* Has one entry for each user and each key of a cluster, in the order of its struct inventory. */
+struct check_repairs {
+	struct check_repair *users, *keys;
+};
+
 /*
  * The remaining functions are the individual steps of a check, for callers that have already read a
  * cluster. Call them in the order in which they are declared.
  */
 
 /*
- * Determines how to repair each inconsistent user and key of a simulated cluster, and stores the
- * advice and commands in 'inventory'. Call this inside the transaction in which the cluster was
+ * Determines how to repair each inconsistent user and key of a simulated cluster. The result is
+ * allocated from the inventory's pool. Call this inside the transaction in which the cluster was
  * read.
  */
-MUST_CHECK int check_find_repairs(struct inventory *inventory, struct error *err);
-/* Applies every rule to one cluster, and adds the cluster and the results to the report. */
-MUST_CHECK int check_apply(const struct inventory *inventory, enum severity min_severity,
-    struct check_report *report, struct error *err);
+MUST_CHECK int check_find_repairs(
+    const struct inventory *inventory, struct check_repairs *repairs, struct error *err);
+/*
+ * Applies every rule to one cluster, and adds the cluster and the results to the report. If
+ * 'repairs' is NULL, findings about inconsistent keys get only general advice.
+ */
+MUST_CHECK int check_apply(const struct inventory *inventory, const struct check_repairs *repairs,
+    enum severity min_severity, struct check_report *report, struct error *err);
 /* Sorts the report's findings. Call this after check_apply() has added the last cluster. */
 MUST_CHECK int check_sort(struct check_report *report, struct error *err);
 

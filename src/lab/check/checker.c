@@ -323,12 +323,13 @@ static void apply_rules(struct checker *checker)
 	apply_rule(checker, RULE_MISSING_LIST);
 }
 
-int check_apply(const struct inventory *inventory, enum severity min_severity,
-    struct check_report *report, struct error *err)
+int check_apply(const struct inventory *inventory, const struct check_repairs *repairs,
+    enum severity min_severity, struct check_report *report, struct error *err)
 {
 	struct checker checker = {.cluster = inventory,
 	    .report = report,
 	    .pool = &report->pool,
+	    .key_repairs = repairs ? repairs->keys : NULL,
 	    .min_severity = min_severity};
 	struct checked_cluster *added =
 	    POOL_ADD(&report->pool, report->clusters, report->n_clusters);

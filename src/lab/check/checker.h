@@ -33,7 +33,7 @@ struct repair_context {
 	uint64_t to_replace; /* A mask of the HSMs that must be replaced to end a lockout. */
 	bool is_replacement_safe;
 	/* Caches the advice and repair command that repair_user() builds for each user. */
-	struct spread *user_repairs;
+	struct check_repair *user_repairs;
 };
 
 /* Describes data that a rule needs but can't find in the inventory. */
@@ -69,6 +69,8 @@ struct checker {
 	struct pool *pool;
 	struct pool scratch;
 	struct repair_context repairs;
+	/* The repair for each key, from check_find_repairs(), or NULL. */
+	const struct check_repair *key_repairs;
 	/*
 	 * One flag for each key, which is true if a problem with the key has been reported. A
 	 * finding that recommends an irreversible change to the key counts only if it includes a

@@ -12,13 +12,14 @@ static int check_cluster(struct estate *estate, const struct cluster_row *row, b
 {
 	struct pool pool = {0};
 	struct inventory inventory;
+	struct check_repairs repairs = {0};
 	int rc =
 	    inventory_read(&pool, estate, row, is_only_cluster, request->config, &inventory, err);
 
 	if (rc == 0)
-		rc = check_find_repairs(&inventory, err);
+		rc = check_find_repairs(&inventory, &repairs, err);
 	if (rc == 0)
-		rc = check_apply(&inventory, request->min_severity, report, err);
+		rc = check_apply(&inventory, &repairs, request->min_severity, report, err);
 	inventory_done(&inventory);
 	pool_done(&pool);
 	return rc;

@@ -15,7 +15,7 @@ static int check_cluster(const struct saved_inventory *saved, const struct liste
 
 	inventory.saved.is_first_cluster = report->n_clusters == 0;
 	if (rc == 0)
-		rc = check_apply(&inventory, min_severity, report, err);
+		rc = check_apply(&inventory, NULL, min_severity, report, err);
 	pool_done(&pool);
 	return rc;
 }

@@ -22,7 +22,6 @@
 
 #include "base/pool.h"
 #include "lab/key.h"
-#include "lab/steps.h"
 #include "lab/twin.h"
 #include "localhsm/client-entry.h"
 #include "partition/merged/merged.h"
@@ -97,17 +96,6 @@ struct spread {
 	 * identical.
 	 */
 	const struct key_variance *variance;
-	/*
-	 * The remaining fields describe how to fix an inconsistency between the HSMs. They are set
-	 * by check_find_repairs().
-	 */
-	struct repair_prerequisites terms;
-	const char *command; /* The command that repairs the inconsistency, or NULL. */
-	/*
-	 * Explains who must run the command and what it requires. If there is no command, explains
-	 * why.
-	 */
-	const char *advice;
 };
 
 struct inventory_user {

@@ -156,7 +156,7 @@ static int check_listed(const struct planner *planner, struct plan_side *side, s
 	rc = inventory_from_saved(&pool, saved, listed, planner->plan->date, &cluster, err);
 	if (rc == 0) {
 		use_real_anchors(&side->cluster, &cluster);
-		rc = check_apply(&cluster, SEVERITY_ADVICE, &side->listed_checks, err);
+		rc = check_apply(&cluster, NULL, SEVERITY_ADVICE, &side->listed_checks, err);
 	}
 	pool_done(&pool);
 	return rc == 0 ? check_sort(&side->listed_checks, err) : rc;
@@ -172,7 +172,7 @@ static int read_side(struct planner *planner, struct plan_side *side, struct err
 		rc = inventory_read_history(cluster, err);
 	side->checks.is_brief = side->listed_checks.is_brief = true;
 	if (rc == 0)
-		rc = check_apply(cluster,
+		rc = check_apply(cluster, NULL,
 		    planner->request->saved ? SEVERITY_WARNING : SEVERITY_ADVICE, &side->checks,
 		    err);
 	if (rc == 0)

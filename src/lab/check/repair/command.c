@@ -92,7 +92,7 @@ void repair_prepare(struct checker *checker)
 	struct repair_context *context = &checker->repairs;
 
 	context->user_repairs =
-	    pool_array(&checker->scratch, cluster->n_users, sizeof(struct spread));
+	    pool_array(&checker->scratch, cluster->n_users, sizeof(*context->user_repairs));
 	for (size_t i = 0; i < cluster->n_hsms; i++)
 		context->has_faults |= has_blocking_fault(&cluster->hsms[i]);
 	context->obstacle = find_obstacle(checker);
@@ -292,45 +292,55 @@ void repair_add_key_step(
 
 /* Repairs that are shared by several findings */
 
-void repair_save(struct checker *checker, struct pool *pool, struct spread *spread)
+void repair_save(struct checker *checker, struct pool *pool, struct check_repair *repair)
 {
 	const char *command = pool_take(pool, &checker->command);
 
-	spread->command = command[0] != '\0' ? command : NULL;
-	spread->advice = pool_take(pool, &checker->advice);
-	spread->terms = checker->terms;
+	repair->command = command[0] != '\0' ? command : NULL;
+	repair->advice = pool_take(pool, &checker->advice);
+	repair->terms = checker->terms;
 	checker->terms = (struct repair_prerequisites){0};
 }
 
-void repair_load(struct checker *checker, const struct spread *spread)
+void repair_load(struct checker *checker, const struct check_repair *repair)
 {
-	bytes_append_text(&checker->advice, spread->advice);
-	bytes_append_text(&checker->command, spread->command ? spread->command : "");
-	checker->terms = spread->terms;
+	bytes_append_text(&checker->advice, repair->advice);
+	bytes_append_text(&checker->command, repair->command ? repair->command : "");
+	checker->terms = repair->terms;
 }
 
-int check_find_repairs(struct inventory *inventory, struct error *err)
+int check_find_repairs(
+    const struct inventory *inventory, struct check_repairs *repairs, struct error *err)
 {
 	struct checker checker = {.cluster = inventory, .pool = inventory->pool};
+	const struct check_repairs found = {
+	    .users = pool_array(inventory->pool, inventory->n_users, sizeof(*found.users)),
+	    .keys = pool_array(inventory->pool, inventory->n_keys, sizeof(*found.keys))};
 	int rc;
 
 	assert(!inventory->is_from_lists);
+	if (!found.users || !found.keys)
+		return error_raise(err, ERR_MEMORY);
 	repair_prepare(&checker);
 	rc = pool_check(&checker.scratch, err);
 	for (size_t i = 0; rc == 0 && i < inventory->n_users; i++) {
-		struct inventory_user *user = &inventory->users[i];
+		const struct inventory_user *user = &inventory->users[i];
 
 		if (!user->is_inconsistent && !user->spread.differs)
 			continue;
 		repair_user(&checker, user);
-		repair_save(&checker, inventory->pool, &user->spread);
+		repair_save(&checker, inventory->pool, &found.users[i]);
 	}
 	for (size_t i = 0; rc == 0 && i < inventory->n_keys; i++) {
 		if (!inventory->keys[i].is_inconsistent)
 			continue;
 		rc = repair_key(&checker, i, err);
-		repair_save(&checker, inventory->pool, &inventory->key_spreads[i]);
+		repair_save(&checker, inventory->pool, &found.keys[i]);
 	}
 	checker_done(&checker);
-	return rc == 0 ? pool_check(inventory->pool, err) : rc;
+	if (rc == 0)
+		rc = pool_check(inventory->pool, err);
+	if (rc == 0)
+		*repairs = found;
+	return rc;
 }

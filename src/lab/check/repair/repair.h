@@ -69,11 +69,11 @@ void repair_add_key_step(struct checker *checker, const struct key_record *key,
     const char *attribute, const char *value);
 /*
  * These functions cache a finding's advice and repair command, so that other findings can reuse
- * them. repair_save() moves both from the current finding into 'spread'. repair_load() copies both
- * from 'spread' into the current finding.
+ * them. repair_save() moves both from the current finding into 'repair'. repair_load() copies both
+ * from 'repair' into the current finding.
  */
-void repair_save(struct checker *checker, struct pool *pool, struct spread *spread);
-void repair_load(struct checker *checker, const struct spread *spread);
+void repair_save(struct checker *checker, struct pool *pool, struct check_repair *repair);
+void repair_load(struct checker *checker, const struct check_repair *repair);
 
 /*
  * Adds advice and a repair command for a user account that is locked or differs between HSMs. The

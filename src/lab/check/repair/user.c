@@ -322,7 +322,8 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
  */
 void repair_user(struct checker *checker, const struct inventory_user *user)
 {
-	struct spread *cached = &checker->repairs.user_repairs[user - checker->cluster->users];
+	struct check_repair *cached =
+	    &checker->repairs.user_repairs[user - checker->cluster->users];
 
 	/*
 	 * The finding's advice and repair command are cached below for reuse. They must be empty

@@ -8,10 +8,12 @@
  * Adds the key's cached advice and repair command to the finding. If check_find_repairs() didn't
  * cache any, adds general advice instead.
  */
-static void load_key_repair(struct checker *checker, const struct spread *spread)
+static void load_key_repair(struct checker *checker, const struct key_record *key)
 {
-	if (spread->advice)
-		repair_load(checker, spread);
+	const size_t index = (size_t)(key - checker->cluster->keys);
+
+	if (checker->key_repairs && checker->key_repairs[index].advice)
+		repair_load(checker, &checker->key_repairs[index]);
 	else
 		advise(checker, "If the only problem is that some HSMs don't have the key, AWS "
 				"copies it to them automatically. " ASK_THE_HSMS);
@@ -140,7 +142,7 @@ void rule_inconsistent_key(struct checker *checker)
 		if (cluster->is_from_lists && cluster->keys[i].disputed != 0)
 			advise(checker, ASK_THE_HSMS);
 		else
-			load_key_repair(checker, spread);
+			load_key_repair(checker, &cluster->keys[i]);
 	}
 }
 
@@ -193,7 +195,7 @@ static void examine_key_access(
 		: "None of the reachable HSMs has both this key and the account of the user who "
 		  "owns it.");
 	if (spread->missing_on != 0)
-		load_key_repair(checker, spread);
+		load_key_repair(checker, key);
 	else
 		repair_user(checker, owner);
 }

@@ -94,6 +94,7 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 {
 	struct check_report *checks = &collector->status->checks;
 	const size_t first = checks->n_findings;
+	struct check_repairs repairs = {0};
 	int rc;
 
 	SET_TEXT(cluster->name, inventory->name);
@@ -106,13 +107,15 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 	    pool_array(&collector->status->pool, inventory->n_hsms, sizeof(*cluster->hsms));
 	if (!cluster->hsms)
 		return error_raise(err, ERR_MEMORY);
-	rc = check_apply(inventory, SEVERITY_WARNING, checks, err);
+	rc = check_find_repairs(inventory, &repairs, err);
+	if (rc == 0)
+		rc = check_apply(inventory, &repairs, SEVERITY_WARNING, checks, err);
 	for (size_t i = first; rc == 0 && i < checks->n_findings; i++)
 		count_finding(cluster, &checks->findings[i]);
 	for (size_t i = 0; rc == 0 && i < inventory->n_hsms; i++)
 		rc = add_hsm(collector->store, cluster, &inventory->hsms[i], err);
 	if (rc == 0)
-		status_add_items(collector, cluster, inventory);
+		status_add_items(collector, cluster, inventory, &repairs);
 	return rc == 0 ? status_add_tokens(collector, cluster, inventory, err) : rc;
 }
 
@@ -135,8 +138,6 @@ static int add_cluster(
 	cluster->state = row->state;
 	if (rc == 0)
 		rc = find_source(collector->store, cluster, err);
-	if (rc == 0)
-		rc = check_find_repairs(&inventory, err);
 	if (rc == 0)
 		rc = add_contents(collector, cluster, &inventory, err);
 	inventory_done(&inventory);

@@ -7,7 +7,7 @@
 
 /* Counts the item, and adds it to the list unless the caller asked only for the total. */
 static void add_item(struct pool *pool, struct status_list *page, const struct status_range *range,
-    const struct status_item *item, const struct spread *spread)
+    const struct status_item *item, const struct spread *spread, const struct check_repair *repair)
 {
 	struct status_item *added;
 
@@ -19,13 +19,13 @@ static void add_item(struct pool *pool, struct status_list *page, const struct s
 	added->held_by = spread->held_by;
 	added->missing_on = spread->missing_on;
 	added->differs = spread->differs;
-	added->command = pool_text(pool, spread->command);
-	added->needs_session = spread->command && spread->terms.needs_session;
-	added->advice = pool_text(pool, spread->advice);
+	added->command = pool_text(pool, repair->command);
+	added->needs_session = repair->command && repair->terms.needs_session;
+	added->advice = pool_text(pool, repair->advice);
 }
 
 static void add_user(struct collector *collector, struct status_item item,
-    const struct inventory_user *user, const char *search)
+    const struct inventory_user *user, const struct check_repair *repair, const char *search)
 {
 	struct status *status = collector->status;
 
@@ -37,14 +37,16 @@ static void add_user(struct collector *collector, struct status_item item,
 	item.is_locked = user->is_locked;
 	item.is_registered = user->quorum;
 	item.has_mfa = user->mfa;
-	add_item(&status->pool, &status->users, &collector->query->users, &item, &user->spread);
-	if (user->spread.advice)
+	add_item(
+	    &status->pool, &status->users, &collector->query->users, &item, &user->spread, repair);
+	if (repair->advice)
 		add_item(&status->pool, &status->inconsistent, &collector->query->inconsistent,
-		    &item, &user->spread);
+		    &item, &user->spread, repair);
 }
 
 static void add_key(struct collector *collector, struct status_item item,
-    const struct key_record *key, const struct spread *spread, const char *search)
+    const struct key_record *key, const struct spread *spread, const struct check_repair *repair,
+    const char *search)
 {
 	struct status *status = collector->status;
 
@@ -57,14 +59,14 @@ static void add_key(struct collector *collector, struct status_item item,
 	SET_TEXT(item.owner, key->owner);
 	item.kind = key_type_name(key->spec.type);
 	item.key_class = key_class_name(key->class);
-	add_item(&status->pool, &status->keys, &collector->query->keys, &item, spread);
-	if (spread->advice)
+	add_item(&status->pool, &status->keys, &collector->query->keys, &item, spread, repair);
+	if (repair->advice)
 		add_item(&status->pool, &status->inconsistent, &collector->query->inconsistent,
-		    &item, spread);
+		    &item, spread, repair);
 }
 
 void status_add_items(struct collector *collector, const struct status_cluster *cluster,
-    const struct inventory *inventory)
+    const struct inventory *inventory, const struct check_repairs *repairs)
 {
 	const char *search = collector->query->search ? collector->query->search : "";
 	const char *region = collector->query->region;
@@ -73,9 +75,10 @@ void status_add_items(struct collector *collector, const struct status_cluster *
 	if (region && strcmp(region, cluster->region) != 0)
 		return;
 	for (size_t i = 0; i < inventory->n_users; i++)
-		add_user(collector, item, &inventory->users[i], search);
+		add_user(collector, item, &inventory->users[i], &repairs->users[i], search);
 	for (size_t i = 0; i < inventory->n_keys; i++)
-		add_key(collector, item, &inventory->keys[i], &inventory->key_spreads[i], search);
+		add_key(collector, item, &inventory->keys[i], &inventory->key_spreads[i],
+		    &repairs->keys[i], search);
 }
 
 static int by_label(const void *a, const void *b)

@@ -28,7 +28,7 @@ MUST_CHECK int status_add_kms(struct collector *collector, struct error *err);
 MUST_CHECK int status_add_appliances(struct collector *collector, struct error *err);
 /* These functions add the users, keys, and quorum tokens of one cluster. */
 void status_add_items(struct collector *collector, const struct status_cluster *cluster,
-    const struct inventory *inventory);
+    const struct inventory *inventory, const struct check_repairs *repairs);
 MUST_CHECK int status_add_tokens(struct collector *collector, const struct status_cluster *cluster,
     const struct inventory *inventory, struct error *err);
 /*
