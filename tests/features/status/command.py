@@ -210,7 +210,7 @@ class StatusTest(LabTest):
         self.assertNotIn('id="twins"', self.page())
         self.estate = self.lab.estate("listed")
         self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD)
-        self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.*: This cluster is a local replica')
+        self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.*: This cluster is a twin')
         self.assertIn("This cluster is a twin", self.screen("--region", "eu-west-1"))
 
     def test_locked_user_is_shown_by_name(self):
