@@ -12,7 +12,7 @@ import sys
 from demo import AES, ALL, LOGIN, DemoTest, codes, main
 
 HERE = pathlib.Path(__file__).resolve().parent
-APPENDIX = HERE.parents[1] / "scripts" / "runbooks" / "classic-appendix.txt"
+APPENDIX = HERE.parents[2] / "scripts" / "runbooks" / "classic-appendix.txt"
 UPDATE = "--update" in sys.argv
 
 # Input for one session that uses every menu entry. It covers successful calls, failing calls, and the invalid response
