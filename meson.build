@@ -88,6 +88,8 @@ foreach row : program_folders
 endforeach
 
 client_prefix = ['-DCLIENT_PREFIX="@0@"'.format(get_option('client-prefix'))]
+# The version of AWS's Client SDK that is part of the JAR file's name.
+sdk_version = '5.18.1'
 version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
 # Build options that our static libraries share. Implicit include directories are off, because our time.h would hide the
 # system's.

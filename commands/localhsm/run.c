@@ -34,7 +34,9 @@ enum option {
 	OPT_SNAPSHOT,
 	OPT_STRICT,
 	OPT_NETWORK,
-	OPT_GUESS
+	OPT_GUESS,
+	OPT_FAIL_ON,
+	OPT_NO_WARN
 };
 
 static const struct option_choice modes[] = {
@@ -50,6 +52,18 @@ static const struct option_choice guesses[] = {
 #define STANDING RECORDED
 #include "base/guesses.def"
 };
+
+enum threshold { FAIL_NEVER, FAIL_ON_WARNING };
+
+static const struct option_choice thresholds[] = {
+    [FAIL_NEVER] = {.value = "never", .help = "Warnings don't change the exit status"},
+    [FAIL_ON_WARNING] = {.value = "warning",
+	.help = "Exit with status 1 if the command succeeds but causes a warning"},
+};
+
+static const struct option_choice risks[] = {
+#define RISK_CHOICE(constant, name, description) [constant] = {(name), (description)},
+    EACH_RISK(RISK_CHOICE)};
 
 static const struct option_spec options[] = {
     [OPT_COMMAND] = {.type = OPTION_LIST,
@@ -95,6 +109,18 @@ static const struct option_spec options[] = {
 	.help = "Simulate what happens if one of localhsm's guesses about AWS is wrong. NAME "
 		"identifies the guess, and is not case-sensitive. You can use hyphens instead of "
 		"underscores in NAME"},
+    [OPT_FAIL_ON] = {.name = "fail-on",
+	CHOICES(thresholds),
+	.metavar = "SEVERITY",
+	.default_text = "never",
+	.help = "Whether a warning about a production risk makes 'localhsm run' fail"},
+    [OPT_NO_WARN] = {.name = "no-warn",
+	.type = OPTION_LIST,
+	.flags = OPTION_REPEATS,
+	.choices = risks,
+	.n_choices = ARRAY_LENGTH(risks),
+	.metavar = "NAME",
+	.help = "Turn off this warning. Repeat the option for more warnings"},
 };
 
 static const struct example examples[] = {
@@ -120,6 +146,18 @@ struct run {
 	struct scratch scratch;
 	struct child child;
 };
+
+static bool is_turned_off(const struct args *args, enum risk risk)
+{
+	size_t count;
+	const char *const *names = args_list(args, OPT_NO_WARN, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(names[i], risk_name(risk)) == 0)
+			return true;
+	}
+	return false;
+}
 
 static int check(const struct args *args, struct error *err)
 {
@@ -250,6 +288,25 @@ static int export_credentials(const struct run *run, struct error *err)
 	    "CLOUDHSM_PIN", secret_text(args_secret_at(run->args, OPT_CRYPTO_USER, 0)), err);
 }
 
+/* Tells the libraries which warnings are turned off, so that they don't probe for those risks. */
+static int export_turned_off_warnings(const struct run *run, struct error *err)
+{
+	static const char *const variable = NO_WARN_VARIABLE;
+	struct bytes names = BYTES_INIT;
+	int rc;
+
+	if (!args_has(run->args, OPT_NO_WARN))
+		return environment_remove(&variable, 1, err);
+	for (enum risk risk = 0; risk < RISK_COUNT; risk++) {
+		if (is_turned_off(run->args, risk))
+			bytes_append_format(&names, "%s ", risk_name(risk));
+	}
+	rc = bytes_failed(&names) ? error_raise(err, ERR_MEMORY)
+				  : environment_set(variable, bytes_text(&names), err);
+	bytes_done(&names);
+	return rc;
+}
+
 /*
  * Chooses whether to block the child process's network access. If the parent is 'localhsm drill',
  * warnings about network isolation are suppressed, because the parent has already printed them.
@@ -294,6 +351,8 @@ static int prepare(struct run *run, struct error *err)
 		rc = export_credentials(run, err);
 	if (rc == 0)
 		rc = run_collect_diagnostics(&environment_variables, &run->scratch, err);
+	if (rc == 0)
+		rc = export_turned_off_warnings(run, err);
 	if (rc == 0)
 		rc = choose_guess(args_text(run->args, OPT_GUESS), err);
 	if (rc == 0)
@@ -356,14 +415,36 @@ static void print_line(void *context, const char *label, const char *text)
 	context_say(context, label, text);
 }
 
-static void show_library_errors(const struct run *run)
+/* Prints the libraries' diagnostics, and applies --fail-on to the exit status. */
+static void summarize(struct run *run)
 {
+	struct run_summary summary = {
+	    .has_failed = run->child.status != 0, .print = print_line, .context = run->context};
 	struct error failure = ERROR_INIT;
+	int rc;
 
-	if (run_summarize_diagnostics(&run->scratch, print_line, run->context, &failure) == 0)
+	for (enum risk risk = 0; risk < RISK_COUNT; risk++)
+		summary.is_turned_off[risk] = is_turned_off(run->args, risk);
+	rc = run_summarize_diagnostics(&run->scratch, &summary, &failure);
+	if (rc != 0 &&
+	    (summary.has_failed || args_choice(run->args, OPT_FAIL_ON) == FAIL_ON_WARNING)) {
+		error_prefix(&failure,
+		    "Can't show the errors and warnings that the CloudHSM libraries reported");
+		context_warn(run->context, failure.text);
+	}
+	if (summary.has_failed || args_choice(run->args, OPT_FAIL_ON) != FAIL_ON_WARNING)
 		return;
-	error_prefix(&failure, "Can't show the errors that the CloudHSM libraries reported");
-	context_warn(run->context, failure.text);
+	if (rc != 0) {
+		run->child.status = STATUS_RUN_FAILED;
+	} else if (summary.n_warnings > 0) {
+		run->child.status = EXIT_FAILURE;
+	} else if (summary.is_truncated) {
+		context_say(run->context, "localhsm run",
+		    "Warnings might be missing, because the libraries reported too many errors or "
+		    "the temporary directory is full. Free some space, or run your tests in "
+		    "smaller batches.");
+		run->child.status = STATUS_RUN_FAILED;
+	}
 }
 
 static int run_command(struct command_context *context, const struct args *args,
@@ -388,8 +469,8 @@ static int run_command(struct command_context *context, const struct args *args,
 		rc = serve_command(&run, &failure);
 	if (rc != 0)
 		show_failure(context, &failure);
-	else if (run.child.status != 0)
-		show_library_errors(&run);
+	else
+		summarize(&run);
 	if (rc != 0 && interrupt_signal() != 0)
 		child_set_signal(&run.child, interrupt_signal());
 	aws_settings_done(&run.aws);
@@ -420,7 +501,8 @@ const struct command command_run = {
 	"Otherwise, localhsm generates a random password and passes it to the command in that "
 	"variable.\n\n"
 	"'localhsm run' adds localhsm's programs to the beginning of PATH. It sets "
-	"LOCALHSM_PKCS11_MODULE to the path of the PKCS #11 library, and sets LOCALHSM_RUN to 1. "
+	"LOCALHSM_RUN to 1, and passes the libraries' paths in LOCALHSM_PKCS11_MODULE, "
+	"LOCALHSM_JCE_JAR, LOCALHSM_OPENSSL_ENGINE, and LOCALHSM_OPENSSL_PROVIDER. "
 	"The AWS CLI and the AWS SDKs call a local endpoint, whose address is in AWS_ENDPOINT_URL. "
 	"The command receives dummy AWS credentials instead of your real ones. The command can "
 	"still select your AWS profiles by name, and the profiles keep their Region and output "
@@ -429,11 +511,18 @@ const struct command command_run = {
 	"see localhsm-environment(7).\n\n"
 	"If the command fails, 'localhsm run' summarizes the errors that the PKCS #11, JCE, and "
 	"OpenSSL libraries returned. For each distinct error, the summary shows the number of "
-	"occurrences, the cause, and the fix. The summary also warns about likely mistakes, such "
-	"as creating a key that can't be used for any operation. This summary goes to standard "
-	"error, and is limited to 15 errors and 5 warnings. The most frequent errors are listed "
-	"first. Errors that are usually side effects of another failure, such as "
-	"CKR_USER_ALREADY_LOGGED_IN, are listed last.\n\n"
+	"occurrences, the cause, and the fix. The summary also has notes about likely mistakes, "
+	"such as creating a key that can't be used for any operation. This summary goes to "
+	"standard "
+	"error, and is limited to 15 errors and 5 notes. The last error is listed first, because "
+	"it "
+	"probably stopped the command. Errors that were retried successfully, or that are usually "
+	"side effects of another failure, are listed last.\n\n"
+	"Even if the command succeeds, 'localhsm run' warns about behavior that is slow or "
+	"unreliable "
+	"on a real cluster, such as searching for a key before every signature. For the exact "
+	"rules, "
+	"see PRODUCTION WARNINGS in localhsm-pkcs11(7).\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, non-root users can't use sudo. If your estate is "
 	"stored in PostgreSQL, the command can connect to the database only through a Unix socket. "

@@ -1,8 +1,8 @@
 /*
- * A diagnostic is an error or a warning that the PKCS #11, JCE, or OpenSSL library reports to
- * 'localhsm run'. That command creates an empty file and passes its path in an environment
+ * A diagnostic is an error, a note, or a warning that the PKCS #11, JCE, or OpenSSL library reports
+ * to 'localhsm run'. That command creates an empty file and passes its path in an environment
  * variable. The libraries append one line for each diagnostic, and 'localhsm run' summarizes the
- * file if the application fails.
+ * file when the application exits.
  *
  * The client's log can't serve this purpose: users can move it or turn it off, and other
  * applications write to it at the same time.
@@ -15,6 +15,8 @@
 #include <stdbool.h>
 
 #define DIAGNOSTICS_VARIABLE "LOCALHSM_RUN_DIAGNOSTICS"
+/* Lists the names of the warnings that the user has turned off, separated by spaces. */
+#define NO_WARN_VARIABLE "LOCALHSM_RUN_NO_WARN"
 /* The file stops growing at this size, so that an application's retry loop can't fill the disk. */
 #define DIAGNOSTICS_SIZE_MAX (64L << 20)
 
@@ -25,15 +27,43 @@ enum diagnostic_kind {
 	 * one that applications routinely ignore.
 	 */
 	DIAGNOSTIC_SECONDARY_ERROR,
+	/* A likely mistake that can make the application fail, although no call has failed. */
+	DIAGNOSTIC_NOTE,
+	/* A production risk, which is shown even if the application succeeds. */
 	DIAGNOSTIC_WARNING,
+	/*
+	 * Cancels one earlier diagnostic that has the same texts. A library reports a problem as
+	 * soon as it appears and withdraws it later, because the process can be killed at any time.
+	 */
+	DIAGNOSTIC_WITHDRAWAL,
 };
 
-/* An error or warning from a library. No field may be NULL or contain a secret. */
+/* The production risks. Each has a constant, the name that users see, and a description. */
+#define EACH_RISK(X)                                                                               \
+	X(RISK_REPEATED_SEARCH, "repeated-search",                                                 \
+	    "The application searches for a key repeatedly")                                       \
+	X(RISK_REPEATED_LOGIN, "repeated-login", "The application logs in repeatedly")             \
+	X(RISK_SESSION_KEY_LEAK, "session-key-leak", "Session keys accumulate")                    \
+	X(RISK_SESSION_LEAK, "session-leak", "Open sessions accumulate")                           \
+	X(RISK_USE_AFTER_FORK, "use-after-fork", "A child process uses its parent's sessions")     \
+	X(RISK_SHARED_LOGIN, "shared-login", "A logout ends a login that other code still needs")  \
+	X(RISK_SHARED_SESSION, "shared-session", "Several threads use one session at the same time")
+
+enum risk {
+#define RISK_CONSTANT(constant, name, description) constant,
+	EACH_RISK(RISK_CONSTANT) RISK_COUNT
+};
+
+const char *risk_name(enum risk risk);
+
+/* No field may be NULL or contain a secret. */
 struct diagnostic {
 	enum diagnostic_kind kind;
+	enum risk risk;      /* Used only for a warning. */
 	const char *library; /* library name, such as "PKCS #11" */
 	/*
-	 * The failed call, such as "C_SignInit returned CKR_FUNCTION_FAILED". Empty for a warning.
+	 * The failed call, such as "C_SignInit returned CKR_FUNCTION_FAILED", or the behavior that
+	 * caused a warning. Empty for a note.
 	 */
 	const char *failure;
 	const char *cause;
@@ -41,7 +71,7 @@ struct diagnostic {
 };
 
 /*
- * Appends an error or warning to the file at 'path', as one line. Does nothing if the file doesn't
+ * Appends a diagnostic to the file at 'path', as one line. Does nothing if the file doesn't
  * exist. Write errors are ignored, and errno is preserved.
  */
 void diagnostic_append(const char *path, const struct diagnostic *diagnostic);

@@ -1,18 +1,22 @@
 /*
- * Collects the errors and warnings that the CloudHSM libraries report while a command runs, and
+ * Collects the diagnostics that the CloudHSM libraries report while a command runs, and
  * summarizes them. See also base/diagnostic.h.
  */
 #ifndef LOCALHSM_LAB_RUN_DIAGNOSTICS_H
 #define LOCALHSM_LAB_RUN_DIAGNOSTICS_H
 
 #include "base/attributes.h"
+#include "base/diagnostic.h"
+
+#include <stdbool.h>
+#include <stddef.h>
 
 struct error;
 struct run_variables;
 struct scratch;
 
 /*
- * Creates a file in which the CloudHSM libraries record their errors and warnings, and stores the
+ * Creates a file in which the CloudHSM libraries record their diagnostics, and stores the
  * file's path in an environment variable. Returns ERR_RUN or ERR_MEMORY on failure.
  *
  * Call this before run_hide_user_directories(). That function saves the variable's value, so that a
@@ -24,11 +28,21 @@ MUST_CHECK int run_collect_diagnostics(
 /* Prints "label: text" as a line. The text is untrusted, and must be escaped for the terminal. */
 typedef void run_print_fn(void *context, const char *label, const char *text);
 
+struct run_summary {
+	/* If false, errors and notes are omitted, because tests cause errors on purpose. */
+	bool has_failed;
+	bool is_turned_off[RISK_COUNT];
+	run_print_fn *print;
+	void *context;
+	size_t n_warnings; /* Output: the number of distinct warnings. */
+	bool is_truncated; /* Output: true if some diagnostics couldn't be recorded. */
+};
+
 /*
- * Prints each distinct error and warning once, up to a limit. Prints nothing if there are none.
- * Fails with ERR_FILE_READ or ERR_MEMORY.
+ * Prints each distinct diagnostic once, up to a limit. Prints nothing if there are none. Fails with
+ * ERR_FILE_READ or ERR_MEMORY.
  */
 MUST_CHECK int run_summarize_diagnostics(
-    const struct scratch *scratch, run_print_fn *print, void *context, struct error *err);
+    const struct scratch *scratch, struct run_summary *request, struct error *err);
 
 #endif

@@ -32,10 +32,20 @@ struct run_variables {
 	int (*remove)(const char *const *patterns, size_t count, struct error *err);
 };
 
+typedef int run_library_fn(
+    void *context, const char *variable, const char *path, struct error *err);
+/*
+ * Calls 'visit' with the absolute path of each library that was installed with the programs in the
+ * directory 'programs'. 'variable' is the environment variable for that path, such as
+ * LOCALHSM_PKCS11_MODULE. Skips libraries that weren't built. Stops at the first error from
+ * 'visit'.
+ */
+MUST_CHECK int run_each_library(
+    const char *programs, run_library_fn *visit, void *context, struct error *err);
+
 /*
  * Creates a directory of symbolic links to the localhsm programs in 'programs', and prepends it to
- * PATH. Also sets LOCALHSM_PKCS11_MODULE to the PKCS #11 library that was installed with those
- * programs. Fails with ERR_RUN or ERR_MEMORY.
+ * PATH. Also sets the variables of run_each_library(). Fails with ERR_RUN or ERR_MEMORY.
  */
 MUST_CHECK int run_put_programs_first(const struct run_variables *variables,
     const struct scratch *scratch, const char *programs, struct error *err);

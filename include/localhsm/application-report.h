@@ -1,5 +1,5 @@
 /*
- * Reports errors and warnings from the PKCS #11, OpenSSL, and Java libraries to the user. If an
+ * Reports errors and notes from the PKCS #11, OpenSSL, and Java libraries to the user. If an
  * application fails under 'localhsm run', that command prints a summary of them. Errors are also
  * saved in the journal, where 'localhsm report' finds them.
  *
@@ -15,6 +15,7 @@
 
 struct application;
 struct connection;
+struct diagnostic;
 struct error;
 struct key_filter;
 
@@ -38,12 +39,30 @@ void application_report_error(
     struct application *application, const struct failed_call *call, const struct error *err);
 
 /*
- * Logs a warning and reports it to the user. Use this function for a problem that may make the
- * application fail, even though no call has failed. Write the message in complete sentences.
- * Duplicate warnings are ignored.
+ * Tells 'localhsm run' that the application has retried a failed call successfully, so the failure
+ * is not what stopped the application. Pass the same arguments as to application_report_error().
  */
+void application_withdraw_error(
+    const struct application *application, const struct failed_call *call, const struct error *err);
+
+/*
+ * Reports a note, which describes a likely mistake that can make the application fail even though
+ * no call has failed. Write complete sentences. 'fix' may be empty. This function doesn't log the
+ * note. Returns false, and reports nothing, if the same cause was already reported.
+ */
+bool application_report_note(struct application *application, const char *cause, const char *fix);
+/* Withdraws a note that has turned out to be harmless. The note won't be reported again. */
+void application_withdraw_note(
+    const struct application *application, const char *cause, const char *fix);
+/* Reports a note that includes its own fix, and logs it as a warning. Duplicates are ignored. */
 void application_warn(struct application *application, const char *log_module, const char *format,
     ...) PRINTF_LIKE(3, 4);
+
+/*
+ * Sends a diagnostic to 'localhsm run', with the library's name filled in. Does nothing if this
+ * process wasn't started by 'localhsm run'. The mutex is not required.
+ */
+void application_send_to_run(const struct application *application, struct diagnostic diagnostic);
 
 /*
  * Tells the user why a key search returned no results, and logs the explanation. Does nothing if

@@ -14,7 +14,6 @@ if not has_java
   subdir_done()
 endif
 
-sdk_version = '5.18.1'
 java_prefix = get_option('client-prefix') != '' ? get_option('client-prefix') : get_option('prefix')
 jni = static_library('jni',
   'native/argument.c', 'native/call.c', 'native/entry.c', 'native/failure.c', 'native/find.c', 'native/make.c',

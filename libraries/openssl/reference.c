@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/guess.h"
 #include "libraries/openssl/hsm.h"
+#include "localhsm/application-report.h"
 #include "localhsm/application.h"
 #include "localhsm/crypto-context.h"
 #include "localhsm/key-absence.h"
@@ -152,7 +153,7 @@ static int try_all(struct application *application, struct lookup *lookup, struc
 		rc = try_key(application->connection, handles[i], lookup, err);
 	free(handles);
 	if (lookup->is_found)
-		ports_log(&application->host.ports, LOG_LEVEL_WARN, front_end.log_name,
+		application_warn(application, front_end.log_name,
 		    "The key file refers to key 0x%016" PRIx64
 		    ", but its public key matches key 0x%016" PRIx64
 		    ". The matching key is used instead",

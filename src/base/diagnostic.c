@@ -1,5 +1,5 @@
 /*
- * Writes and parses the errors that libraries report to 'localhsm run'. Each error is one line of
+ * Writes and parses the diagnostics that libraries report to 'localhsm run'. Each is one line of
  * tab-separated, escaped fields.
  */
 #include "base/diagnostic.h"
@@ -14,16 +14,30 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/*
+ * The first field of a line. A warning uses the name of its risk instead. A note is called
+ * "warning" here, because the JAR files of earlier releases write that word.
+ */
 static const char *const kinds[] = {[DIAGNOSTIC_ERROR] = "error",
     [DIAGNOSTIC_SECONDARY_ERROR] = "secondary",
-    [DIAGNOSTIC_WARNING] = "warning"};
+    [DIAGNOSTIC_NOTE] = "warning",
+    [DIAGNOSTIC_WITHDRAWAL] = "withdrawal"};
+
+const char *risk_name(enum risk risk)
+{
+#define RISK_NAME(constant, name, description) [constant] = (name),
+	static const char *const names[] = {EACH_RISK(RISK_NAME)};
+
+	return names[risk];
+}
 
 static void format_line(const struct diagnostic *diagnostic, struct bytes *line)
 {
 	const char *const fields[] = {
 	    diagnostic->library, diagnostic->failure, diagnostic->cause, diagnostic->fix};
 
-	bytes_append_text(line, kinds[diagnostic->kind]);
+	bytes_append_text(line, diagnostic->kind == DIAGNOSTIC_WARNING ? risk_name(diagnostic->risk)
+								       : kinds[diagnostic->kind]);
 	for (size_t i = 0; i < ARRAY_LENGTH(fields); i++) {
 		bytes_append_char(line, '\t');
 		visible_append_line(line, fields[i]);
@@ -52,6 +66,7 @@ bool diagnostic_parse(char *line, struct diagnostic *diagnostic)
 {
 	const char *kind = strsep(&line, "\t");
 
+	diagnostic->risk = RISK_COUNT;
 	diagnostic->library = strsep(&line, "\t");
 	diagnostic->failure = strsep(&line, "\t");
 	diagnostic->cause = strsep(&line, "\t");
@@ -63,10 +78,15 @@ bool diagnostic_parse(char *line, struct diagnostic *diagnostic)
 	if (!line || strchr(diagnostic->fix, '\t'))
 		return false;
 	for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
-		if (strcmp(kind, kinds[i]) == 0) {
+		if (kinds[i] && strcmp(kind, kinds[i]) == 0) {
 			diagnostic->kind = (enum diagnostic_kind)i;
 			return true;
 		}
+	}
+	diagnostic->kind = DIAGNOSTIC_WARNING;
+	for (diagnostic->risk = 0; diagnostic->risk < RISK_COUNT; diagnostic->risk++) {
+		if (strcmp(kind, risk_name(diagnostic->risk)) == 0)
+			return true;
 	}
 	return false;
 }

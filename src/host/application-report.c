@@ -1,5 +1,5 @@
 /*
- * Reports errors and warnings from the client libraries, such as PKCS #11. They are sent to
+ * Reports errors and notes from the client libraries, such as PKCS #11. They are sent to
  * 'localhsm run' and saved in the journal.
  */
 #include "localhsm/application-report.h"
@@ -31,14 +31,14 @@ static const char *library_name(const struct application *application)
 	static const char *const names[][2] = {{CONFIG_PKCS11, "PKCS #11"}, {CONFIG_JCE, "JCE"},
 	    {CONFIG_DYN, "OpenSSL engine"}, {CONFIG_OPENSSL_PROVIDER, "OpenSSL provider"}};
 
-	for (size_t i = 0; application->host.program && i < ARRAY_LENGTH(names); i++) {
-		if (strcmp(application->host.program, names[i][0]) == 0)
+	for (size_t i = 0; application->options.program && i < ARRAY_LENGTH(names); i++) {
+		if (strcmp(application->options.program, names[i][0]) == 0)
 			return names[i][1];
 	}
 	return "library";
 }
 
-static void send_to_run(const struct application *application, struct diagnostic diagnostic)
+void application_send_to_run(const struct application *application, struct diagnostic diagnostic)
 {
 	if (application->diagnostics_path[0] == '\0')
 		return;
@@ -92,30 +92,47 @@ static void add_to_journal(struct application *application, const char *call,
 		    failure.text);
 }
 
-void application_report_error(
-    struct application *application, const struct failed_call *call, const struct error *err)
+/* Describes a failed call. The result points into 'failure' and 'err'. */
+static struct diagnostic describe_error(
+    const struct failed_call *call, const struct error *err, char failure[CALL_TEXT_SIZE])
 {
-	char failure[CALL_TEXT_SIZE] = "An operation failed";
-	const struct diagnostic diagnostic = {
+	if (call->result)
+		(void)snprintf(failure, CALL_TEXT_SIZE, "%s returned %s", call->name, call->result);
+	else
+		(void)snprintf(
+		    failure, CALL_TEXT_SIZE, "%s failed", call->name ? call->name : "An operation");
+	return (struct diagnostic){
 	    .kind = call->is_secondary ? DIAGNOSTIC_SECONDARY_ERROR : DIAGNOSTIC_ERROR,
 	    .failure = failure,
 	    .cause = err->text,
 	    .fix = err->code == ERR_STRICT ? STRICT_FIX : err->hint};
+}
 
-	if (call->result)
-		(void)snprintf(
-		    failure, sizeof(failure), "%s returned %s", call->name, call->result);
-	else if (call->name)
-		(void)snprintf(failure, sizeof(failure), "The '%s' operation failed", call->name);
-	send_to_run(application, diagnostic);
+void application_report_error(
+    struct application *application, const struct failed_call *call, const struct error *err)
+{
+	char failure[CALL_TEXT_SIZE];
+	const struct diagnostic diagnostic = describe_error(call, err, failure);
+
+	application_send_to_run(application, diagnostic);
 	add_to_journal(application, call->name ? call->name : "request", &diagnostic, err);
 }
 
+void application_withdraw_error(
+    const struct application *application, const struct failed_call *call, const struct error *err)
+{
+	char failure[CALL_TEXT_SIZE];
+	struct diagnostic diagnostic = describe_error(call, err, failure);
+
+	diagnostic.kind = DIAGNOSTIC_WITHDRAWAL;
+	application_send_to_run(application, diagnostic);
+}
+
 /*
- * Returns true if this warning hasn't been seen before, and remembers it. Returns false for a
- * repeated warning, or if the maximum number of warnings has been reached.
+ * Returns true if this note hasn't been seen before, and remembers it. Returns false for a repeated
+ * note, or if the maximum number of notes has been reached.
  */
-static bool is_new_warning(struct application *application, const char *message)
+static bool is_new_note(struct application *application, const char *message)
 {
 	const uint32_t hash = names_hash(message, strlen(message));
 
@@ -129,11 +146,22 @@ static bool is_new_warning(struct application *application, const char *message)
 	return true;
 }
 
-static void send_warning_to_run(const struct application *application, const char *message)
+bool application_report_note(struct application *application, const char *cause, const char *fix)
 {
-	send_to_run(application,
+	if (!is_new_note(application, cause))
+		return false;
+	application_send_to_run(
+	    application, (struct diagnostic){
+			     .kind = DIAGNOSTIC_NOTE, .failure = "", .cause = cause, .fix = fix});
+	return true;
+}
+
+void application_withdraw_note(
+    const struct application *application, const char *cause, const char *fix)
+{
+	application_send_to_run(application,
 	    (struct diagnostic){
-		.kind = DIAGNOSTIC_WARNING, .failure = "", .cause = message, .fix = ""});
+		.kind = DIAGNOSTIC_WITHDRAWAL, .failure = "", .cause = cause, .fix = fix});
 }
 
 void application_warn(
@@ -145,10 +173,8 @@ void application_warn(
 	va_start(args, format);
 	sentence_vprint(message, sizeof(message), format, args);
 	va_end(args);
-	if (!is_new_warning(application, message))
-		return;
-	ports_log(&application->host.ports, LOG_LEVEL_WARN, log_module, "%s", message);
-	send_warning_to_run(application, message);
+	if (application_report_note(application, message, ""))
+		ports_log(&application->host.ports, LOG_LEVEL_WARN, log_module, "%s", message);
 }
 
 void application_explain_empty_search(
@@ -157,8 +183,8 @@ void application_explain_empty_search(
 	const char *cause = key_explain_absence(connection, filter, NULL);
 	char message[ERROR_TEXT_MAX];
 
-	if (cause[0] == '\0' || !is_new_warning(application, cause))
+	if (cause[0] == '\0')
 		return;
 	sentence_print(message, sizeof(message), KEY_NOT_FOUND "%s", cause);
-	send_warning_to_run(application, message);
+	(void)application_report_note(application, message, "");
 }

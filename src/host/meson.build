@@ -12,6 +12,8 @@ sources = files(
   'luna.c',
   'machine.c',
   'program.c',
+  'risk-count.c',
+  'risk-report.c',
   'strict.c',
   'trial.c',
 )

@@ -1,49 +1,16 @@
 #!/usr/bin/env python3
 """Tests how 'localhsm run' summarizes PKCS #11 errors, and how 'localhsm report' counts them."""
 
-import os
 import re
-import sys
 
 import lab
-import sanitizers
-from lab import PASSWORD, LabTest
+from run_case import LOAD, PIN, RunCase
 
-PIN = f"alice:{PASSWORD}"
-PRELUDE = f"""
-import contextlib, ctypes, sys
-sys.path[:] = {sys.path!r}
-import cryptoki as ck, pkcs11_case as p
-module = ck.Module({os.environ["LOCALHSM_TEST_PKCS11"]!r})
-module.call("C_Initialize", None)
-session = module.open()
-session.login({PIN!r})
-rejected = contextlib.suppress(ck.Refused)
-def aes(more):
-    return session.generate(p.AES_GEN, {{ck.VALUE_LEN: 32, ck.ENCRYPT: True, **more}})
-"""
 NOT_PRIVATE = "with rejected: aes({ck.PRIVATE: False})\n"
 TEMPORARY = ("--crypto-user", PIN)
 
 
-class RunErrorsTest(LabTest):
-    def setUp(self):
-        self.estate = self.lab.estate("hsm2m")
-
-    def application(self, code, status=3):
-        """Returns a command line that runs the Python code as a PKCS #11 application.
-
-        The command sets the environment variables that it needs, so it also works after 'env -i'.
-        """
-        return ["env", *(f"{name}={value}" for name, value in sanitizers.for_python().items()),
-                sys.executable, "-c", f"{PRELUDE}{code}\nsys.exit({status})"]
-
-    def summary(self, code, *options, status=3, prefix=()):
-        done = self.estate.run("localhsm", "run", "--network", *options, "--", *prefix,
-                               *self.application(code, status))
-        self.assertEqual((status, ""), (done.status, done.stdout), done.stderr)
-        return done.stderr
-
+class RunErrorsTest(RunCase):
     def test_each_error_is_shown_once_with_its_count_cause_and_fix(self):
         said = self.summary(NOT_PRIVATE + """
 for _ in range(3):
@@ -59,11 +26,11 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
         self.assertIn("returned 6 errors", headline)
         self.assertEqual(3, len(errors), said)
         for error, pattern in zip(errors, (
+                r"C_Encrypt returned CKR_MECHANISM_PARAM_INVALID .*1 time.*\n  Cause: .*own IV.*\n  Fix: .*zeros",
                 r"C_DecryptInit returned CKR_KEY_FUNCTION_NOT_PERMITTED \(PKCS #11, 3 times\).\n"
                 r"  Cause: .*CKA_DECRYPT is false.\n  Fix: .*CKA_DECRYPT true",
                 r"C_GenerateKey returned CKR_ATTRIBUTE_VALUE_INVALID .*2 times.*\n"
-                r"  Cause: .*CKA_PRIVATE.*\n  Fix: .*--private",
-                r"C_Encrypt returned CKR_MECHANISM_PARAM_INVALID .*1 time.*\n  Cause: .*own IV.*\n  Fix: .*zeros")):
+                r"  Cause: .*CKA_PRIVATE.*\n  Fix: .*--private")):
             self.assertRegex(error, pattern)
 
     def test_follow_on_errors_are_listed_last_and_survive_truncation(self):
@@ -75,7 +42,7 @@ for number in range(1, 21):
 module.call("C_Finalize", None)
 with rejected: module.call("C_Finalize", None)
 """, *TEMPORARY)
-        self.assertRegex(said, r"(?s)Error 1 of .*CKA_PRIVATE.*Fix the errors above first.\n\n"
+        self.assertRegex(said, r"(?s)Error 2 of .*CKA_PRIVATE.*Fix the problems above first.\n\n"
                                r"Error 15 of \d+: C_Login returned CKR_USER_ALREADY_LOGGED_IN .*5 times.*earlier test")
         self.assertNotIn("C_Finalize", said)
 
@@ -100,7 +67,7 @@ with open(os.environ["LOCALHSM_RUN_DIAGNOSTICS"], "a") as file: file.write("erro
         self.estate.run("configure-pkcs11", "--cluster-id", self.estate.clusters["source"], "--log-level", "error",
                         "--log-file", "/dev/null/log", check=True)
         said = self.summary('aes({ck.LABEL: b"orders"}); session.find({ck.LABEL: b"Orders"})')
-        self.assertRegex(said, r'no errors.*\n\nWarning: No key was found.*"Orders".*"orders"')
+        self.assertRegex(said, r'no errors.*\n\nNote: No key was found.*"Orders".*"orders"')
         self.assertNotIn("CKA_PRIVATE", said)
 
     def test_summary_survives_a_cleared_environment_in_a_temporary_estate(self):
@@ -125,10 +92,10 @@ for pin in "Secret-one", "Secret-one:alice", "alice:Secret-one":
 """, *TEMPORARY)
         self.assertIn("returned 319 errors", said)
         self.assertIn("C_Login returned CKR_PIN_INCORRECT", said)
-        self.assertEqual((15, 4), (len(re.findall("(?m)^Error ", said)), len(re.findall("(?m)^Warning: ", said))))
+        self.assertEqual((15, 4), (len(re.findall("(?m)^Error ", said)), len(re.findall("(?m)^Note: ", said))))
         self.assertIn(said.count("CKA_VALUE_LEN is"), (1, 2, 3))
         self.assertRegex(said, 'No key was found.*"Orders".*"orders"')
-        self.assertIn("omits 300 more distinct errors and 47 more warnings", said)
+        self.assertIn("omits 300 more distinct errors and 47 more notes", said)
         self.assertIn(r"\u{1b}[2J\n", said)
         self.assertNotRegex(said, "(?i)secret-one|[\x1b\t]")
 

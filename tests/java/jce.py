@@ -280,8 +280,8 @@ class Tools(JavaTest):
                               *self.tool_words("keytool", "-list", "-alias", "DATA")])
         said = self.estate.run("localhsm", "run", "--network", "--", "sh", "-c",
                                f"{keytool}; HSM_PASSWORD=Wrong-one {keytool}", env=USER).stderr
-        self.assertRegex(said, r"'login' operation failed \(JCE, 1 time\).\n  Cause: Incorrect .*\n  Fix: .*password")
-        self.assertRegex(said, r'Warning: No key was found.*"DATA".* has the label "data"')
+        self.assertRegex(said, r"login failed \(JCE, 1 time\).\n  Cause: Incorrect .*\n  Fix: .*password")
+        self.assertRegex(said, r'Note: No key was found.*"DATA".* has the label "data"')
         self.assertNotIn("Wrong-one", said)
 
     def test_run_and_report_include_argument_checks(self):

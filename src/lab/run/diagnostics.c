@@ -1,4 +1,4 @@
-/* Groups the errors and warnings that the libraries reported during a run, and prints them. */
+/* Groups the diagnostics that the libraries reported during a run, and prints them. */
 #include "lab/run-diagnostics.h"
 
 #include "base/array.h"
@@ -31,19 +31,26 @@
 #define SECONDARY_ERRORS_RESERVED 3
 /* If several messages differ only in a number or a label, at most this many are printed. */
 #define VARIANTS_SHOWN 3
-#define WARNINGS_SHOWN 5
+#define NOTES_SHOWN 5
+#define WARNINGS_SHOWN 10
 /* The printed explanation of an error's cause or fix is truncated to this many bytes. */
 #define TEXT_SHOWN 600
 
-static_assert(
-    WARNINGS_SHOWN <= ERRORS_SHOWN, "struct group_list must be large enough for the warnings");
+static_assert(NOTES_SHOWN <= ERRORS_SHOWN && WARNINGS_SHOWN <= ERRORS_SHOWN,
+    "struct group_list must be large enough for the notes and the warnings");
 
 /* Groups the messages that are identical apart from key and session handles. */
 struct group {
 	struct hash_link link;
 	const char *identity;
 	struct diagnostic first;
-	size_t count, position;
+	size_t count, n_withdrawn;
+	/*
+	 * The line numbers of the first occurrence, of the last one that wasn't withdrawn, and of
+	 * the one before that.
+	 */
+	size_t first_line, last_line, previous_line;
+	bool is_last_error;
 	bool is_shown;
 };
 
@@ -55,7 +62,7 @@ struct group_list {
 	size_t occurrences;
 	/*
 	 * The messages that were selected for printing. Each entry is the 'identity' field of a
-	 * struct group. The array is large enough for either errors or warnings.
+	 * struct group. The array is large enough for every type of diagnostic.
 	 */
 	const char *shown[ERRORS_SHOWN];
 	size_t n_shown;
@@ -64,10 +71,9 @@ struct group_list {
 struct summary {
 	struct pool pool;
 	struct hash_table groups;
-	struct group_list errors, warnings;
-	bool is_truncated;
-	run_print_fn *print;
-	void *context;
+	struct group_list errors, notes, warnings;
+	size_t n_lines;
+	struct run_summary *request;
 };
 
 int run_collect_diagnostics(
@@ -115,7 +121,9 @@ static void append_without_handles(struct bytes *out, const char *text)
 
 static struct group_list *list_of(struct summary *summary, const struct diagnostic *diagnostic)
 {
-	return diagnostic->kind == DIAGNOSTIC_WARNING ? &summary->warnings : &summary->errors;
+	if (diagnostic->kind == DIAGNOSTIC_WARNING)
+		return &summary->warnings;
+	return diagnostic->kind == DIAGNOSTIC_NOTE ? &summary->notes : &summary->errors;
 }
 
 static struct group *add_group(
@@ -130,10 +138,10 @@ static struct group *add_group(
 		return NULL;
 	}
 	group->identity = pool_text(pool, identity);
-	group->position = list->count;
-	group->first = (struct diagnostic){diagnostic->kind, pool_text(pool, diagnostic->library),
-	    pool_text(pool, diagnostic->failure), pool_text(pool, diagnostic->cause),
-	    pool_text(pool, diagnostic->fix)};
+	group->first_line = summary->n_lines;
+	group->first = (struct diagnostic){diagnostic->kind, diagnostic->risk,
+	    pool_text(pool, diagnostic->library), pool_text(pool, diagnostic->failure),
+	    pool_text(pool, diagnostic->cause), pool_text(pool, diagnostic->fix)};
 	hash_table_add(&summary->groups, &group->link, names_hash(identity, strlen(identity)));
 	POOL_ADD(pool, list->items, list->count)->group = group;
 	return group;
@@ -159,12 +167,27 @@ static void add_diagnostic(struct summary *summary, const struct diagnostic *dia
 	append_without_handles(&identity, diagnostic->fix);
 	summary->pool.failed |= bytes_failed(&identity);
 	group = find_group(summary, bytes_text(&identity));
-	if (!group)
+	if (!group && diagnostic->kind != DIAGNOSTIC_WITHDRAWAL)
 		group = add_group(summary, diagnostic, bytes_text(&identity));
-	if (group)
-		group->count++;
-	list_of(summary, diagnostic)->occurrences++;
 	bytes_done(&identity);
+	if (!group)
+		return;
+	if (diagnostic->kind == DIAGNOSTIC_WITHDRAWAL) {
+		group->n_withdrawn++;
+		group->last_line = group->previous_line;
+		return;
+	}
+	group->count++;
+	group->previous_line = group->last_line;
+	group->last_line = summary->n_lines;
+	list_of(summary, diagnostic)->occurrences++;
+}
+
+static bool is_wanted(const struct run_summary *request, const struct diagnostic *diagnostic)
+{
+	if (diagnostic->kind == DIAGNOSTIC_WARNING)
+		return !request->is_turned_off[diagnostic->risk];
+	return request->has_failed || diagnostic->kind == DIAGNOSTIC_WITHDRAWAL;
 }
 
 static int read_file(struct summary *summary, const char *path, struct error *err)
@@ -178,33 +201,81 @@ static int read_file(struct summary *summary, const char *path, struct error *er
 	if (!file)
 		return error_raise(err, ERR_FILE_READ, path, strerror(errno));
 	while (!summary->pool.failed && getline(&line, &size, file) > 0) {
-		if (diagnostic_parse(line, &diagnostic))
+		summary->n_lines++;
+		/* An unparsable line was probably cut short by a full disk. */
+		if (!diagnostic_parse(line, &diagnostic))
+			summary->request->is_truncated = true;
+		else if (is_wanted(summary->request, &diagnostic))
 			add_diagnostic(summary, &diagnostic);
-		else
-			/* An unparsable line was probably cut short by a full disk. */
-			summary->is_truncated = true;
 	}
 	if (ferror(file))
 		rc = error_raise(err, ERR_FILE_READ, path, strerror(errno));
-	summary->is_truncated |= ftell(file) >= DIAGNOSTICS_SIZE_MAX;
+	summary->request->is_truncated |= ftell(file) >= DIAGNOSTICS_SIZE_MAX;
 	free(line);
 	(void)fclose(file);
 	return rc == 0 ? pool_check(&summary->pool, err) : rc;
 }
 
+static bool is_withdrawn(const struct group *group)
+{
+	return group->n_withdrawn >= group->count;
+}
+
+static void remove_withdrawn(struct group_list *list)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < list->count; i++) {
+		if (!is_withdrawn(list->items[i].group))
+			list->items[kept++] = list->items[i];
+	}
+	list->count = kept;
+}
+
 /*
- * Sorts errors by frequency. Errors that usually result from an earlier failure come last, because
- * they rarely show the root cause.
+ * Marks the last error, which is the most likely to have stopped the command. An error that the
+ * application always retried successfully becomes a secondary error.
+ */
+static void rank_errors(struct group_list *errors)
+{
+	struct group *last = NULL;
+
+	for (size_t i = 0; i < errors->count; i++) {
+		struct group *group = errors->items[i].group;
+
+		if (is_withdrawn(group))
+			group->first.kind = DIAGNOSTIC_SECONDARY_ERROR;
+		if (group->first.kind == DIAGNOSTIC_ERROR &&
+		    (!last || group->last_line > last->last_line))
+			last = group;
+	}
+	if (last)
+		last->is_last_error = true;
+}
+
+/*
+ * Sorts errors by frequency, after the one that probably stopped the command. Secondary errors come
+ * last, because they rarely show the root cause.
  */
 static int most_important_first(const void *left, const void *right)
 {
 	const struct group *a = ((const struct group_entry *)left)->group;
 	const struct group *b = ((const struct group_entry *)right)->group;
 
+	if (a->is_last_error != b->is_last_error)
+		return a->is_last_error ? -1 : 1;
 	if (a->first.kind != b->first.kind)
 		return COMPARE(a->first.kind, b->first.kind);
+	if (is_withdrawn(a) != is_withdrawn(b))
+		return is_withdrawn(a) ? 1 : -1;
 	return a->count != b->count ? COMPARE(b->count, a->count)
-				    : COMPARE(a->position, b->position);
+				    : COMPARE(a->first_line, b->first_line);
+}
+
+static int newest_first(const void *left, const void *right)
+{
+	return COMPARE(((const struct group_entry *)right)->group->last_line,
+	    ((const struct group_entry *)left)->group->last_line);
 }
 
 /* Skips over a number, or a label in quotation marks or parentheses, at the start of 'text'. */
@@ -254,12 +325,17 @@ static void choose(struct group_list *list, enum diagnostic_kind kind, size_t li
 
 static void choose_all(struct summary *summary)
 {
-	struct group_list *errors = &summary->errors;
+	struct group_list *errors = &summary->errors, *notes = &summary->notes;
 
+	rank_errors(errors);
 	array_sort(errors->items, errors->count, sizeof(*errors->items), most_important_first);
 	choose(errors, DIAGNOSTIC_SECONDARY_ERROR, SECONDARY_ERRORS_RESERVED);
 	choose(errors, DIAGNOSTIC_ERROR, ERRORS_SHOWN);
 	choose(errors, DIAGNOSTIC_SECONDARY_ERROR, ERRORS_SHOWN);
+	remove_withdrawn(notes);
+	array_sort(notes->items, notes->count, sizeof(*notes->items), newest_first);
+	choose(notes, DIAGNOSTIC_NOTE, NOTES_SHOWN);
+	remove_withdrawn(&summary->warnings);
 	choose(&summary->warnings, DIAGNOSTIC_WARNING, WARNINGS_SHOWN);
 }
 
@@ -275,7 +351,7 @@ static void print_sentences(const struct summary *summary, const char *label, co
 	if (len == 0)
 		return;
 	sentence_print(shown, sizeof(shown), "%s%s", text, text[len - 1] == '.' ? "" : ".");
-	summary->print(summary->context, label, shown);
+	summary->request->print(summary->request->context, label, shown);
 }
 
 static void print_headline(struct summary *summary)
@@ -285,87 +361,133 @@ static void print_headline(struct summary *summary)
 	if (errors->count == 0) {
 		print_sentences(summary, LABEL,
 		    "The command failed. The CloudHSM libraries returned no errors, but their "
-		    "warnings may explain the failure.");
+		    "notes may explain the failure.");
 		return;
 	}
 	print_sentences(summary, LABEL,
 	    pool_format(&summary->pool,
 		"The command failed. During the run, the CloudHSM libraries returned %s%zu %s.",
-		summary->is_truncated ? "at least " : "", COUNTED(errors->occurrences, "error")));
+		summary->request->is_truncated ? "at least " : "",
+		COUNTED(errors->occurrences, "error")));
 }
 
-static void print_error(struct summary *summary, const struct group *group, size_t number)
+static void print_cause_and_fix(const struct summary *summary, const struct group *group)
 {
-	struct pool *pool = &summary->pool;
-
-	print_sentences(summary,
-	    pool_format(pool, "\nError %zu of %zu", number, summary->errors.count),
-	    pool_format(pool, "%s (%s, %zu %s)", group->first.failure, group->first.library,
-		COUNTED(group->count, "time")));
 	print_sentences(summary, "  Cause", group->first.cause);
 	print_sentences(summary, "  Fix", group->first.fix);
 }
 
-static void print_errors(struct summary *summary)
+/* Prints the selected errors of one type. *n_printed counts the errors of both types. */
+static void print_errors(struct summary *summary, enum diagnostic_kind kind, size_t *n_printed)
 {
-	const struct group *previous = NULL;
-	size_t number = 0;
+	struct pool *pool = &summary->pool;
 
 	for (size_t i = 0; i < summary->errors.count; i++) {
 		const struct group *group = summary->errors.items[i].group;
 
-		if (!group->is_shown)
+		if (!group->is_shown || group->first.kind != kind)
 			continue;
-		if (previous && previous->first.kind != group->first.kind)
-			print_sentences(summary, "\n" LABEL,
-			    "The following errors are often side effects of another error. Fix the "
-			    "errors above first.");
-		print_error(summary, group, ++number);
-		previous = group;
+		print_sentences(summary,
+		    pool_format(pool, "\nError %zu of %zu", ++*n_printed, summary->errors.count),
+		    pool_format(pool, "%s (%s, %zu %s)", group->first.failure, group->first.library,
+			COUNTED(group->count, "time")));
+		print_cause_and_fix(summary, group);
 	}
 }
 
-static void print_warnings(const struct summary *summary)
+static void print_notes(const struct summary *summary)
 {
-	for (size_t i = 0; i < summary->warnings.count; i++) {
-		const struct group *group = summary->warnings.items[i].group;
+	for (size_t i = 0; i < summary->notes.count; i++) {
+		const struct group *group = summary->notes.items[i].group;
 
-		if (group->is_shown)
-			print_sentences(summary, "\nWarning", group->first.cause);
+		if (!group->is_shown)
+			continue;
+		print_sentences(summary, "\nNote", group->first.cause);
+		print_sentences(summary, "  Fix", group->first.fix);
 	}
 }
 
 static void print_omissions(struct summary *summary)
 {
 	const size_t errors = summary->errors.count - summary->errors.n_shown;
-	const size_t warnings = summary->warnings.count - summary->warnings.n_shown;
+	const size_t notes = summary->notes.count - summary->notes.n_shown;
 	struct bytes omitted = BYTES_INIT;
 
-	if (errors + warnings == 0)
+	if (errors + notes == 0)
 		return;
 	bytes_append_text(&omitted, "This summary omits ");
 	if (errors > 0)
 		bytes_append_format(&omitted, "%zu more distinct %s%s", COUNTED(errors, "error"),
-		    warnings > 0 ? " and " : "");
-	if (warnings > 0)
-		bytes_append_format(&omitted, "%zu more %s", COUNTED(warnings, "warning"));
+		    notes > 0 ? " and " : "");
+	if (notes > 0)
+		bytes_append_format(&omitted, "%zu more %s", COUNTED(notes, "note"));
 	bytes_append_text(&omitted, ". To see every message, run your tests in smaller batches.");
 	print_sentences(summary, "\n" LABEL, pool_take(&summary->pool, &omitted));
 }
 
-int run_summarize_diagnostics(
-    const struct scratch *scratch, run_print_fn *print, void *context, struct error *err)
+static void explain_failure(struct summary *summary)
 {
-	struct summary summary = {.print = print, .context = context};
+	size_t n_printed = 0;
+
+	print_headline(summary);
+	print_errors(summary, DIAGNOSTIC_ERROR, &n_printed);
+	print_notes(summary);
+	if (n_printed < summary->errors.n_shown && n_printed + summary->notes.count > 0)
+		print_sentences(summary, "\n" LABEL,
+		    "The following errors are often side effects of another error, or were "
+		    "followed "
+		    "by a successful call. Fix the problems above first.");
+	print_errors(summary, DIAGNOSTIC_SECONDARY_ERROR, &n_printed);
+	print_omissions(summary);
+}
+
+static void print_warnings(struct summary *summary, const char *label)
+{
+	const struct group_list *warnings = &summary->warnings;
+	struct pool *pool = &summary->pool;
+	size_t n_printed = 0;
+
+	print_sentences(summary, label,
+	    summary->request->has_failed
+		? "The command failed. The following behavior might also make it slow or "
+		  "unreliable on a real cluster."
+		: "The command succeeded, but it might be slow or fail on a real cluster.");
+	for (size_t i = 0; i < warnings->count; i++) {
+		const struct group *group = warnings->items[i].group;
+
+		if (!group->is_shown)
+			continue;
+		print_sentences(summary,
+		    pool_format(pool, "\nWarning %zu of %zu [%s]", ++n_printed, warnings->count,
+			risk_name(group->first.risk)),
+		    pool_format(pool, "%s (%s)", group->first.failure, group->first.library));
+		print_cause_and_fix(summary, group);
+	}
+	if (n_printed < warnings->count)
+		print_sentences(summary, "\n" LABEL,
+		    pool_format(pool, "This summary omits %zu more %s.",
+			COUNTED(warnings->count - n_printed, "warning")));
+	print_sentences(summary, "\n" LABEL,
+	    "If your tests do this on purpose, add '--no-warn NAME' with the name in brackets.");
+}
+
+int run_summarize_diagnostics(
+    const struct scratch *scratch, struct run_summary *request, struct error *err)
+{
+	struct summary summary = {.request = request};
 	char path[PATH_MAX];
 	int rc = read_file(&summary, workspace_path(scratch, DIAGNOSTICS_FILE, path), err);
 
-	if (rc == 0 && summary.errors.count + summary.warnings.count > 0) {
+	if (rc == 0) {
+		bool has_explanation;
+
 		choose_all(&summary);
-		print_headline(&summary);
-		print_errors(&summary);
-		print_warnings(&summary);
-		print_omissions(&summary);
+		has_explanation = summary.errors.count + summary.notes.count > 0;
+		request->n_warnings = summary.warnings.count;
+		if (has_explanation)
+			explain_failure(&summary);
+		if (request->n_warnings > 0)
+			print_warnings(&summary, has_explanation ? "\n" LABEL : LABEL);
 		rc = pool_check(&summary.pool, err);
 	}
 	hash_table_done(&summary.groups);

@@ -6,6 +6,7 @@ sources = files(
   'child.c',
   'cover.c',
   'diagnostics.c',
+  'libraries.c',
   'network.c',
   'places.c',
   'programs.c',
@@ -18,4 +19,5 @@ libdir_from_bindir = run_command('realpath', '--canonicalize-missing', '--no-sym
   '--relative-to', get_option('prefix') / get_option('bindir'), get_option('prefix') / get_option('libdir'),
   check: true).stdout().strip()
 run = static_library('run', sources,
-  kwargs: layer + {'c_args': layer['c_args'] + ['-DLIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir)]})
+  kwargs: layer + {'c_args': layer['c_args'] + [
+    '-DLIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir), '-DJCE_VERSION="@0@"'.format(sdk_version)]})

@@ -70,35 +70,24 @@ int search_path_prepend(const struct run_variables *variables, const char *name,
 	return rc;
 }
 
-/*
- * Finds the PKCS #11 library that was installed with these programs. Returns false if the library
- * is missing, which happens if localhsm was built without p11-kit's header.
- */
-static bool find_pkcs11_module(const char *programs, char module[PATH_MAX])
+static int export_library(void *context, const char *variable, const char *path, struct error *err)
 {
-	/* These paths cover a normal installation, an unpacked tarball, and a build directory. */
-	static const char *const directories[] = {LIBDIR_FROM_BINDIR, "../lib", "libraries/pkcs11"};
-	char path[PATH_MAX];
+	const struct run_variables *variables = context;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(directories); i++) {
-		if (snprintf(path, sizeof(path), "%s/%s/libcloudhsm_pkcs11.so", programs,
-			directories[i]) < (int)sizeof(path) &&
-		    realpath(path, module))
-			return true;
-	}
-	return false;
+	return variables->set(variable, path, err);
 }
 
 int run_put_programs_first(const struct run_variables *variables, const struct scratch *scratch,
     const char *programs, struct error *err)
 {
-	char directory[PATH_MAX], module[PATH_MAX];
+	struct run_variables context = *variables;
+	char directory[PATH_MAX];
 	int rc = workspace_add_directory(scratch, PROGRAMS_DIRECTORY, err);
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++)
 		rc = link_program(variables->get("PATH"), scratch, programs, names[i], err);
-	if (rc == 0 && find_pkcs11_module(programs, module))
-		rc = variables->set("LOCALHSM_PKCS11_MODULE", module, err);
+	if (rc == 0)
+		rc = run_each_library(programs, export_library, &context, err);
 	if (rc != 0)
 		return rc;
 	return search_path_prepend(variables, "PATH",

@@ -266,12 +266,17 @@ class CryptoUserTest(RunTest):
             self.assertIn("--crypto-user", done.stderr)
             self.assertNotIn("Car0l", done.stderr)
 
-    def test_the_pkcs11_library_is_found_beside_the_programs(self):
-        os.makedirs(directory := os.path.join(self.lab.prefix, "lib"))
-        self.addCleanup(shutil.rmtree, directory)
-        module = shutil.copy(os.devnull, os.path.join(directory, "libcloudhsm_pkcs11.so"))
+    def test_the_libraries_are_found_beside_the_programs(self):
+        files = {"PKCS11_MODULE": "lib/libcloudhsm_pkcs11.so", "JCE_JAR": "java/cloudhsm-jce-5.18.1.jar",
+                 "OPENSSL_ENGINE": "lib/libcloudhsm_openssl_engine.so",
+                 "OPENSSL_PROVIDER": "lib/libcloudhsm_openssl_provider.so"}
+        for name in "lib", "java":
+            os.makedirs(directory := os.path.join(self.lab.prefix, name))
+            self.addCleanup(shutil.rmtree, directory)
+        paths = [shutil.copy(os.devnull, os.path.join(self.lab.prefix, file)) for file in files.values()]
+        script = "printenv " + " ".join(f"LOCALHSM_{name}" for name in files)
         for options in (), ("--fresh",), self.USER:
-            self.assertEqual(module + "\n", self.script('echo "$LOCALHSM_PKCS11_MODULE"', *options))
+            self.assertEqual(paths, self.script(script, *options).splitlines())
 
 
 if __name__ == "__main__":
