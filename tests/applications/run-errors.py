@@ -4,7 +4,7 @@
 import re
 
 import lab
-from run_case import LOAD, PIN, RunCase
+from run_case import PIN, RunCase
 
 NOT_PRIVATE = "with rejected: aes({ck.PRIVATE: False})\n"
 TEMPORARY = ("--crypto-user", PIN)
