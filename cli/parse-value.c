@@ -176,8 +176,7 @@ static int set_value(struct parser *parser, const struct option_spec *option, st
 	case OPTION_ENUM:
 		return set_choice(parser, option, value, word, at);
 	case OPTION_LIST:
-		/* The AWS API validates its own lists, which use OPTION_ONE_TOKEN. */
-		if (option->n_choices > 0 && (option->flags & OPTION_ONE_TOKEN) == 0) {
+		if (option->n_choices > 0) {
 			const int rc = set_choice(parser, option, value, word, at);
 
 			return rc == 0 ? add_to_list(parser, option, value, value->text, at) : rc;
