@@ -26,9 +26,7 @@ enum severity { SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITIES
 const char *severity_name(enum severity severity); /* Returns a name such as "critical". */
 
 enum rule_id {
-#define RULE(constant, ...) RULE_##constant,
-#include "lab/check-rules.def"
-#undef RULE
+#include "generated/rule-ids.inc"
 	RULE_COUNT
 };
 

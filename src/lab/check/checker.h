@@ -116,9 +116,7 @@ struct checker {
  */
 void checker_done(struct checker *checker);
 
-#define RULE(constant, function, ...) void rule_##function(struct checker *checker);
-#include "lab/check-rules.def"
-#undef RULE
+#include "generated/rule-functions.inc"
 
 /*
  * Ends the previous finding, and starts a new one with the current rule's usual severity. 'name' is
