@@ -58,6 +58,9 @@ class Generation extends Program {
         both.putPublic(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME384);
         both.putPublic(KeyAttribute.LABEL, "half 1");
         both.putPrivate(KeyAttribute.LABEL, "half 2");
+        same("half 1", both.getPublic(KeyAttribute.LABEL));
+        same("half 2", both.getPrivate(KeyAttribute.LABEL));
+        same(null, both.getPrivate(KeyAttribute.EC_PARAMS));
         refused(AddAttributeException.class, "Boolean", () -> both.putPrivate(KeyAttribute.TOKEN, "true"));
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", HSM);
         generator.initialize(both);

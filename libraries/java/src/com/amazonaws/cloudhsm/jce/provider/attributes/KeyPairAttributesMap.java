@@ -25,6 +25,16 @@ public class KeyPairAttributesMap implements AlgorithmParameterSpec {
         return privateKey;
     }
 
+    /** Returns an attribute of the public key, or null if it isn't set. */
+    public Object getPublic(KeyAttribute attribute) {
+        return publicKey.get(attribute);
+    }
+
+    /** Returns an attribute of the private key, or null if it isn't set. */
+    public Object getPrivate(KeyAttribute attribute) {
+        return privateKey.get(attribute);
+    }
+
     /** Sets an attribute of the public key. Returns its previous value, or null. */
     public Object putPublic(KeyAttribute attribute, Object value) throws AddAttributeException {
         return publicKey.put(attribute, value);
