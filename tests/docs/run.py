@@ -81,6 +81,8 @@ def run(shell, text):
             # `localhsm run` looks for the library next to the programs, as in an installation.
             os.mkdir(os.path.join(top, "lib"))
             os.symlink(os.environ["LOCALHSM_TEST_PKCS11"], os.path.join(top, "lib", "libcloudhsm_pkcs11.so"))
+        if "LOCALHSM_TEST_JAR" in os.environ:
+            os.symlink(os.path.dirname(os.environ["LOCALHSM_TEST_JAR"]), os.path.join(top, "java"))
         text = text.replace(JAR_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_JAR", JAR_OF_THE_PAGE))
         text = SHARED_FILE.sub(in_the_tree, text)
         typed = os.path.join(top, "typed")

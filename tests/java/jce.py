@@ -76,7 +76,7 @@ class Services(JavaTest):
 
     @local_only("the provider makes a local estate")
     def test_logins_and_faults(self):
-        self.java("Controlled", "Logins", env={})
+        self.java("Closing", "Controlled", "Logins", env={})
 
     @local_only("the provider makes a local estate")
     def test_clear_key_extraction(self):
@@ -280,7 +280,8 @@ class Tools(JavaTest):
                               *self.tool_words("keytool", "-list", "-alias", "DATA")])
         said = self.estate.run("localhsm", "run", "--network", "--", "sh", "-c",
                                f"{keytool}; HSM_PASSWORD=Wrong-one {keytool}", env=USER).stderr
-        self.assertRegex(said, r"login failed \(JCE, 1 time\).\n  Cause: Incorrect .*\n  Fix: .*password")
+        self.assertRegex(said,
+                         r"new CloudHsmProvider failed \(JCE, 1 time\).\n  Cause: Incorrect .*\n  Fix: .*password")
         self.assertRegex(said, r'Note: No key was found.*"DATA".* has the label "data"')
         self.assertNotIn("Wrong-one", said)
 
@@ -294,8 +295,10 @@ class Tools(JavaTest):
                                *self.words("Mistakes"), env=USER)
         self.assertEqual(3, done.status, done.stderr)
         self.assertRegex(done.stderr, r"returned 3 errors.\n\n"
-                         r".*'KeyPairGenerator.initialize' .*JCE, 2 times.*\n  Cause: .*1024.*\n  Fix: .*2048.*\n\n"
-                         r".*'Cipher.init' .*\n  Cause: GCM.*\n  Fix: .*128-bit tag")
+                         r".*Cipher.init failed .*\n  Cause: GCM.*\n  Fix: .*128-bit tag.*\n\n"
+                         r".*KeyPairGenerator.initialize .*JCE, 2 times.*\n  Cause: .*1024.*\n  Fix: .*2048")
+        self.assertRegex(done.stderr, r"Note: Key.getEncoded \(Mistakes.java:\d+\) returned null.*\n"
+                         r"  Fix: .*KeyAttribute.EXTRACTABLE")
         self.assertEqual(3, self.estate.lab_command("report").data["refused"])
 
     def test_keytool_ignores_dsa_keys(self):

@@ -8,9 +8,10 @@ if not tests_java
 endif
 
 sources = []
-foreach name : ['Advised', 'AesWrapping', 'Blocks', 'Clusters', 'Codes', 'Controlled', 'Derivation', 'Ecdsa',
-    'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle', 'KeyStores', 'Life', 'Load', 'Logins',
-    'Mistakes', 'Mldsa', 'Program', 'Released', 'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
+foreach name : ['Advice', 'Advised', 'AesWrapping', 'Blocks', 'Closing', 'Clusters', 'Codes', 'Controlled',
+    'Derivation', 'Ecdsa', 'EcTls', 'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle', 'KeyStores',
+    'Life', 'Load', 'Logins', 'Mistakes', 'Mldsa', 'NeedsOptions', 'Program', 'Released', 'Rsa', 'RsaWrapping',
+    'Shared', 'Tls', 'Unapproved']
   sources += files('src' / name + '.java')
 endforeach
 class_path = ':'.join([jce[0].full_path()] + bouncy_castle)
@@ -32,4 +33,6 @@ foreach name : ['Services', 'Estates', 'Tools'] + (is_sanitized ? [] : ['Systems
     env: java_env, suite: ['applications', 'long', name == 'Tools' ? [] : 'thorough'], timeout: 240, priority: 5)
 endforeach
 test('java/jce/settings', python, args: [files('jce.py'), 'Settings'], depends: [programs, jce, java_programs],
+  env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)
+test('java/jce/advice', python, args: files('advice.py'), depends: [programs, jce, java_programs],
   env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)

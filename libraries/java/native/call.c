@@ -42,6 +42,8 @@ static const struct operation {
     {"signature", NEEDS_SESSION, run_signature},
     {"cipher", NEEDS_SESSION, run_cipher},
     {"find", NEEDS_REQUEST, run_find},
+    /* The "peek" operation finds keys only to explain a mistake, so it isn't a request. */
+    {"peek", NEEDS_CONNECTION, run_find},
     {"random", NEEDS_REQUEST, run_random},
     {"labels", NEEDS_REQUEST, run_labels},
     {"delete", NEEDS_REQUEST, run_delete},
@@ -64,6 +66,8 @@ static const struct operation {
     {"login", NEEDS_CONNECTION, run_login},
     {"logout", NEEDS_CONNECTION, run_logout},
     {"log", NEEDS_NOTHING, run_log},
+    {"note", NEEDS_NOTHING, run_note},
+    {"withdraw-note", NEEDS_NOTHING, run_withdraw_note},
     {"report", NEEDS_NOTHING, run_report},
     {"check-leniency", NEEDS_SESSION, run_check_leniency},
     {"is-configured", NEEDS_NOTHING, run_is_configured},
@@ -82,17 +86,6 @@ static const struct operation {
 };
 
 static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
-
-/*
- * Returns true if an attempt to export a key failed only because exporting the key isn't allowed.
- * In that case, Key.getEncoded() returns null. We don't report this as a failure, because the JDK
- * routinely calls getEncoded() on all keys.
- */
-static bool is_denied_export(const struct operation *operation, int rc)
-{
-	return operation->run == run_extract &&
-	       (rc == ERR_KEY_NOT_EXTRACTABLE || rc == ERR_KEY_NOT_OWNER || rc == ERR_WRAP_TRUSTED);
-}
 
 static int run_in_session(const struct operation *operation, struct call *call)
 {
@@ -113,20 +106,14 @@ static int run_in_session(const struct operation *operation, struct call *call)
 			rc = operation->run(call);
 		application_unlock(application);
 	}
-	if (rc != 0) {
+	/*
+	 * We don't know AWS's exact wording for some errors. On request, reword_refusal() alters
+	 * those messages, so that users can test whether their code depends on the wording. Skip
+	 * login errors, because their messages are known to match AWS's.
+	 */
+	if (rc != 0 && rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED) {
 		application_lock(application);
-		/*
-		 * We don't know AWS's exact wording for some errors. On request, reword_refusal()
-		 * alters those messages, so that users can test whether their code depends on the
-		 * wording. Skip login errors, because their messages are known to match AWS's.
-		 */
-		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
-			reword_refusal(&call->err);
-		if (is_denied_export(operation, rc))
-			ports_log(&application->host.ports, LOG_LEVEL_INFO, LOG_MODULE,
-			    "getEncoded() returns null: %s", call->err.text);
-		else
-			failure_report(application, operation->name, &call->err);
+		reword_refusal(&call->err);
 		application_unlock(application);
 	}
 	application_note_result(application, rc);
@@ -176,6 +163,7 @@ void call_run(const void *request, size_t len, struct bytes *response)
 	failure_advise(&call.err);
 	bytes_wipe(response);
 	call_write_text(&call, error_name(call.err.code));
+	bytes_append_u64(response, call.err.code);
 	call_write_text(&call, call.err.text);
 	call_write_text(&call, call.err.hint);
 	bytes_append_u64(response, hint_names_tool(&call.err));

@@ -5,8 +5,9 @@
  * A request contains an operation name, a session number, and the operation's arguments.
  *
  * A successful response contains an empty string, followed by the results. An error response
- * contains the error's name, its message, a hint for the user, and a flag that indicates whether
- * the error mentions the configure-jce tool.
+ * contains the error's name, its number, its message, a hint for the user, and a flag that
+ * indicates whether the error mentions the configure-jce tool. The Java code then reports the error
+ * with another request, because only it knows which method the application called.
  *
  * Numbers and blobs are encoded as in bytes.h. A string in a request is a NUL-terminated blob. A
  * list is a count followed by that many strings.
@@ -50,11 +51,11 @@ void call_end_all(void);
  */
 void failure_advise(struct error *err);
 /*
- * Writes a failed operation's error to the client log, and records it in the journal. The caller
- * must hold the mutex in 'application' if other threads can access that structure.
+ * Writes the error of a Java method to the client log, and reports it to the user. The error must
+ * already have its advice. The caller must hold the mutex in 'application' if other threads can
+ * access that structure.
  */
-void failure_report(
-    struct application *application, const char *operation, const struct error *err);
+void failure_report(struct application *application, const char *method, const struct error *err);
 
 /* Maximum number of strings in a list argument. */
 
@@ -99,11 +100,15 @@ void call_write_text(struct call *call, const char *text);
 typedef int operation_fn(struct call *call);
 
 /* Operations that manage sessions and logins, implemented in session.c. */
-operation_fn run_is_configured, run_open, run_close, run_login, run_logout, run_log, run_report,
-    run_check_leniency;
+operation_fn run_is_configured, run_open, run_close, run_login, run_logout, run_check_leniency;
 /* Returns the state of the session with the given number, or NULL if that session is closed. */
 struct application *session_find(uint64_t number);
+/* Returns the state of the most recently opened session, or NULL if no session is open. */
+struct application *session_find_newest(void);
 void session_close_all(void);
+
+/* Operations that write to the client log and report to the user, implemented in failure.c. */
+operation_fn run_log, run_note, run_withdraw_note, run_report;
 
 /* Operations that set up an estate for a unit test, implemented in test-estate.c. */
 operation_fn run_make_estate, run_load_estate, run_lacks_user, run_add_user, run_add_first_user,

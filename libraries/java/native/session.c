@@ -136,8 +136,12 @@ static int connect_to(struct application *application, const char *directory,
 		rc = application_open(application, err);
 	if (rc == 0)
 		rc = read_availability_option(application, &settings->options, err);
-	if (rc != 0)
-		failure_report(application, "connect", err);
+	if (rc != 0) {
+		struct error advised = *err;
+
+		failure_advise(&advised);
+		failure_report(application, "new CloudHsmProvider", &advised);
+	}
 	return rc;
 }
 
@@ -206,6 +210,11 @@ struct application *session_find(uint64_t number)
 	return session ? &session->application : NULL;
 }
 
+struct application *session_find_newest(void)
+{
+	return sessions ? &sessions->application : NULL;
+}
+
 static void close_at(struct session **link)
 {
 	struct session *session = *link;
@@ -265,48 +274,4 @@ int run_check_leniency(struct call *call)
 	int rc = call_check(call);
 
 	return rc == 0 ? leniency_check(leniency, &call->err) : rc;
-}
-
-/*
- * Writes its argument to the client log, without contacting an HSM. If the session is closed, the
- * message is discarded.
- */
-int run_log(struct call *call)
-{
-	struct application *application = session_find(call->session);
-
-	if (!application)
-		return 0;
-	application_begin(application);
-	application_lock(application);
-	ports_log(&application->host.ports, LOG_LEVEL_INFO, LOG_MODULE, "%s", call_read_text(call));
-	application_unlock(application);
-	application_end(application);
-	return 0;
-}
-
-/*
- * Logs an exception that the Java code threw. The arguments are the method name, the error message,
- * and advice for the user. Many exceptions don't belong to a particular session, so we use the log
- * of the most recently opened session.
- */
-int run_report(struct call *call)
-{
-	const char *method = call_read_text(call);
-	struct error rejection = ERROR_INIT;
-	struct application *application;
-	int rc;
-
-	error_raise(&rejection, ERR_LAB, call_read_text(call));
-	error_set_hint(&rejection, call_read_text(call));
-	rc = call_check(call);
-	if (rc != 0 || !sessions)
-		return rc;
-	application = &sessions->application;
-	application_begin(application);
-	application_lock(application);
-	failure_report(application, method, &rejection);
-	application_unlock(application);
-	application_end(application);
-	return 0;
 }

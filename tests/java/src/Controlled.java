@@ -153,7 +153,7 @@ class Controlled extends Program {
         same(null, hsm().getService("KeyAgreement", "ECDH"));
         String log = logOf(estate);
         for (String text : List.of("stored in Java memory", "allows a second call", "sets KEY_AVAILABILITY_CHECK",
-                "configure-jce --enable-ecdh-without-kdf")) {
+                "-Dlocalhsm.jce.ecdh-without-kdf=true")) {
             check(log.contains(text), text);
         }
 

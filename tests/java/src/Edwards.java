@@ -1,3 +1,4 @@
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmPrivateKey;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -24,6 +25,8 @@ class Edwards extends Program {
     private void generated() throws Exception {
         KeyPair pair = generatePair("Ed25519", map(), map());
         same("CloudHsmEdDSAPublicKey", pair.getPublic().getClass().getSimpleName());
+        same("CloudHsmEdDSAPrivateKey", pair.getPrivate().getClass().getSimpleName());
+        check(pair.getPrivate() instanceof CloudHsmPrivateKey, "the class of earlier releases");
         signBothWays(hsm(), "Ed25519", pair, pair);
         refused(SignatureException.class, "16000", () -> sign(hsm(), "Ed25519", pair.getPrivate(), new byte[16001]));
         withOpenssl("3.2", () -> signBothWays(hsm(), "Ed25519ph", pair, pair));

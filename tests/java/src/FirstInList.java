@@ -1,6 +1,5 @@
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import java.security.KeyPair;
-import java.security.Provider;
 import java.security.Security;
 import java.security.Signature;
 import java.util.List;
@@ -16,11 +15,5 @@ class FirstInList extends Program {
             same(pair == software("EC") ? "SunEC" : HSM, signature.getProvider().getName());
             check(verifies(hsm(), "SHA256withECDSA", pair.getPublic(), new byte[0], signature.sign()), "signature");
         }
-        // JSSE doesn't request a specific provider, so it can use an HSM's EC key only if CloudHSM precedes SunEC in
-        // the provider list.
-        Provider provider = hsm();
-        Security.removeProvider(HSM);
-        Security.insertProviderAt(provider, 3);
-        Tls.serve(p256("LABEL", "tls:Private"), "SHA256withECDSA");
     }
 }

@@ -21,6 +21,7 @@ class Mldsa extends Program {
         String name = algorithm.name().replace("MlDsa", "ML-DSA-");
         KeyPair pair = generatePair("ML-DSA", map("MLDSA_ALGORITHM", algorithm), map("LABEL", name));
         same("ML-DSA", pair.getPrivate().getAlgorithm());
+        same("CloudHsmMldsaPrivateKey", pair.getPrivate().getClass().getSimpleName());
         signBothWays(hsm(), name, pair, pair);
         byte[] mu = random(64);
         byte[] signed = sign(hsm(), "ML-DSA-EXTERNAL-MU", pair.getPrivate(), mu);

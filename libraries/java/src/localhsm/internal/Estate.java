@@ -61,7 +61,7 @@ public class Estate {
         String value = System.getProperty(name, otherwise);
         if (!value.matches(pattern)) {
             String text = "The property " + name + " is '" + value + "'. Set it to " + allowed;
-            throw new Refusal("USAGE", text, "", false).unchecked();
+            throw new Refusal("USAGE", 0, text, "", false).unchecked();
         }
         return value;
     }
@@ -89,6 +89,11 @@ public class Estate {
      */
     public boolean addDefaultProvider() {
         return WITH_DEFAULT_PROVIDER.add(directory);
+    }
+
+    /** Unregisters a provider that addDefaultProvider() registered as the first one. */
+    public void removeDefaultProvider() {
+        WITH_DEFAULT_PROVIDER.remove(directory);
     }
 
     /**

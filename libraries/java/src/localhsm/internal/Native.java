@@ -31,9 +31,14 @@ public final class Native {
         Answer answer = new Answer(result);
         String error = answer.text();
         if (!error.isEmpty()) {
-            throw new Refusal(error, answer.text(), answer.text(), answer.flag()).unchecked();
+            throw new Refusal(error, answer.number(), answer.text(), answer.text(), answer.flag()).unchecked();
         }
         return answer;
+    }
+
+    /** Prepares a message that may quote the application's text. The native library rejects NUL characters. */
+    public static String printable(String message) {
+        return message.replace('\0', '?');
     }
 
     /** Serializes an argument. An Object array is flattened into its elements, and null is written as an empty blob. */

@@ -9,6 +9,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import javax.security.auth.login.LoginException;
@@ -34,14 +35,44 @@ public final class Refusal extends Exception {
     private static final String UNEXPECTED = "Unexpected error with the Provider: ";
 
     private final String code;
+    /** The numeric value of the error code, or 0 to report the error as one of localhsm's own. */
+    private long number;
     private final String text;
+    private String fix;
 
     /** {@code namesTool} is true if the message or hint tells the user to run configure-jce. */
-    Refusal(String code, String text, String hint, boolean namesTool) {
-        super((text + (text.endsWith(".") ? " " : ". ") + hint).strip() + (namesTool ? aboutConfigFile() : ""),
-                null, false, false);
+    Refusal(String code, long number, String text, String hint, boolean namesTool) {
+        super(null, null, false, false);
         this.code = code;
+        this.number = number;
         this.text = text;
+        fix = (hint + (namesTool ? aboutConfigFile() : "")).strip();
+    }
+
+    @Override
+    public String getMessage() {
+        return (cause() + " " + fix).strip();
+    }
+
+    /** Returns the native library's message as a sentence. */
+    public String cause() {
+        return text.endsWith(".") ? text : text + ".";
+    }
+
+    public String fix() {
+        return fix;
+    }
+
+    /**
+     * Reports this error under the name of the method that the application called. {@code fixes} maps error codes to
+     * advice that replaces the native library's more general advice.
+     */
+    public void report(long session, Map<String, String> fixes) {
+        if (fixes.containsKey(code)) {
+            fix = fixes.get(code);
+            number = 0;
+        }
+        Native.call("report", session, new Caller().method(), number, text, Native.printable(fix));
     }
 
     /**

@@ -1,18 +1,13 @@
 package localhsm.internal;
 
-import java.util.List;
-
 /**
  * Reports the exceptions that the provider throws without calling an HSM, such as for an unsupported key size. They
  * then appear in the log, in the summary that 'localhsm run' prints, and in the journal.
  *
  * <p>Report an exception once, where it is created. Don't report one that has a {@link Refusal} as its cause, because
- * the native library has already reported that error. The exception's message must not contain a secret.
+ * the session has already reported that error. The exception's message must not contain a secret.
  */
 public final class Rejection {
-    private static final List<String> API_PACKAGES =
-            List.of("com.amazonaws.cloudhsm.jce.", "java.security.", "javax.crypto.");
-
     /**
      * False until a provider exists. Applications can build attribute maps without a provider, and reporting an error
      * from those maps must not load the native library.
@@ -31,26 +26,26 @@ public final class Rejection {
         return reported(exception, "");
     }
 
-    /** Reports an exception with advice on how to avoid it, and returns the exception. */
+    /**
+     * Reports an exception with advice on how to avoid it, and returns the exception. The advice also becomes the
+     * exception's cause, so that it appears in a stack trace.
+     */
     public static <E extends Exception> E reported(E exception, String fix) {
+        if (!fix.isEmpty() && exception.getCause() == null) {
+            exception.initCause(new Advice(fix));
+        }
         if (isEnabled) {
-            // Replace NUL characters, which can come from an alias, because the native library rejects them.
-            String cause = exception.getMessage().replace('\0', '?');
-            Native.callAlone("report", calledMethod(exception), cause, fix);
+            Native.callAlone("report", new Caller().method(), 0, Native.printable(exception.getMessage()),
+                    Native.printable(fix));
         }
         return exception;
     }
 
-    /** Returns the method that the application called, such as "Cipher.init". */
-    private static String calledMethod(Exception exception) {
-        String method = "provider";
-        for (StackTraceElement frame : exception.getStackTrace()) {
-            String className = frame.getClassName();
-            if (API_PACKAGES.stream().noneMatch(className::startsWith)) {
-                break;
-            }
-            method = className.substring(className.lastIndexOf('.') + 1) + "." + frame.getMethodName();
+    private static final class Advice extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        Advice(String text) {
+            super(text, null, false, false);
         }
-        return method;
     }
 }

@@ -90,7 +90,7 @@ public final class ThrowAwayEstate extends Estate {
     }
 
     private synchronized void remove() {
-        sessions.forEach(session -> session.call("close"));
+        sessions.forEach(Session::disconnect);
         Native.callAlone("remove-scratch", Path.of(directory).getParent().toString());
     }
 
@@ -110,6 +110,11 @@ public final class ThrowAwayEstate extends Estate {
         boolean isFirst = !hasDefaultProvider;
         hasDefaultProvider = true;
         return isFirst;
+    }
+
+    @Override
+    public synchronized void removeDefaultProvider() {
+        hasDefaultProvider = false;
     }
 
     /** Turns strict mode on or off. The setting is preserved by reset(). */

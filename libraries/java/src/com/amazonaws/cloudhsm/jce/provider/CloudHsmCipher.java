@@ -19,6 +19,7 @@ import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.InvalidParameterSpecException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import javax.crypto.BadPaddingException;
 import javax.crypto.Cipher;
@@ -81,6 +82,11 @@ abstract class CloudHsmCipher extends CipherSpi {
         return IvParameterSpec.class;
     }
 
+    /** Maps the HSM's error codes to advice that is specific to this cipher. */
+    Map<String, String> fixes() {
+        return Map.of();
+    }
+
     /** Reads the output from the response to an encrypt, decrypt, or wrap request. */
     byte[] result(Answer answer) {
         return answer.blob();
@@ -100,7 +106,8 @@ abstract class CloudHsmCipher extends CipherSpi {
     }
 
     final byte[] send(byte[] data) {
-        return result(key.use(reference -> session.call("cipher", mechanism(), verb(), reference, data)));
+        return result(key.use(
+                reference -> session.callWithFixes(fixes(), "cipher", mechanism(), verb(), reference, data)));
     }
 
     /**
@@ -149,7 +156,9 @@ abstract class CloudHsmCipher extends CipherSpi {
         operation = mode;
         if (!operations.contains(mode)) {
             throw reported(new UnsupportedOperationException("This transformation cannot " + verb()),
-                    "Use a transformation that supports this operation.");
+                    CRYPTS.contains(mode)
+                            ? "To encrypt data, use a transformation such as AES/GCM/NoPadding."
+                            : "To wrap keys, use AESWrap/ECB/ZeroPadding or RSA/ECB/OAEPWithSHA-256ANDMGF1Padding.");
         }
         key = new UsedKey(session, given, kind);
         if (mode == Cipher.UNWRAP_MODE && spec instanceof KeyAttributesMap map) {
@@ -233,9 +242,8 @@ abstract class CloudHsmCipher extends CipherSpi {
     @Override
     protected byte[] engineWrap(Key given) throws IllegalBlockSizeException, InvalidKeyException {
         if (!(given instanceof CloudHsmKey payload) || payload.session != session) {
-            throw reported(new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.",
-                    new InvalidKeyException("Import the key with this provider's translateKey, and wrap the result")),
-                    "Import the key with translateKey, and wrap the imported key.");
+            throw reported(new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation."),
+                    UsedKey.howToImport(given == null ? null : Kind.named(given.getAlgorithm())));
         }
         try {
             return result(key.useChecked(
@@ -257,8 +265,10 @@ abstract class CloudHsmCipher extends CipherSpi {
         if (type != (inside.isSecret() ? Cipher.SECRET_KEY : Cipher.PRIVATE_KEY)) {
             throw reported(new InvalidKeyException("To unwrap " + algorithm + " keys, pass Cipher." + keyClass));
         }
-        return CloudHsmKey.read(session, key.useChecked(reference -> session.call("unwrap", mechanism(), reference,
-                wrapped, inside.word, Attributes.word(keyClass), unwrapped.template(inside, keyClass))));
+        CloudHsmKey.noteDefault(session, unwrapped);
+        Object[] template = unwrapped.template(inside, keyClass);
+        return CloudHsmKey.read(session, key.useChecked(reference -> session.callWithFixes(fixes(), "unwrap",
+                mechanism(), reference, wrapped, inside.word, Attributes.word(keyClass), template)));
     }
 
     @Override

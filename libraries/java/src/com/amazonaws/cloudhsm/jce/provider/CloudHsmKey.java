@@ -13,9 +13,12 @@ import java.security.Key;
 import java.security.KeyRep;
 import java.security.PublicKey;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
 import javax.security.auth.DestroyFailedException;
 import javax.security.auth.Destroyable;
 import localhsm.internal.Answer;
+import localhsm.internal.Caller;
 import localhsm.internal.Refusal;
 
 /** A key in an HSM. Garbage collection of this object doesn't delete the key. To delete it, call {@link #destroy}. */
@@ -41,19 +44,26 @@ public abstract class CloudHsmKey implements Key, Destroyable {
                 isPublic ? new CloudHsmRsaPublicKey(session, facts) : new CloudHsmRsaPrivateCrtKey(session, facts);
             case EC -> isPublic ? new CloudHsmEcPublicKey(session, facts) : new CloudHsmEcPrivateKey(session, facts);
             case ED25519 ->
-                isPublic ? new CloudHsmEdDSAPublicKey(session, facts) : new CloudHsmPrivateKey(session, facts);
+                isPublic ? new CloudHsmEdDSAPublicKey(session, facts) : new CloudHsmEdDSAPrivateKey(session, facts);
             case ML_DSA ->
-                isPublic ? new CloudHsmMldsaPublicKey(session, facts) : new CloudHsmPrivateKey(session, facts);
+                isPublic ? new CloudHsmMldsaPublicKey(session, facts) : new CloudHsmMldsaPrivateKey(session, facts);
         };
     }
 
     /**
-     * Logs a reminder that new keys are session keys by default, because users often think that such keys were lost.
+     * Reminds the user that new keys are session keys by default, because users often think that such keys were lost.
+     * Only a label suggests that the application expects to find the key again, so other keys get just a log message.
      */
     static void noteDefault(Session session, Attributes attributes) {
-        if (attributes.get(KeyAttribute.TOKEN) == null) {
-            session.note("New keys are session keys by default, so they are deleted at logout."
-                    + " Set KeyAttribute.TOKEN to true to keep them");
+        if (attributes.get(KeyAttribute.TOKEN) != null) {
+            return;
+        }
+        String problem = "New keys are session keys by default, so they are deleted at logout or when the JVM exits.";
+        String fix = "If another process needs a key, set KeyAttribute.TOKEN to true when you create the key.";
+        if (attributes.get(KeyAttribute.LABEL) != null) {
+            session.note(problem, fix);
+        } else {
+            session.note(problem + " " + fix);
         }
     }
 
@@ -72,17 +82,34 @@ public abstract class CloudHsmKey implements Key, Destroyable {
             return facts.spki().clone();
         }
         if (!session.extractsKeys()) {
-            session.note("getEncoded() returns null for secret and private keys until you run"
-                    + " configure-jce --enable-clear-key-extraction-in-software");
+            explainNull("By default, secret and private keys can't be exported in plaintext.",
+                    "Let the HSM use the key, or export it with Cipher.wrap. If you need the key in plaintext, "
+                            + howToEnableExtraction());
             return null;
         }
         try {
-            return session.call("extract", facts.reference()).blob();
-        } catch (InternalException | KeyUsageException e) {
-            if (Refusal.of(e).isOneOf(Refusal.KEY)) {
+            return session.callQuietly("extract", facts.reference()).blob();
+        } catch (RuntimeException e) {
+            if (e.getCause() instanceof Refusal refusal && refusal.isOneOf(Refusal.KEY)) {
+                explainNull(refusal.cause(), refusal.fix());
                 return null;
             }
+            session.report(e, Map.of());
             throw e;
+        }
+    }
+
+    final String howToEnableExtraction() {
+        return session.howToEnable("clear-key-extraction-in-software", "clear-key-extraction");
+    }
+
+    private void explainNull(String cause, String fix) {
+        Caller caller = new Caller();
+        Optional<String> user = caller.keyUser();
+        if (user.isEmpty()) {
+            session.note("Key.getEncoded" + caller.location() + " returned null. " + cause, fix);
+        } else if (!caller.isInProviderEngine()) {
+            ProviderChoice.noteOtherProvider(this, caller, user.get());
         }
     }
 

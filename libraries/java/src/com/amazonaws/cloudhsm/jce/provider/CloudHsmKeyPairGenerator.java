@@ -102,6 +102,7 @@ final class CloudHsmKeyPairGenerator extends KeyPairGeneratorSpi {
         if (parameters == null) {
             initialize(kind == Kind.RSA ? 2048 : 256, null);
         }
+        ProviderChoice.noteHandshakeKey(session);
         CloudHsmKey.noteDefault(session, privateKey);
         Answer keys = session.call("generate-pair", parameters, publicKey.template(kind, ObjectClassType.PUBLIC_KEY),
                 privateKey.template(kind, ObjectClassType.PRIVATE_KEY));

@@ -35,10 +35,20 @@ import localhsm.internal.Refusal;
 
 /** A key store that combines keys in the HSM with certificates in a PKCS #12 file. A key's alias is its label. */
 public class CloudHsmKeyStore extends KeyStoreSpi {
+    private static final String ADD_CERTIFICATE = "The HSM stores only the key. Call keyStore.setKeyEntry(alias,"
+            + " keyStore.getKey(alias, null), password, chain), save the keystore to a file with store(), and load"
+            + " that file in the application. 'Certificates' in localhsm-jce(7) shows how to get the chain.";
+    private static final String CHANGE_LABEL = "To change the label of a token key, run 'cloudhsm-cli key"
+            + " set-attribute --filter key-reference=%s --name label --value LABEL'.";
+    private static final String UNIQUE_LABELS = "Set a different KeyAttribute.LABEL for each key, including the two"
+            + " keys of a pair. " + CHANGE_LABEL.formatted("REFERENCE");
+
     /** Keys that were added since the last call to store(). The next call converts them to token keys. */
     private final Set<CloudHsmKey> unsaved = new LinkedHashSet<>();
     private final Session session;
     private volatile KeyStore file;
+    /** True if the application has listed the aliases. It then probably asks every alias for a certificate. */
+    private volatile boolean isListed;
 
     CloudHsmKeyStore(Session session) {
         this.session = session;
@@ -68,16 +78,23 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     }
 
     List<Key> find(List<String> filter) {
+        return read(ask("find", filter));
+    }
+
+    private List<Key> read(Answer answer) {
         List<Key> keys = new ArrayList<>();
-        for (Answer answer = ask("find", filter); answer.hasMore(); ) {
+        while (answer.hasMore()) {
             keys.add(CloudHsmKey.read(session, answer));
         }
         return keys;
     }
 
+    private static boolean isLabel(String alias) {
+        return alias != null && !alias.isEmpty() && alias.indexOf('\0') < 0;
+    }
+
     private List<Key> keysWithLabel(String alias) {
-        boolean isLabel = alias != null && !alias.isEmpty() && alias.indexOf('\0') < 0;
-        return isLabel ? find(List.of("attr.label=" + alias)) : List.of();
+        return isLabel(alias) ? find(List.of("attr.label=" + alias)) : List.of();
     }
 
     static Key only(List<Key> keys, String asked) throws UnrecoverableKeyException {
@@ -86,7 +103,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
                     new UnrecoverableKeyException("KeyStore should return only one key for the provided " + asked);
             several.initCause(
                     new KeyStoreException(keys.size() + " keys match: " + keys.subList(0, Math.min(keys.size(), 10))));
-            throw reported(several, "Give each key a unique label, or search by more attributes.");
+            throw reported(several, UNIQUE_LABELS + " To choose among the keys instead, pass more attributes to"
+                    + " KeyStoreWithAttributes.getKey.");
         }
         return keys.isEmpty() ? null : keys.get(0);
     }
@@ -116,7 +134,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             return new KeyStore.TrustedCertificateEntry(engineGetCertificate(alias));
         }
         Key key = engineGetKey(alias, null);
-        Certificate[] chain = engineGetCertificateChain(alias);
+        Certificate[] chain = Jdk.get(() -> file.getCertificateChain(encode(alias)));
         if (key instanceof PrivateKey privateKey && chain != null) {
             return new KeyStore.PrivateKeyEntry(privateKey, chain);
         }
@@ -125,7 +143,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         }
         if (key != null) {
             throw reported(new KeyStoreException(
-                    "The key store has no certificate for the alias " + alias + ". Use getKey instead of getEntry"));
+                    "The key store has no certificate for the alias " + alias + ". Use getKey instead of getEntry"),
+                    key instanceof PrivateKey ? ADD_CERTIFICATE : "");
         }
         return null;
     }
@@ -141,12 +160,34 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     @Override
     public Certificate[] engineGetCertificateChain(String alias) {
+        noteMissingCertificate(alias);
         return Jdk.get(() -> file.getCertificateChain(encode(alias)));
     }
 
     @Override
     public Certificate engineGetCertificate(String alias) {
+        if (!isListed) {
+            noteMissingCertificate(alias);
+        }
         return Jdk.get(() -> file.getCertificate(encode(alias)));
+    }
+
+    /** Reports a note if the alias is a private key without a certificate, because Java's tools skip such a key. */
+    private void noteMissingCertificate(String alias) {
+        if (!isLabel(alias) || Jdk.get(() -> file.containsAlias(encode(alias)))) {
+            return;
+        }
+        Answer keys;
+        try {
+            keys = session.callQuietly("peek", List.of("attr.label=" + alias));
+        } catch (RuntimeException e) {
+            // Certificates come from the file, so the application's call must succeed even without an HSM or a login.
+            return;
+        }
+        if (read(keys).stream().anyMatch(PrivateKey.class::isInstance)) {
+            session.note("The private key \"" + alias + "\" has no certificate in the keystore, so jarsigner and TLS"
+                    + " can't use the key.", ADD_CERTIFICATE);
+        }
     }
 
     @Override
@@ -186,6 +227,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     @Override
     public Enumeration<String> engineAliases() {
+        isListed = true;
         return Collections.enumeration(aliases());
     }
 
@@ -231,13 +273,37 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     private CloudHsmKey checkLabel(String alias, CloudHsmKey key) throws KeyStoreException {
         if (!alias.equals(key.facts.label())) {
-            throw reported(new KeyStoreException(
-                    "The alias " + alias + " must be the key's label, '" + key.facts.label() + "'"));
+            // The user may have changed the label since the application obtained this Key object.
+            List<Key> current = find(List.of("key-reference=0x" + Long.toHexString(key.facts.reference())));
+            KeyFacts facts = current.isEmpty() ? key.facts : ((CloudHsmKey) current.get(0)).facts;
+            if (!alias.equals(facts.label())) {
+                throw reported(new KeyStoreException(
+                        "The given alias \"" + alias + "\" does not match label \"" + facts.label() + "\""),
+                        howToMatchLabel(facts));
+            }
         }
-        if (engineIsCertificateEntry(alias) || !keysWithLabel(alias).stream().allMatch(key::equals)) {
-            throw reported(inUse(alias));
+        for (Key other : keysWithLabel(alias)) {
+            if (!other.equals(key)) {
+                throw reported(new KeyStoreException(
+                        "The alias " + alias + " is in use, because another key has the same label: " + other),
+                        UNIQUE_LABELS);
+            }
+        }
+        if (engineIsCertificateEntry(alias)) {
+            throw reported(new KeyStoreException("The alias " + alias + " is in use by a certificate"),
+                    "Remove the certificate with deleteEntry, and then add the key.");
         }
         return key;
+    }
+
+    private static String howToMatchLabel(KeyFacts key) {
+        if (key.label().isEmpty()) {
+            return "Set KeyAttribute.LABEL to the alias when you create the key. keytool can't set a label, so omit its"
+                    + " -providername option. keytool then generates the key in software, and imports it into the HSM"
+                    + " with the alias as its label.";
+        }
+        return "Use the key's label as the alias, or set KeyAttribute.LABEL to the alias when you create the key. "
+                + CHANGE_LABEL.formatted("0x%016x".formatted(key.reference()));
     }
 
     private CloudHsmKey importAs(String alias, ClearKey key) throws KeyStoreException {

@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import java.io.Closeable;
 import java.io.IOException;
 import java.security.AuthProvider;
 import java.util.Set;
@@ -21,7 +22,7 @@ import localhsm.internal.Settings;
  * package send their HSM requests through that Session. Log in before you use a key. Session keys last only until
  * logout.
  */
-public class CloudHsmProvider extends AuthProvider {
+public class CloudHsmProvider extends AuthProvider implements Closeable {
     public static final String PROVIDER_NAME = "CloudHSM";
     public static final String CLOUDHSM_KEYSTORE_TYPE = "CloudHSM";
 
@@ -29,6 +30,7 @@ public class CloudHsmProvider extends AuthProvider {
 
     final transient Session session;
     private final transient LoginManager logins;
+    private final transient MissingAlgorithms missingAlgorithms;
 
     @SuppressWarnings("this-escape")
     public CloudHsmProvider() throws IOException, ProviderInitializationException, LoginException {
@@ -55,24 +57,24 @@ public class CloudHsmProvider extends AuthProvider {
             logins = new LoginManager(session);
             session.countProvider();
         } catch (LoginException | ProviderInitializationException | RuntimeException e) {
-            session.call("close");
+            session.close();
             throw e;
         }
+        missingAlgorithms = new MissingAlgorithms(session, super::getService);
         for (Service service : new Services(this).all()) {
             putService(service);
         }
     }
 
     /**
-     * Looks up a service. If plain ECDH is disabled, this method logs how to enable it, because the JDK's exception for
-     * a missing algorithm can't include that advice.
+     * Looks up a service. If there is none, this method reports a note, because the JDK's exception for a missing
+     * algorithm can't say what to use instead.
      */
     @Override
     public Service getService(String type, String algorithm) {
         Service service = super.getService(type, algorithm);
-        if (service == null && "KeyAgreement".equals(type) && "ECDH".equalsIgnoreCase(algorithm)) {
-            session.note("The ECDH KeyAgreement is disabled by default."
-                    + " To enable it, run configure-jce --enable-ecdh-without-kdf");
+        if (service == null) {
+            missingAlgorithms.explain(type, algorithm);
         }
         return service;
     }
@@ -91,5 +93,11 @@ public class CloudHsmProvider extends AuthProvider {
     @Override
     public void setCallbackHandler(CallbackHandler handler) {
         logins.setHandler(handler);
+    }
+
+    /** Logs out and disconnects from the cluster. Closing a closed provider has no effect. */
+    @Override
+    public void close() throws IOException {
+        session.close();
     }
 }

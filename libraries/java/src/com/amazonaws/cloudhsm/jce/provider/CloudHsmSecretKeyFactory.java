@@ -39,6 +39,7 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
                     "The specification must be a KeyAttributesMap, a SecretKeySpec, or an AesCmacKdfParameterSpec"));
         }
         attributes.require(KeyAttribute.VALUE, InvalidKeySpecException::new);
+        CloudHsmKey.noteDefault(session, attributes);
         return (SecretKey) ClearKey.secret(kind, attributes).importInto(session, InvalidKeySpecException::new);
     }
 
@@ -61,9 +62,10 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
         }
         byte[] encoded = key.getEncoded();
         if (encoded == null) {
-            throw reported(new InvalidKeySpecException(
-                    "The key cannot be exported in plaintext. The key must be extractable, and you must run"
-                    + " configure-jce --enable-clear-key-extraction-in-software"));
+            String fix = key instanceof CloudHsmKey ours && !ours.session.extractsKeys()
+                    ? "To allow key extraction, " + ours.howToEnableExtraction()
+                    : "Create the key with KeyAttribute.EXTRACTABLE set to true.";
+            throw reported(new InvalidKeySpecException("The key cannot be exported in plaintext"), fix);
         }
         return encoded;
     }

@@ -6,6 +6,7 @@ import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.security.InvalidKeyException;
 import java.security.Key;
+import java.util.Map;
 import java.util.function.LongFunction;
 import localhsm.internal.Answer;
 import localhsm.internal.Refusal;
@@ -72,11 +73,20 @@ final class UsedKey {
         }
     }
 
+    /** Says how to import a key from another provider. {@code kind} is null if CloudHSM doesn't support the key. */
+    static String howToImport(Kind kind) {
+        if (kind == null) {
+            return "Use a key that this provider created.";
+        }
+        return "Import the key with " + (kind.isSecret() ? "SecretKeyFactory" : "KeyFactory") + ".getInstance(\""
+                + kind.algorithm + "\", provider).translateKey(key), and use the imported key.";
+    }
+
     /** In strict mode, rejects a key from another provider. */
     private void checkOrigin() throws InvalidKeyException {
         try {
             if (foreign != null) {
-                session.call("check-leniency", "software-key");
+                session.callWithFixes(Map.of("STRICT", howToImport(foreign.kind())), "check-leniency", "software-key");
             }
         } catch (InternalException e) {
             throw Refusal.of(e).asCauseOf(new InvalidKeyException(e.getMessage()));

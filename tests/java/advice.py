@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""Follows the advice that the JCE provider, the summary of 'localhsm run', and localhsm-jce(7) give to Java users."""
+
+import re
+import shlex
+import unittest
+from pathlib import Path
+
+import sanitizers
+from jce import JAR, JDK, JVM, USER, JavaTest
+from lab import ALICE, PASSWORD
+
+PAGE = Path(__file__).resolve().parents[2] / "docs/man/localhsm-jce.7.md"
+
+
+def examples(heading):
+    """Returns the code blocks in a subsection of localhsm-jce(7)."""
+    section = re.search(rf"^### {heading}\n(.*?)^##", PAGE.read_text(), re.M | re.S)[1]
+    return re.findall(r"^```\w*\n(.*?)^```", section, re.M | re.S)
+
+
+class Advice(JavaTest):
+    def under_run(self, script):
+        """Runs a script in strict mode in a temporary estate, and returns the result."""
+        options = " ".join(option for option in JVM if option != "-ea")
+        variables = {**sanitizers.for_java(), **USER, "LOCALHSM_JCE_JAR": JAR, "JAVA_TOOL_OPTIONS": options}
+        return self.estate.run("localhsm", "run", "--network", "--strict", "--crypto-user", f"alice:{PASSWORD}", "--",
+                               "env", *(f"{name}={value}" for name, value in variables.items()),
+                               "sh", "-ec", f'PATH={JDK}/bin:$PATH\n{script}', timeout=500)
+
+    def summary(self, script):
+        done = self.under_run(script)
+        self.assertNotEqual(0, done.status)
+        return done.stderr[done.stderr.index("localhsm run: The command failed"):]
+
+    def assert_works(self, script):
+        done = self.under_run(script)
+        self.assertEqual(0, done.status, done.stdout + done.stderr)
+
+    def program(self, *words):
+        return shlex.join(self.words(*words))
+
+    def test_advice_that_changes_code(self):
+        self.start("hsm2m")
+        self.estate.lab_command("set", "strict", "on")
+        self.java("Advice", env={**USER, **ALICE})
+
+    def test_advice_that_enables_options(self):
+        self.start("hsm2m")
+        summary = self.summary(self.program("NeedsOptions"))
+        self.assertEqual(1, summary.count("ignored the IV"), "the note about the correct call is withdrawn")
+        commands = re.findall(r"run '(configure-jce .*?)'", summary)
+        self.assertEqual(2, len(commands), summary)
+        self.assert_works("\n".join([*commands, self.program("NeedsOptions")]))
+
+        memory = "-Dlocalhsm.jce.estate=memory"
+        properties = re.findall(r"start Java with (\S+=true)", self.summary(self.program(memory, "NeedsOptions")))
+        self.assert_works(self.program(memory, *properties, "NeedsOptions"))
+
+    def test_tls_with_an_ec_key(self):
+        self.start("hsm2m")
+        line, = examples("TLS with an EC key")
+        for position, order in (-1, ""), (3, "Security.addProvider instead of insertProviderAt"):
+            summary = self.summary(self.program(f"-Dposition={position}", "-Djdk.tls.namedGroups=secp256r1", "EcTls"))
+            self.assertRegex(summary, rf"Fix: .*{order}.*'{line.strip()}'.* -Djava.security.properties=")
+        self.estate.write("hsm.security", line)
+        for groups in "secp256r1", "x25519,secp256r1":
+            self.assert_works(
+                self.program("-Djava.security.properties=hsm.security", f"-Djdk.tls.namedGroups={groups}", "EcTls"))
+
+    def test_jarsigner_needs_a_certificate(self):
+        self.start("hsm2m")
+        certify, program, add_and_sign = examples("Certificates")
+        self.estate.write("AddCertificate.java", program)
+        self.estate.shell("""set -e
+            openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -keyout ca.key -subj /CN=issuer -out ca.crt
+            zip app.jar ca.crt""")
+        sign = add_and_sign[add_and_sign.index("jarsigner"):]
+        generate = ("cloudhsm-cli key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 "
+                    "--public-label release.pub --private-label release --private-attributes sign=true\n")
+        self.assertRegex(self.summary(generate + sign.replace("hsm.store", "NONE")),
+                         r'"release" has no certificate.*\n  Fix: .*\'Certificates\' in localhsm-jce\(7\)')
+        self.assert_works(generate + certify + add_and_sign + "jarsigner -verify app.jar | grep 'jar verified'")
+
+    def test_keytool_cannot_set_a_label(self):
+        self.start("hsm2m")
+        keytool = ("keytool -genkeypair -alias web -keyalg RSA -keysize 2048 -dname CN=web -keystore web.store "
+                   '-storetype CloudHSM -storepass changeit -keypass changeit -providerpath "$LOCALHSM_JCE_JAR" '
+                   "-providerclass com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")
+        self.assertRegex(self.summary(keytool + " -providername CloudHSM"),
+                         r'KeyStore.setKeyEntry.*\n  Cause: The given alias "web" does not match label ""\.\n'
+                         r"  Fix: .*omit its -providername option")
+        self.assert_works(keytool + "\ncloudhsm-cli key list | grep '\"web\"'")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
