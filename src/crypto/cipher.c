@@ -280,8 +280,13 @@ static int fill_block(const struct cipher *cipher, const void *data, size_t len,
 	size_t size = (size_t)EVP_PKEY_get_size(cipher->use->key);
 	size_t gap = cipher->use->cipher == CIPHER_RSA_RAW && len < size ? size - len : 0;
 
-	if (len > size)
-		return refuse_excess(err, len, size);
+	if (len > size) {
+		const struct rsa_scheme scheme = scheme_of(cipher);
+		const bool is_padded = cipher->use->purpose == KEY_TO_ENCRYPT;
+
+		return refuse_excess(
+		    err, len, is_padded ? crypto_rsa_limit(cipher->use->key, &scheme) : size);
+	}
 	if (secret_resize(block, gap + len) != 0)
 		return error_raise(err, ERR_MEMORY);
 	if (len > 0)

@@ -39,6 +39,13 @@ static const struct advice fallbacks[] = {
     {ERR_KEY_NOT_EXTRACTABLE, "Create the key with KeyAttribute.EXTRACTABLE set to true."},
     {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the algorithm."},
     {ERR_ATTRIBUTE_VALUE, "Remove the KeyAttribute, or change its value."},
+    {ERR_WRAP_LENGTH, "Use a transformation with padding, such as AESWrap/ECB/ZeroPadding."},
+    {ERR_WRAP_TOO_LARGE,
+	"Use RSAAESWrap/ECB/OAEPWithSHA-256ANDMGF1Padding, which can wrap larger keys."},
+    {ERR_WRAP_TRUSTED, "Wrap with a key that an admin has marked as trusted, or create the key "
+		       "with KeyAttribute.WRAP_WITH_TRUSTED set to false."},
+    {ERR_UNWRAP_FAILED, "Unwrap with the matching key, and with the transformation that wrapped "
+			"the key. Pass the wrapped key's algorithm to unwrap()."},
     {ERR_DECRYPTION, "Decrypt with the matching key, and with the same parameters that were used "
 		     "for encryption. Check that the ciphertext is complete."},
 };

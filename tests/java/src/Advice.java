@@ -55,6 +55,8 @@ class Advice extends Program {
         correctCodeGetsNoAdvice();
         gcmIv();
         parameters();
+        rsaCiphers();
+        wrapping();
         algorithmNames();
         unnamedProvider();
         softwareKeys();
@@ -154,7 +156,15 @@ class Advice extends Program {
         told("Mac.doFinal: .*Hash the data first", () -> mac(hsm(), "HmacSHA256", key, new byte[32000]));
         mac(hsm(), "HmacSHA256", key, MessageDigest.getInstance("SHA-256").digest(new byte[32000]));
         told("PKCS5Padding", () -> cipher(hsm(), "AES/CBC/NoPadding", Cipher.ENCRYPT_MODE, key, null).doFinal(DATA));
-        cipher(hsm(), "AES/CBC/PKCS5Padding", Cipher.ENCRYPT_MODE, key, null).doFinal(DATA);
+        Cipher cbc = cipher(hsm(), "AES/CBC/PKCS5Padding", Cipher.ENCRYPT_MODE, key, null);
+        byte[] sealed = cbc.doFinal(DATA);
+        byte[] iv = cbc.getIV();
+        told("getIV.*new IvParameterSpec\\(iv\\)", () -> cbc.init(Cipher.DECRYPT_MODE, key));
+        cbc.init(Cipher.DECRYPT_MODE, key, new IvParameterSpec(iv));
+        same(DATA, cbc.doFinal(sealed));
+
+        told("16, 24, or 32 bytes", () -> imported(new SecretKeySpec(random(10), "AES")));
+        imported(new SecretKeySpec(random(24), "AES"));
 
         Matcher wraps = told("To wrap keys, use (\\S+) or (\\S+)\\.",
                 () -> cipher(hsm(), "AES/ECB/NoPadding", Cipher.WRAP_MODE, key, null));
@@ -172,6 +182,48 @@ class Advice extends Program {
         String bits = told("KeyGenerator.init: .* (\\d+) bits for AES", () -> generator.init(512)).group(1);
         generator.init(Integer.parseInt(bits));
         generator.generateKey();
+    }
+
+    private void rsaCiphers() throws Exception {
+        String advised = told("Use (\\S+)\\. PKCS #1",
+                () -> cipher(hsm(), "RSA/ECB/PKCS1Padding", Cipher.ENCRYPT_MODE, rsa.getPublic(), null)).group(1);
+        Cipher encryptor = cipher(hsm(), advised, Cipher.ENCRYPT_MODE, rsa.getPublic(), null);
+        Matcher limit = told("the limit is (\\d+)\\. Encrypt the data with an AES key",
+                () -> encryptor.doFinal(new byte[500]));
+        encryptor.doFinal(new byte[Integer.parseInt(limit.group(1))]);
+
+        var jdk = Security.getProvider("SunJCE");
+        Cipher decryptor = cipher(hsm(), OAEP, Cipher.DECRYPT_MODE, rsa.getPrivate(), null);
+        told("new OAEPParameterSpec\\(\"SHA-256\", \"MGF1\", MGF1ParameterSpec.SHA256, PSource.PSpecified.DEFAULT",
+                () -> decryptor.doFinal(cipher(jdk, OAEP, Cipher.ENCRYPT_MODE, rsa.getPublic(), null).doFinal(DATA)));
+        var spec = new OAEPParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, PSource.PSpecified.DEFAULT);
+        same(DATA, decryptor.doFinal(cipher(jdk, OAEP, Cipher.ENCRYPT_MODE, rsa.getPublic(), spec).doFinal(DATA)));
+    }
+
+    private static byte[] wrap(String transformation, Key wrapping, Key payload) throws Exception {
+        return cipher(hsm(), transformation, Cipher.WRAP_MODE, wrapping, null).wrap(payload);
+    }
+
+    private Key unwrapEc(String transformation, byte[] wrapped) throws Exception {
+        return cipher(hsm(), transformation, Cipher.UNWRAP_MODE, key, null).unwrap(wrapped, "EC", Cipher.PRIVATE_KEY);
+    }
+
+    private void wrapping() throws Exception {
+        wrap(told("Use (\\S+), which can wrap larger", () -> wrap(OAEP, rsa.getPublic(), rsa.getPrivate())).group(1),
+                rsa.getPublic(), rsa.getPrivate());
+
+        Key ec = p256().getPrivate();
+        String padded = told("with padding, such as (\\S+)\\.", () -> wrap("AESWrap/ECB/NoPadding", key, ec)).group(1);
+        byte[] wrapped = wrap(padded, key, ec);
+        told("the transformation that wrapped the key", () -> unwrapEc("AESWrap/ECB/NoPadding", wrapped));
+        unwrapEc(padded, wrapped);
+
+        told("WRAP_WITH_TRUSTED set to false",
+                () -> wrap(padded, key, generate(hsm(), "AES", "SIZE", 256, "WRAP_WITH_TRUSTED", true)));
+        wrap(padded, key, generate(hsm(), "AES", "SIZE", 256, "WRAP_WITH_TRUSTED", false));
+        told("Cipher.wrap: .*KeyAttribute.EXTRACTABLE set to true",
+                () -> wrap(padded, key, generate(hsm(), "AES", "SIZE", 256, "EXTRACTABLE", false)));
+        wrap(padded, key, generate(hsm(), "AES", "SIZE", 256, "EXTRACTABLE", true));
     }
 
     private static void rename(Lookup lookup, Map<String, String> names) throws Exception {
@@ -257,11 +309,6 @@ class Advice extends Program {
                 () -> cipher(hsm(), GCM, Cipher.ENCRYPT_MODE, found, null));
         follow("cloudhsm-cli key set-attribute --filter attr.label=other-tool --name encrypt --value true");
         cipher(hsm(), GCM, Cipher.ENCRYPT_MODE, found, null).doFinal(DATA);
-
-        Cipher wrapper = cipher(hsm(), "AESWrap/ECB/ZeroPadding", Cipher.WRAP_MODE, key, null);
-        told("Cipher.wrap: .*KeyAttribute.EXTRACTABLE set to true",
-                () -> wrapper.wrap(generate(hsm(), "AES", "SIZE", 256, "EXTRACTABLE", false)));
-        wrapper.wrap(generate(hsm(), "AES", "SIZE", 256, "EXTRACTABLE", true));
 
         String[] list = "cloudhsm-cli key list --filter attr.label=kept".split(" ");
         SecretKey lost = generate(hsm(), "AES", "SIZE", 256, "LABEL", "kept");

@@ -59,7 +59,8 @@ final class BlockCipher extends CloudHsmCipher {
             firstIv = session.call("random", block).blob();
         } else {
             throw reported(new InvalidAlgorithmParameterException(
-                    mode + " mode requires an IvParameterSpec of " + block + " bytes"));
+                    mode + " mode requires an IvParameterSpec of " + block + " bytes"),
+                    encrypts() ? "" : "Call getIV() when you encrypt. To decrypt, pass new IvParameterSpec(iv).");
         }
     }
 

@@ -9,6 +9,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.PublicKey;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.crypto.SecretKey;
@@ -71,8 +72,10 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
                         KeyAttribute.PRIME_Q)
                 .map(attribute -> attributes.get(attribute) instanceof byte[] bytes ? bytes : null)
                 .toArray();
-        return CloudHsmKey.read(session, session.call("import", kind.word, Attributes.word(keyClass), curve, encoded,
-                numbers, attributes.template(kind, keyClass)));
+        Map<String, String> fixes =
+                kind == Kind.AES ? Map.of("KEY_NUMBERS", "Use an AES key of 16, 24, or 32 bytes.") : Map.of();
+        return CloudHsmKey.read(session, session.callWithFixes(fixes, "import", kind.word, Attributes.word(keyClass),
+                curve, encoded, numbers, attributes.template(kind, keyClass)));
     }
 
     <E extends Exception> CloudHsmKey importInto(Session session, Function<String, E> exception) throws E {

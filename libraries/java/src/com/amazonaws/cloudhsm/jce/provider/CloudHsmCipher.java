@@ -173,7 +173,7 @@ abstract class CloudHsmCipher extends CipherSpi {
         }
         reset();
         if (CRYPTS.contains(mode)) {
-            key.validate(reference -> session.call("cipher", mechanism(), verb(), reference));
+            key.validate(reference -> session.callWithFixes(fixes(), "cipher", mechanism(), verb(), reference));
         }
     }
 
@@ -246,8 +246,8 @@ abstract class CloudHsmCipher extends CipherSpi {
                     UsedKey.howToImport(given == null ? null : Kind.named(given.getAlgorithm())));
         }
         try {
-            return result(key.useChecked(
-                    wrapping -> session.call("wrap", mechanism(), wrapping, payload.facts.reference())));
+            return result(key.useChecked(wrapping ->
+                    session.callWithFixes(fixes(), "wrap", mechanism(), wrapping, payload.facts.reference())));
         } catch (InternalException e) {
             Refusal.rethrow(e, Refusal.LENGTH, IllegalBlockSizeException::new);
             throw e;

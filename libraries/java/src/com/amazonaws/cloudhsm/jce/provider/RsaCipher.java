@@ -8,6 +8,8 @@ import java.security.InvalidAlgorithmParameterException;
 import java.security.interfaces.RSAKey;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.MGF1ParameterSpec;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
@@ -41,6 +43,25 @@ final class RsaCipher extends CloudHsmCipher {
     @Override
     Object[] mechanism() {
         return mechanism("rsa-" + Attributes.word(padding), hash, null, null);
+    }
+
+    @Override
+    Map<String, String> fixes() {
+        Map<String, String> fixes = new HashMap<>();
+        if (padding == Padding.PKCS) {
+            fixes.put("POLICY", "Use RSA/ECB/OAEPWithSHA-256ANDMGF1Padding. PKCS #1 v1.5 padding needs a cluster in"
+                    + " NON_FIPS mode.");
+        }
+        if (encrypts()) {
+            fixes.put("DATA_LENGTH", "Encrypt the data with an AES key, and use RSA only to wrap that key.");
+        } else if (padding == Padding.OAEP && hash != Hash.SHA1) {
+            String fix = "Check that you use the matching key. If the JDK encrypted the data, it used MGF1 with SHA-1"
+                    + " by default. Encrypt with new OAEPParameterSpec(\"" + hash.algorithm + "\", \"MGF1\","
+                    + " MGF1ParameterSpec." + hash + ", PSource.PSpecified.DEFAULT).";
+            fixes.put("DECRYPTION", fix);
+            fixes.put("UNWRAP_FAILED", fix);
+        }
+        return fixes;
     }
 
     @Override
