@@ -68,6 +68,15 @@ static void add_live(void *to, const char *candidate)
 	add_fitting(to, candidate);
 }
 
+void completion_add_note(void *to, const char *candidate, const char *note)
+{
+	struct candidates *candidates = ((struct completion *)to)->candidates;
+
+	if (*note != '\0' && quoted_is_printable(note))
+		bytes_append_format(&candidates->notes, "%s%s%c%s%c", candidates->prefix, candidate,
+		    '\0', note, '\0');
+}
+
 const char *completion_path(const void *to)
 {
 	return ((const struct completion *)to)->resolution.path;
@@ -344,7 +353,8 @@ static void collect(struct completion *completion)
 	}
 	if (resolution_positional(resolution)) {
 		add_values(completion, resolution_positional(resolution));
-		return;
+		if (!resolution_positional(resolution)->name)
+			return;
 	}
 	if (add_children(completion, resolution->path))
 		add_fitting(completion, "help");
@@ -385,7 +395,23 @@ void candidates_done(struct candidates *candidates)
 	for (size_t i = 0; i < candidates->count; i++)
 		free(candidates->at[i]);
 	free(candidates->at);
+	bytes_done(&candidates->notes);
 	*candidates = (struct candidates)CANDIDATES_INIT;
+}
+
+const char *candidates_note(const struct candidates *candidates, size_t index)
+{
+	const char *at = bytes_text(&candidates->notes);
+	const char *end = bytes_failed(&candidates->notes) ? at : at + candidates->notes.len;
+
+	while (at < end) {
+		const char *note = at + strlen(at) + 1;
+
+		if (strcmp(at, candidates->at[index]) == 0)
+			return note;
+		at = note + strlen(note) + 1;
+	}
+	return NULL;
 }
 
 size_t candidates_common(const struct candidates *candidates)

@@ -2,6 +2,7 @@
 #ifndef LOCALHSM_CLI_COMPLETE_H
 #define LOCALHSM_CLI_COMPLETE_H
 
+#include "base/bytes.h"
 #include "cli/command.h"
 
 #include <stdbool.h>
@@ -15,12 +16,13 @@ struct candidates {
 	/* The text that precedes the value in the same argument, such as "--role=". */
 	const char *prefix;
 	bool failed;
-	bool is_file; /* True if the argument being completed is a file path. */
+	bool is_file;       /* True if the argument being completed is a file path. */
+	struct bytes notes; /* Pairs of NUL-terminated strings: a candidate, and its note. */
 };
 
 #define CANDIDATES_INIT                                                                            \
 	{                                                                                          \
-		NULL, 0, "", false, false                                                          \
+		.prefix = ""                                                                       \
 	}
 
 /*
@@ -37,6 +39,8 @@ void complete(const struct program *program, void *app, const struct words *word
     struct candidates *candidates);
 void candidates_done(struct candidates *candidates);
 
+/* Returns the note to show next to a candidate, or NULL if the candidate has none. */
+const char *candidates_note(const struct candidates *candidates, size_t index);
 /* Returns the length of the longest prefix that all candidates share. */
 size_t candidates_common(const struct candidates *candidates);
 

@@ -16,6 +16,7 @@
 #include "cli/shell.h"
 #include "cli/style/style.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -185,13 +186,25 @@ int context_ask_line(
 	return rc;
 }
 
+void shell_annotate(const struct shell *shell, const char *text, struct bytes *out)
+{
+	if (shell && shell->program->annotate)
+		shell->program->annotate(shell->context.app, text, out);
+	else
+		bytes_append_text(out, text);
+}
+
 int context_ask_after(struct command_context *context, const char *text, const char *prompt,
     char **line, struct error *err)
 {
-	struct bytes whole = BYTES_INIT;
+	struct bytes whole = BYTES_INIT, named = BYTES_INIT;
 	int rc;
 
-	bytes_append_format(&whole, "%s.", text);
+	shell_annotate(context->shell, text, &named);
+	visible_append_line(&whole, bytes_text(&named));
+	whole.failed = whole.failed || named.failed;
+	bytes_done(&named);
+	bytes_append_char(&whole, '.');
 	fold_message(&whole);
 	bytes_append_format(&whole, "\n%s", prompt);
 	rc = bytes_failed(&whole) ? error_raise(err, ERR_MEMORY)
@@ -201,12 +214,16 @@ int context_ask_after(struct command_context *context, const char *text, const c
 }
 
 /* Whatever the text holds, it begins no line of its own. */
-static void append_said(const char *kind, const char *text, struct bytes *out)
+static void append_said(
+    const struct command_context *context, const char *kind, const char *text, struct bytes *out)
 {
-	struct bytes line = BYTES_INIT;
+	struct bytes line = BYTES_INIT, named = BYTES_INIT;
 
-	bytes_append_format(&line, "%s: ", kind);
-	visible_append_line(&line, text);
+	if (kind)
+		bytes_append_format(&line, "%s: ", kind);
+	shell_annotate(context->shell, text, &named);
+	visible_append_line(&line, bytes_failed(&named) ? text : bytes_text(&named));
+	bytes_done(&named);
 	fold_message(&line);
 	bytes_append_text(out, bytes_text(&line));
 	bytes_done(&line);
@@ -219,11 +236,11 @@ static void write_lines(const struct bytes *lines)
 	progress_resume();
 }
 
-static void say(const char *kind, const char *text)
+static void say(const struct command_context *context, const char *kind, const char *text)
 {
 	struct bytes line = BYTES_INIT;
 
-	append_said(kind, text, &line);
+	append_said(context, kind, text, &line);
 	bytes_append_char(&line, '\n');
 	write_lines(&line);
 	bytes_done(&line);
@@ -238,13 +255,12 @@ int context_print(struct command_context *context UNUSED, const char *text, stru
 
 void context_warn(struct command_context *context, const char *text)
 {
-	(void)context;
-	say("Warning", text);
+	say(context, "Warning", text);
 }
 
-void context_say(struct command_context *context UNUSED, const char *prefix, const char *text)
+void context_say(struct command_context *context, const char *prefix, const char *text)
 {
-	say(prefix, text);
+	say(context, prefix, text);
 }
 
 void context_set_status(struct command_context *context, int status)
@@ -259,9 +275,8 @@ void context_explain(struct command_context *context, const char *text)
 
 void context_hint(struct command_context *context, const char *text)
 {
-	(void)context;
 	if (*text != '\0' && isatty(STDERR_FILENO))
-		say("Hint", text);
+		say(context, "Hint", text);
 }
 
 void context_advise(struct command_context *context, const struct error *err)
@@ -282,7 +297,7 @@ static void say_after(
 {
 	struct bytes *after = &context->shell->after;
 
-	append_said(kind, text, after);
+	append_said(context, kind, text, after);
 	bytes_append_format(after, "%s\n", lines);
 }
 
@@ -305,6 +320,23 @@ void context_hint_lines_after(struct command_context *context, const char *text,
 {
 	if (isatty(STDERR_FILENO))
 		say_after(context, "Hint", text, lines);
+}
+
+void context_summarize_after(struct command_context *context, const char *format, ...)
+{
+	va_list values;
+	char *text;
+	int len;
+
+	if (!isatty(STDERR_FILENO))
+		return;
+	va_start(values, format);
+	len = vasprintf(&text, format, values);
+	va_end(values);
+	if (len < 0)
+		return;
+	say_after(context, NULL, text, "");
+	free(text);
 }
 
 void context_progress(

@@ -284,6 +284,38 @@ static void fit_hint(const struct shell *shell, const struct args *args, struct 
 	hint_fit(err, &reader);
 }
 
+/* Returns true if the error's message is localhsm's own, and doesn't imitate a real tool. */
+static bool is_own_message(const struct shell *shell, const char *path, const struct error *err)
+{
+	if (style_of_path(shell->program, path) == &style_aws)
+		return false;
+	return shell->program->folds_errors ||
+	       (error_class_of(err->code) == CLASS_START && !error_is_guess(err->code));
+}
+
+/* Annotates 'text' into 'out'. Returns true if the result is different, and fits in 'size' bytes. */
+static bool annotate_within(
+    const struct shell *shell, const char *text, size_t size, struct bytes *out)
+{
+	bytes_clear(out);
+	shell_annotate(shell, text, out);
+	return !bytes_failed(out) && out->len > strlen(text) && out->len < size;
+}
+
+static void annotate_error(const struct shell *shell, const char *path, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+
+	if (is_own_message(shell, path, err) &&
+	    annotate_within(shell, err->text, sizeof(err->text), &text))
+		error_replace_text(err, bytes_text(&text));
+	/* A hint on a terminal is annotated when it is printed. */
+	if (render_wants_detail() &&
+	    annotate_within(shell, error_advice(err).text, sizeof(err->hint), &text))
+		error_advise(err, "%s", bytes_text(&text));
+	bytes_done(&text);
+}
+
 static int run_command(
     struct shell *shell, const struct words *words, const struct parsed *parsed, struct error *err)
 {
@@ -309,6 +341,7 @@ static int run_command(
 	if (rc != 0) {
 		fit_hint(shell, args, err);
 		misplaced_hide(shell->program, words, parsed, err);
+		annotate_error(shell, parsed->path, err);
 	}
 	if (rc != 0 && format->has_envelope)
 		reword_answer(err);

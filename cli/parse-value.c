@@ -195,6 +195,8 @@ static int set_value(struct parser *parser, const struct option_spec *option, st
 	case OPTION_PATH:
 		if (*word == '\0' && !parser_may_be_empty(option))
 			return parser_refuse(parser, USAGE_VALUE_MISSING, option, NULL, at);
+		if ((option->flags & OPTION_REPEATS) != 0)
+			return add_to_list(parser, option, value, word, at);
 		return 0;
 	case OPTION_FLAG:
 		return 0;

@@ -169,15 +169,20 @@ static int take_help(struct parser *parser)
 static int take_positional(struct parser *parser, int index, char *word, size_t at)
 {
 	struct value *value = &parser->parsed->args.values[index];
+	const struct option_spec *option = table_option(parser->parsed->args.command, (size_t)index);
+	int rc;
 
-	if ((table_option(parser->parsed->args.command, (size_t)index)->flags & OPTION_REST) != 0)
+	if ((option->flags & OPTION_REST) != 0)
 		parser->only_words = true;
 	else
 		parser->n_positional++;
 	value->given = true;
 	value->at = at;
-	return parser_set_value(
-	    parser, table_option(parser->parsed->args.command, (size_t)index), value, word, at);
+	rc = parser_set_value(parser, option, value, word, at);
+	/* No option name precedes the value, so it could be a misplaced password. */
+	if (option->positional)
+		parser->parsed->uses[at].kind = VALUE_UNNAMED;
+	return rc;
 }
 
 /* After a secret, a word may be the rest of it. An error about a missing file would show that. */
@@ -193,10 +198,25 @@ static bool is_clearly_positional(
 	       file_exists(word);
 }
 
+/* Returns the index of the option that receives the next positional argument, or -1. */
+static int next_positional(const struct parser *parser)
+{
+	const struct args *args = &parser->parsed->args;
+
+	for (size_t position = parser->n_positional; args->command; position++) {
+		const int index = table_option_by_position(args->command, position);
+
+		if (index < 0 || !table_option(args->command, (size_t)index)->positional ||
+		    !args->values[index].given)
+			return index;
+	}
+	return -1;
+}
+
 int parser_take_stray(struct parser *parser, char *word, size_t at)
 {
 	const struct command *command = parser->parsed->args.command;
-	int positional = command ? table_option_by_position(command, parser->n_positional) : -1;
+	int positional = next_positional(parser);
 	const char *path = parser->parsed->path;
 	bool may_go_on = table_has_children(parser->program, path);
 

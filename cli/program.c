@@ -23,16 +23,23 @@ static void use_utf8(void)
 		setlocale(LC_CTYPE, "C.UTF-8");
 }
 
-/* __complete words…: what may stand for the last of them, one a line, for completion in bash. */
-static int run_complete(struct shell *shell, const struct words *words)
+/*
+ * Implements __complete, which prints one completion of the last word on each line, and __describe,
+ * which also adds a tab and a note to each completion that has one.
+ */
+static int run_complete(struct shell *shell, const struct words *words, bool has_notes)
 {
 	struct candidates candidates = CANDIDATES_INIT;
 	struct bytes answer = BYTES_INIT;
 	int status;
 
 	complete(shell->program, shell->context.app, words, false, &candidates);
-	for (size_t i = 0; i < candidates.count; i++)
-		bytes_append_format(&answer, "%s\n", candidates.at[i]);
+	for (size_t i = 0; i < candidates.count; i++) {
+		const char *note = has_notes ? candidates_note(&candidates, i) : NULL;
+
+		bytes_append_format(
+		    &answer, "%s%s%s\n", candidates.at[i], note ? "\t" : "", note ? note : "");
+	}
 	status = shell_write(shell, &answer, candidates.is_file ? COMPLETE_FILE_EXIT : 0);
 	bytes_done(&answer);
 	candidates_done(&candidates);
@@ -79,9 +86,11 @@ static void no_core(void)
 
 static int run(struct shell *shell, struct words *words)
 {
-	if (words->count > 0 && strcmp(words->at[0], "__complete") == 0) {
+	const bool describes = words->count > 0 && strcmp(words->at[0], "__describe") == 0;
+
+	if (describes || (words->count > 0 && strcmp(words->at[0], "__complete") == 0)) {
 		words_skip(words, 1);
-		return run_complete(shell, words);
+		return run_complete(shell, words, describes);
 	}
 	if (words->count > 0 && strcmp(words->at[0], "__man") == 0) {
 		words_skip(words, 1);

@@ -65,6 +65,8 @@ int shell_run_words(struct shell *shell, const struct program *program, const st
  * (EPIPE) doesn't count as a failure.
  */
 int shell_write(struct shell *shell, struct bytes *answer, int status);
+/* Appends 'text' to 'out' through the program's 'annotate' hook, if it has one. */
+void shell_annotate(const struct shell *shell, const char *text, struct bytes *out);
 /* Prints an error in the program's default format, and returns the error's exit status. */
 int shell_show_error(struct shell *shell, const struct error *error);
 

@@ -189,7 +189,9 @@ int table_option_by_short(const struct command *command, char letter)
 int table_option_by_position(const struct command *command, size_t count)
 {
 	for (size_t i = 0; i < command->n_options; i++) {
-		if (option_is_positional(&command->options[i]) && count-- == 0)
+		const struct option_spec *option = &command->options[i];
+
+		if ((option_is_positional(option) || option->positional) && count-- == 0)
 			return (int)i;
 	}
 	return -1;

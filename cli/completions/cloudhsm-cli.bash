@@ -1,4 +1,4 @@
-# Tab completion for localhsm's programs in bash. Each program's __complete command lists the candidates.
+# Tab completion for localhsm's programs in bash. Each program's __describe command lists the candidates.
 # bash-completion loads this file automatically once it is installed. You can also source it.
 
 # Splits a line into words as bash does, without expanding anything. Sets 'words' to the result, 'quote' to any
@@ -58,7 +58,7 @@ _localhsm_is_ours() {
 }
 
 _localhsm_complete() {
-	local program=${1/#\~\//${HOME-}/} quote kept status candidate REPLY
+	local program=${1/#\~\//${HOME-}/} quote kept status candidate note REPLY
 	local -a words candidates
 
 	COMPREPLY=()
@@ -67,7 +67,7 @@ _localhsm_complete() {
 		return 0
 	fi
 	_localhsm_split "${COMP_LINE:0:COMP_POINT}"
-	mapfile -t candidates < <(set +e; "$program" __complete "${words[@]:1}" 2>/dev/null; echo $?)
+	mapfile -t candidates < <(set +e; "$program" __describe "${words[@]:1}" 2>/dev/null; echo $?)
 	status=${candidates[-1]}
 	unset 'candidates[-1]'
 	if [[ $status -eq 3 ]]; then
@@ -76,7 +76,15 @@ _localhsm_complete() {
 		return 0
 	fi
 	for candidate in "${candidates[@]}"; do
+		note=''
+		if [[ $candidate == *$'\t'* ]]; then
+			note=${candidate#*$'\t'} candidate=${candidate%%$'\t'*}
+		fi
 		_localhsm_quote "${candidate#"$kept"}"
+		# Add the note only when bash is listing the candidates (type 63), so that it is never inserted.
+		if [[ -n $note && ${COMP_TYPE-} == 63 && ${#candidates[@]} -gt 1 ]]; then
+			REPLY+=" ($note)"
+		fi
 		COMPREPLY+=("$REPLY")
 	done
 	if [[ ${candidates[0]-} == *= ]]; then

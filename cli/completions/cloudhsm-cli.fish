@@ -1,4 +1,4 @@
-# Tab completion for localhsm's programs in fish. Each program's __complete command lists the candidates.
+# Tab completion for localhsm's programs in fish. Each program's __describe command lists the candidates.
 
 function __localhsm_complete
     # Prefer -x, because -o no longer removes quotes in fish 4. Older versions have only -o.
@@ -8,7 +8,7 @@ function __localhsm_complete
     test -x (dirname (realpath (command -s $program)))/localhsm; or return 3
     set -l typed (commandline -ct)
     set -l word (string unescape -- $typed; or printf '%s\n' $typed)
-    $program __complete $before[2..] "$word" 2>/dev/null
+    $program __describe $before[2..] "$word" 2>/dev/null
 end
 
 # Status 3 means that a file name is expected, which fish completes itself.

@@ -28,10 +28,15 @@
  * Formats a completion for display, and returns its width. Control characters are escaped, because
  * the text can be a key label that another user chose.
  */
-static size_t format_candidate(const char *candidate, struct bytes *text)
+static size_t format_candidate(
+    const struct candidates *candidates, size_t index, struct bytes *text)
 {
+	const char *note = candidates_note(candidates, index);
+
 	bytes_clear(text);
-	visible_append_line(text, candidate);
+	visible_append_line(text, candidates->at[index]);
+	if (note)
+		bytes_append_format(text, " (%s)", note);
 	return edit_text_columns(bytes_text(text));
 }
 
@@ -41,7 +46,7 @@ static size_t widest_candidate(const struct candidates *candidates)
 	size_t widest = 0;
 
 	for (size_t i = 0; i < candidates->count; i++) {
-		const size_t width = format_candidate(candidates->at[i], &text);
+		const size_t width = format_candidate(candidates, i, &text);
 
 		widest = width > widest ? width : widest;
 	}
@@ -80,7 +85,7 @@ static void print_rows(FILE *out, const struct candidates *candidates, size_t ro
 
 	for (size_t row = 0; row < rows; row++) {
 		for (size_t i = row; i < candidates->count; i += rows) {
-			const size_t used = format_candidate(candidates->at[i], &text);
+			const size_t used = format_candidate(candidates, i, &text);
 
 			if (i + rows < candidates->count)
 				text_indent(&text, width - used);

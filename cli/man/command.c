@@ -130,6 +130,10 @@ static void append_synopsis(const struct command *command, const struct command 
 		else if (first_of_group(command, i))
 			append_group(command, option->one_of, out);
 	}
+	for (size_t i = 0; i < command->n_options; i++) {
+		if (command->options[i].positional && is_wanted(&command->options[i]))
+			bytes_append_format(out, ".Op Ar %s\n", command->options[i].positional);
+	}
 	/* It would take the options that follow it. */
 	if (rest) {
 		bytes_append_text(out, ".Op Fl \\-\n");
@@ -173,6 +177,9 @@ static void append_rules(const struct option_spec *option, struct bytes *text)
 
 	if ((option->flags & OPTION_REQUIRED) != 0)
 		bytes_append_text(text, " Required.");
+	if (option->positional)
+		bytes_append_format(
+		    text, " You can also pass this value as the %s argument.", option->positional);
 	if (option->one_of != 0)
 		bytes_append_text(text, " You must specify either this option or one of its "
 		    "alternatives.");

@@ -86,8 +86,8 @@ enum option_flag {
 	/* A positional list that receives all the remaining arguments. It may be empty. */
 	OPTION_REST = 1U << 12,
 	/*
-	 * The option may be repeated, with one value each time. This flag applies only to secret
-	 * and list options. Use args_secret_at() to read repeated secrets.
+	 * The option may be repeated, with one value each time. This flag applies only to secret,
+	 * path, and list options. Read the values with args_secret_at() or args_list().
 	 */
 	OPTION_REPEATS = 1U << 13,
 };
@@ -145,6 +145,12 @@ struct option_spec {
 	/* The default value as the help shows it. The command must apply the default itself. */
 	const char *default_text;
 	option_complete_fn *complete;
+	/*
+	 * If not NULL, the value of this named option can also be passed as a positional argument,
+	 * and this is its placeholder, such as "CLUSTER". A positional argument goes to the first
+	 * such option that doesn't have a value yet.
+	 */
+	const char *positional;
 };
 
 /* Initializes the fields of an enum option from an array of choices. */
@@ -394,6 +400,12 @@ struct program {
 	 */
 	void (*describe_reader)(const struct command_context *context, const struct args *args,
 	    struct hint_reader *reader);
+	/*
+	 * An optional hook that appends 'text' to 'out', and adds the names of the resources whose
+	 * IDs the text mentions. It is applied to hints, warnings, questions, and the error
+	 * messages that don't imitate a real tool. Applying it twice must change nothing more.
+	 */
+	void (*annotate)(void *app, const char *text, struct bytes *out);
 	/* Called after 'prepare' and 'run', even if either of them failed. May be NULL. */
 	void (*finish)(struct command_context *context, const struct command *command);
 	/*
@@ -432,8 +444,9 @@ struct program {
  * Runs a program and returns its exit status. 'app' is passed to the hooks and commands. Secret
  * values are wiped from 'argv'.
  *
- * Every program also has three hidden commands:
+ * Every program also has four hidden commands:
  * - "__complete WORD..." prints the completions of the last word.
+ * - "__describe WORD..." does the same, and adds a tab and a note to some completions.
  * - "__man [COMMAND]" prints a man page.
  * - "__pages" lists the commands and groups that have man pages.
  */
@@ -503,6 +516,12 @@ void context_explain(struct command_context *context, const char *text);
  */
 void context_warn_after(struct command_context *context, const char *text);
 void context_hint_after(struct command_context *context, const char *text);
+/*
+ * Queues a sentence that says what the command did, and that is printed without a prefix. Like a
+ * hint, it is printed only if standard error is a terminal.
+ */
+PRINTF_LIKE(2, 3)
+void context_summarize_after(struct command_context *context, const char *format, ...);
 /*
  * These functions queue a warning or hint to print after the command's output. 'lines' is printed
  * below the message without wrapping, and typically contains commands for the user to copy. Each of

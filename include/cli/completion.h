@@ -17,4 +17,10 @@ const char *completion_option_name(const void *to);
  */
 const char *completion_value(const void *to, const char *name, size_t index);
 
+/*
+ * Attaches a note, such as a cluster's name, to a candidate. A list of completions shows the note
+ * next to the candidate, but the note is never inserted into the command line.
+ */
+void completion_add_note(void *to, const char *candidate, const char *note);
+
 #endif

@@ -109,7 +109,7 @@ as_user 'CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN="alice:Passw0rd!" /usr/lib/local
 for shell in 'bash -i' 'zsh -i' 'fish -i'; do
 	# shellcheck disable=SC2086
 	python3 tab.py $shell '/opt/cloudhsm/bin/cloudhsm-cli key generate-s' >shown
-	! grep '__complete' shown || fail "$shell runs the real program to complete it"
+	! grep '__describe' shown || fail "$shell runs the real program to complete it"
 done
 apt-get -qq purge -y cloudhsm-cli >log 2>&1 || fail "$(cat log)"
 CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:Passw0rd!' cloudhsm-cli key list |

@@ -211,7 +211,7 @@ static void inspect_flags(struct inspection *in, const struct option_spec *optio
 	if ((option->flags & OPTION_NOT_EMPTY) != 0 && option->type != OPTION_STRING)
 		fault(in, "option '%s' is not empty and no string", title);
 	if ((option->flags & OPTION_REPEATS) != 0 && option->type != OPTION_SECRET &&
-	    option->type != OPTION_LIST)
+	    option->type != OPTION_LIST && option->type != OPTION_PATH)
 		fault(in, "option '%s' repeats and is no secret", title);
 	if (required && (option->flags & OPTION_IN_USAGE) != 0)
 		fault(in, "option '%s' is in the usage line twice", title);

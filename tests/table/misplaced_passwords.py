@@ -29,7 +29,8 @@ def slips(command):
     yield [*words, "--pasword", SECRET]
     yield [*words, f"--pasword={SECRET}"]
     yield [*command.words, f"--{SECRET}"]
-    if not command.positionals() and not command.program.startswith("configure"):
+    takes_word = command.positionals() or any(option["also_positional"] for option in command.options)
+    if not takes_word and not command.program.startswith("configure"):
         yield [*words, SECRET]
     for option in command.options:
         flag = next((word for word in words if option["name"] and word.lstrip("-") == option["name"] != word), None)

@@ -48,6 +48,7 @@ static void write_option(struct json_writer *writer, const struct option_spec *o
 	(void)snprintf(text, sizeof(text), "%u", option->one_of);
 	json_write_raw(writer, "one_of", text);
 	write_bool(writer, "positional", option->flags & OPTION_POSITIONAL);
+	write_bool(writer, "also_positional", option->positional != NULL);
 	write_bool(writer, "required", option->flags & OPTION_REQUIRED);
 	write_bool(writer, "hidden", option->flags & OPTION_HIDDEN);
 	write_bool(writer, "later", option->flags & OPTION_LATER);

@@ -16,7 +16,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 COMPLETIONS = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", os.path.join(ROOT, "build")), "cli")
 
 STAND_IN = r"""#!/bin/bash
-if [[ $1 != __complete ]]; then
+if [[ $1 != __describe ]]; then
     printf '%s\n' "$@" >called.new
     mv called.new called
     exit

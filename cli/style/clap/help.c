@@ -110,7 +110,7 @@ static void append_command_usage(
 		if (option_is_shown(option) && (option->flags & named) == 0 && option->one_of == 0)
 			others = true;
 	}
-	if (others && !parent)
+	if (others && (!parent || parent->n_options == 0))
 		bytes_append_text(line, " [OPTIONS]");
 	for (size_t i = 0; i < command->n_options; i++) {
 		const struct option_spec *option = &command->options[i];
@@ -120,6 +120,8 @@ static void append_command_usage(
 		if (option_is_shown(option) && (option->flags & named) != 0 &&
 		    !table_has_option(parent, option))
 			append_named(option, line);
+		if (option->positional)
+			bytes_append_format(line, " [<%s>]", option->positional);
 	}
 	append_groups(command, line);
 }
@@ -215,6 +217,8 @@ static bool choices_have_help(const struct option_spec *option)
 static void append_option_text(const struct option_spec *option, struct bytes *out)
 {
 	bytes_append_text(out, option->help ? option->help : "");
+	if (option->positional)
+		bytes_append_format(out, ". You can also pass this value as <%s>", option->positional);
 	if ((option->flags & OPTION_LATER) != 0)
 		bytes_append_text(out, NOT_SIMULATED);
 }
