@@ -59,14 +59,11 @@ static struct connection *connection_for(const struct app *app, const void *to)
 void complete_cluster_id(void *context, const char *word, add_fn *add, void *to)
 {
 	const struct app *app = context;
-	const struct request request = {word, add, to};
 
-	if (!app->host.config)
+	if (app->host.config)
+		complete_from_host(&app->host, add, to);
+	else
 		complete_configured(context, word, add, to);
-	for (size_t i = 0; app->host.config && i < config_cluster_count(app->host.config); i++) {
-		if (config_cluster_id(app->host.config, i)[0])
-			offer(&request, config_cluster_id(app->host.config, i), "", "");
-	}
 }
 
 static bool accepts_user(

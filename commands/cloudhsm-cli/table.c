@@ -4,6 +4,7 @@
 #include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/commands.h"
+#include "commands/common/annotate.h"
 
 static const struct command *const commands[] = {
 #define COMMAND(name) &(name),
@@ -47,6 +48,7 @@ const struct program cloudhsm_cli = {
     .prepare = app_prepare,
     .advise = advise,
     .describe_reader = app_describe_reader,
+    .annotate = annotate_clusters,
     .finish = app_finish,
     .record = app_record,
     .prompt = app_prompt,

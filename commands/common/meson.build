@@ -1,6 +1,7 @@
 # Code that several programs share.
 
 sources = files(
+  'annotate.c',
   'aws-path.c',
   'aws-settings.c',
   'complete.c',

@@ -7,6 +7,7 @@
 #include "commands/common/aws-settings.h"
 #include "commands/common/journal-entry.h"
 #include "commands/common/no-effect.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/snapshot.h"
@@ -159,6 +160,8 @@ int servers_find(struct app *app, const char *cluster_id, const char *region,
 	free(chosen);
 	if (rc == 0)
 		rc = ask(estate, cluster_id, servers, err);
+	if (rc == ERR_CLUSTER_ABSENT)
+		cluster_explain_name(estate_store(estate), cluster_id, err);
 	if (rc != 0)
 		servers_done(servers);
 	return rc;

@@ -2,6 +2,7 @@
 #include "commands/programs.h"
 
 #include "base/hints.h"
+#include "commands/common/annotate.h"
 #include "commands/configure/app.h"
 #include "localhsm/config.h"
 
@@ -32,6 +33,7 @@ const struct program configure_cli = {
     .mistakes = mistakes,
     .n_mistakes = ARRAY_LENGTH(mistakes),
     .prepare = app_prepare,
+    .annotate = annotate_clusters,
     .record = app_record,
     .manual = manual_sections,
     .n_manual = MANUAL_SECTIONS,
@@ -59,6 +61,7 @@ const struct program configure_cli = {
 		  "machine: no real HSM is reached",                                               \
 	.about = "Configure " library " on this client host", .commands = (table),                 \
 	.n_commands = ARRAY_LENGTH(table), .prepare = app_prepare, .record = app_record, .describe_reader = describe_reader,           \
+	.annotate = annotate_clusters,                                                             \
 	.manual = (sections), .n_manual = ARRAY_LENGTH(sections)
 
 static void describe_reader(

@@ -5,6 +5,8 @@
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "cli/terminal.h"
+#include "commands/common/annotate.h"
+#include "lab/inventory-reader.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -56,6 +58,25 @@ struct output output_begin(const struct args *args, struct reply *reply)
 	return output;
 }
 
+void output_name_clusters(struct output *output, struct estate *estate)
+{
+	if (output->format != OUTPUT_JSON)
+		annotate_read_names(estate, &output->names);
+	output->medium.names = &output->names;
+}
+
+void output_name_saved_clusters(struct output *output, const struct saved_inventory *saved)
+{
+	for (size_t i = 0; i < saved->n_clusters; i++) {
+		const struct listed_cluster *cluster = &saved->clusters[i];
+
+		if (!cluster_names_add(&output->names, cluster->cluster_id,
+			cluster_name_in(cluster->tags, cluster->n_tags)))
+			output->text.failed = true;
+	}
+	output->medium.names = &output->names;
+}
+
 static bool has_color(void)
 {
 	const char *no_color = getenv("NO_COLOR"), *terminal = getenv("TERM");
@@ -71,4 +92,5 @@ void output_end(struct output *output, struct reply *reply)
 		reply_end(reply);
 	else
 		reply_document(reply, &output->text);
+	cluster_names_done(&output->names);
 }

@@ -5,6 +5,9 @@
 #include "base/bytes.h"
 #include "cli/command.h"
 #include "lab/document.h"
+#include "localhsm/cluster-name.h"
+
+struct saved_inventory;
 
 enum output_format {
 	OUTPUT_TEXT,
@@ -61,6 +64,7 @@ struct output {
 	enum output_format format;
 	struct page_medium medium; /* The markup format and line width for rendering a document. */
 	struct bytes text;
+	struct cluster_names names; /* The storage for 'medium.names'. */
 };
 
 /*
@@ -74,6 +78,12 @@ enum output_format output_format(const struct args *args);
  * codes, which screen_wrap() interprets.
  */
 struct output output_begin(const struct args *args, struct reply *reply);
+/*
+ * These functions make a document show the names of an estate's or an inventory's clusters next to
+ * their IDs. 'estate' may be NULL.
+ */
+void output_name_clusters(struct output *output, struct estate *estate);
+void output_name_saved_clusters(struct output *output, const struct saved_inventory *saved);
 void output_end(struct output *output, struct reply *reply);
 
 #endif

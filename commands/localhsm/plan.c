@@ -66,12 +66,14 @@ static const struct option_spec options[] = {
 	"The directory that contains an inventory of your real clusters, as saved by the collect "
 	"script"),
     [OPT_SOURCE_CLUSTER_ID] = {.name = "source-cluster-id",
+	.positional = "SOURCE",
 	.type = OPTION_STRING,
 	.help = "The ID or name of the cluster to migrate from",
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = ONLY_CLUSTER,
 	.complete = complete_cluster_names},
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
+	.positional = "DESTINATION",
 	.type = OPTION_STRING,
 	.help = "The ID or name of an existing cluster to migrate to",
 	.flags = OPTION_NOT_EMPTY,
@@ -214,10 +216,13 @@ static struct plan_request request_of(const struct args *args)
 	};
 }
 
-static void show(const struct plan *plan, const struct args *args, struct reply *reply)
+static void show(const struct plan *plan, struct estate *estate,
+    const struct saved_inventory *saved, const struct args *args, struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
 
+	output_name_saved_clusters(&output, saved);
+	output_name_clusters(&output, estate);
 	if (output.format == OUTPUT_JSON)
 		plan_write_json(reply_long_members(reply), plan);
 	else if (output.format == OUTPUT_CSV)
@@ -355,7 +360,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0 && args_has(args, OPT_RUNBOOK))
 		rc = write_runbook(context, args_text(args, OPT_RUNBOOK), &plan, err);
 	if (rc == 0)
-		show(&plan, args, reply);
+		show(&plan, app->host.estate, &saved, args, reply);
 	if (rc == 0)
 		conclude(context, args, &plan);
 	plan_done(&plan);

@@ -91,10 +91,12 @@ static int check(const struct args *args, struct error *err)
 			 "--price must be a number such as 1.45, without a currency symbol");
 }
 
-static void show(const struct rehearsal *rehearsal, const struct args *args, struct reply *reply)
+static void show(const struct rehearsal *rehearsal, struct estate *estate, const struct args *args,
+    struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
 
+	output_name_clusters(&output, estate);
 	if (output.format == OUTPUT_JSON)
 		rehearsal_write_json(reply_members(reply), rehearsal);
 	else
@@ -117,7 +119,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	chosen.has_price = price && read_price(price, &chosen.price);
 	rc = rehearsal_read(app->host.estate, &chosen, &rehearsal, err);
 	if (rc == 0)
-		show(&rehearsal, args, reply);
+		show(&rehearsal, app->host.estate, args, reply);
 	rehearsal_done(&rehearsal);
 	return rc;
 }

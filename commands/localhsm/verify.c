@@ -78,6 +78,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc != 0)
 		return rc;
 	output = output_begin(args, reply);
+	output_name_saved_clusters(&output, verify_inventory(verification));
 	if (output.format == OUTPUT_JSON)
 		verify_write_json(reply_members(reply), verification);
 	else if (output.format == OUTPUT_JUNIT)

@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 struct bytes;
+struct cluster_names;
 
 enum page_form { PAGE_TEXT, PAGE_MARKDOWN, PAGE_HTML };
 /* Indicates whether a result is good or bad, which determines its color. */
@@ -15,6 +16,8 @@ enum page_tone { PAGE_NEUTRAL, PAGE_GOOD, PAGE_WARNING, PAGE_BAD };
 struct page_medium {
 	enum page_form form;
 	size_t columns; /* Terminal width for PAGE_TEXT, or 0 if the output is not a terminal. */
+	/* The names to show next to the cluster IDs in the document's prose and tables, or NULL. */
+	const struct cluster_names *names;
 };
 
 #define SCREEN_COLUMNS 80 /* The default width, used if the terminal's width is unknown. */

@@ -16,6 +16,7 @@
 struct bytes;
 struct error;
 struct json_writer;
+struct saved_inventory;
 struct verification;
 
 struct verify_request {
@@ -42,6 +43,8 @@ struct verify_request {
 MUST_CHECK int verify_migration(
     const struct verify_request *request, struct verification **verification, struct error *err);
 /* Frees the result of verify_migration(). Does nothing if 'verification' is NULL. */
+/* Returns the inventory that was verified. It is valid until verify_free() is called. */
+const struct saved_inventory *verify_inventory(const struct verification *verification);
 void verify_free(struct verification *verification);
 
 bool verify_is_complete(const struct verification *verification);

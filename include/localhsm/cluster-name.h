@@ -18,6 +18,51 @@ bool cluster_name_is_plain(const char *name);
 /* Returns the value of the Name tag, or "" if there is none. */
 const char *cluster_name_in(const struct tag *tags, size_t count);
 
+/* A list of clusters with their names. Initialize it to zero, and free it with
+ * cluster_names_done(). */
+struct cluster_names {
+	struct named_cluster {
+		char id[RESOURCE_ID_MAX + 1];
+		char *name; /* Empty if the cluster has no name. Escape it in any output. */
+		bool is_deleted;
+	} * at;
+	size_t count;
+};
+void cluster_names_done(struct cluster_names *names);
+/* Adds the clusters of all Regions, including deleted clusters. Opens its own transaction. */
+MUST_CHECK int cluster_names_read(
+    struct store *store, struct cluster_names *names, struct error *err);
+/* Adds one cluster, such as a cluster from an inventory. Returns false if memory runs out. */
+bool cluster_names_add(struct cluster_names *names, const char *id, const char *name);
+/* Returns the cluster's name, or "" if the cluster has no name or isn't in the list. */
+const char *cluster_names_find(const struct cluster_names *names, const char *id);
+
+/*
+ * Appends 'text' to 'out', and adds the name after the first mention of each named cluster, as in
+ * "cluster-dc7zj7w6ttu (blue)". An ID is left alone if it already has its name, or if it is part of
+ * a command, a path, or an ARN. 'names' may be NULL.
+ */
+void cluster_names_annotate(const struct cluster_names *names, const char *text, struct bytes *out);
+/*
+ * Like cluster_names_annotate(), but passes the result to 'put' piece by piece, so that the caller
+ * can escape the names. A piece isn't NUL-terminated.
+ */
+typedef void cluster_piece_fn(void *to, const char *piece, size_t len, bool is_name);
+void cluster_names_split(
+    const struct cluster_names *names, const char *text, cluster_piece_fn *put, void *to);
+/* Returns true if annotating could change 'text'. If it can't, there is no need to read the names.
+ */
+bool cluster_id_is_mentioned(const char *text);
+
+/*
+ * If 'word' is the name of a cluster, sets the hint of 'err' to that cluster's ID and returns true.
+ * This function is for programs that imitate AWS's, and therefore accept only IDs.
+ */
+bool cluster_advise_id(struct store *store, const char *word, struct error *err);
+/* Like cluster_advise_id(), but also replaces a message which claims that there is no such cluster.
+ */
+void cluster_explain_name(struct store *store, const char *word, struct error *err);
+
 /*
  * State of a search for a cluster by ID or name. Set 'word' to the user's argument, call
  * cluster_search_offer() for each cluster, and then call cluster_search_end().

@@ -369,6 +369,14 @@ MUST_CHECK int estate_describe_backups(struct estate *estate,
     char **next_token, struct error *err);
 
 /*
+ * Gets the ID of a backup that has the cluster's current users and keys. AWS has no such operation.
+ * A new backup is created, unless the cluster has no active HSM, in which case its newest backup is
+ * current. Returns ERR_API_INVALID_REQUEST if the cluster hasn't been activated.
+ */
+MUST_CHECK int estate_back_up_now(struct estate *estate, const char *cluster_id,
+    char backup_id[RESOURCE_ID_MAX + 1], struct error *err);
+
+/*
  * The next four functions describe the affected backup in a struct backup_view, but omit its tags.
  * Free the struct with backup_view_done().
  */
@@ -400,11 +408,8 @@ MUST_CHECK int estate_cluster_at(struct estate *estate, const char *address,
 MUST_CHECK int estate_subnets(
     struct estate *estate, struct subnet_view **subnets, size_t *count, struct error *err);
 
-/*
- * The resources that estate_complete() can list. ESTATE_NAMED_CLUSTERS lists cluster names in
- * addition to cluster IDs.
- */
-enum estate_resource { ESTATE_CLUSTERS, ESTATE_NAMED_CLUSTERS, ESTATE_HSMS, ESTATE_BACKUPS };
+/* The resources that estate_complete() can list. */
+enum estate_resource { ESTATE_CLUSTERS, ESTATE_HSMS, ESTATE_BACKUPS };
 typedef void estate_id_fn(void *to, const char *id);
 /*
  * Calls 'add' with the ID of each resource in all Regions, for shell completion. Permanently

@@ -9,6 +9,7 @@
 #include "base/quoted.h"
 #include "base/text.h"
 #include "localhsm/api-kms.h"
+#include "localhsm/cluster-name.h"
 #include "store/rows/estate.h"
 #include "store/rows/partition.h"
 #include "store/share.h"
@@ -534,6 +535,32 @@ void client_advise_refusal(const struct error *refusal, const char *hsm_id, stru
 	error_add_hint_of(err, refusal);
 }
 
+/* Returns true if the configuration file lists the cluster now, although the loaded copy doesn't.
+ */
+static bool was_added_since_load(const struct config *loaded, const char *cluster_id)
+{
+	struct error ignored = ERROR_INIT;
+	struct config *current = NULL;
+	const bool was_added =
+	    config_load_file(config_client_dir(loaded), config_path(loaded), &current, &ignored) ==
+		0 &&
+	    config_find_cluster(current, cluster_id) < config_cluster_count(current);
+
+	config_free(current);
+	return was_added;
+}
+
+static void explain_added_cluster(const char *cluster_id, struct error *err)
+{
+	char text[ERROR_TEXT_MAX];
+
+	sentence_print(text, sizeof(text),
+	    "Cluster %s was added to the configuration file after this session started. A client "
+	    "reads that file only once, so start a new session to use the cluster",
+	    cluster_id);
+	error_replace_text(err, text);
+}
+
 void client_refuse_choice(struct client *client, const char *cluster_id, struct error *err)
 {
 	struct bytes existing = BYTES_INIT, missing = BYTES_INIT;
@@ -570,6 +597,8 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 		    supports_several_clusters(client) ? "add-cluster " : "", cluster_id,
 		    known.region);
 		error_fill(err, PLACEHOLDER_CONFIGURE_FILE, configure_tool(client));
+		if (err && was_added_since_load(client->config, cluster_id))
+			explain_added_cluster(cluster_id, err);
 	} else {
 		bytes_clear(&existing);
 		config_list_ids(client->config, &existing);
@@ -578,6 +607,7 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 			error_advise(err,
 			    "Specify the cluster ID, as you would on AWS. Only the localhsm "
 			    "command accepts cluster names.");
+		cluster_explain_name(client->store, cluster_id, err);
 	}
 	bytes_done(&existing);
 	bytes_done(&missing);

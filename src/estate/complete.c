@@ -1,29 +1,17 @@
 /* This file lists resource IDs for shell completion. */
 #include "estate/private.h"
 
-#include "localhsm/cluster-name.h"
-
 #include <stdlib.h>
 
-static int complete_clusters(
-    struct estate *estate, bool with_names, estate_id_fn *add, void *to, struct error *err)
+static int complete_clusters(struct estate *estate, estate_id_fn *add, void *to, struct error *err)
 {
 	struct cluster_row *rows = NULL;
 	size_t count = 0;
 	int rc = store_cluster_list(estate->store, &rows, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct tag *tags = NULL;
-		size_t n_tags = 0;
-
-		if (rows[i].state == CLUSTER_DELETED)
-			continue;
-		add(to, rows[i].cluster_id);
-		if (with_names)
-			rc = store_tag_list(estate->store, rows[i].cluster_id, &tags, &n_tags, err);
-		if (*cluster_name_in(tags, n_tags) != '\0')
-			add(to, cluster_name_in(tags, n_tags));
-		free(tags);
+		if (rows[i].state != CLUSTER_DELETED)
+			add(to, rows[i].cluster_id);
 	}
 	cluster_rows_free(rows, count);
 	return rc;
@@ -67,8 +55,7 @@ int estate_complete(struct estate *estate, enum estate_resource resource, estate
 		return rc;
 	switch (resource) {
 	case ESTATE_CLUSTERS:
-	case ESTATE_NAMED_CLUSTERS:
-		rc = complete_clusters(estate, resource == ESTATE_NAMED_CLUSTERS, add, to, err);
+		rc = complete_clusters(estate, add, to, err);
 		break;
 	case ESTATE_HSMS:
 		rc = complete_hsms(estate, add, to, err);

@@ -4,6 +4,7 @@ sources = files(
   'address.c',
   'client-use.c',
   'fault.c',
+  'names.c',
   'outage.c',
   'topology.c',
 )

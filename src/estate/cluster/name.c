@@ -5,7 +5,6 @@
 #include "estate/private.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Maximum number of cluster IDs that fit in an error message. */
@@ -26,37 +25,17 @@ int cluster_refuse_unknown(const char *cluster_id, struct error *err)
 	    cluster_id);
 }
 
-const char *cluster_name_in(const struct tag *tags, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(tags[i].key, "Name") == 0)
-			return tags[i].value;
-	}
-	return "";
-}
-
 static int search_clusters(struct estate *estate, struct cluster_search *search, struct error *err)
 {
-	struct cluster_row *rows = NULL;
-	size_t count = 0;
-	int rc = store_begin_read(estate->store, err);
+	struct cluster_names names = {.count = 0};
+	const int rc = cluster_names_read(estate->store, &names, err);
 
-	if (rc != 0)
-		return rc;
-	rc = store_cluster_list(estate->store, &rows, &count, err);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		struct tag *tags = NULL;
-		size_t n_tags = 0;
+	for (size_t i = 0; rc == 0 && i < names.count; i++) {
+		const struct named_cluster *cluster = &names.at[i];
 
-		if (rows[i].state != CLUSTER_DELETED)
-			rc = store_tag_list(estate->store, rows[i].cluster_id, &tags, &n_tags, err);
-		if (rc == 0)
-			cluster_search_offer(
-			    search, rows[i].cluster_id, cluster_name_in(tags, n_tags));
-		free(tags);
+		cluster_search_offer(search, cluster->id, cluster->is_deleted ? "" : cluster->name);
 	}
-	cluster_rows_free(rows, count);
-	store_end_read(estate->store);
+	cluster_names_done(&names);
 	return rc;
 }
 
@@ -131,8 +110,8 @@ int estate_check_name_is_free(struct estate *estate, const char *name, struct er
 	if (rc == 0 && (search.is_id || search.count > 0))
 		rc = error_raisef(err, ERR_LAB,
 		    "The name %s is taken by %s. Choose another name, or remove that cluster with "
-		    "'localhsm down'",
-		    name, search.is_id ? name : bytes_text(&search.ids));
+		    "'localhsm down %s'",
+		    name, search.is_id ? name : bytes_text(&search.ids), name);
 	bytes_done(&search.ids);
 	return rc;
 }

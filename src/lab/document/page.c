@@ -9,6 +9,7 @@
 #include "lab/document/page.h"
 
 #include "base/visible.h"
+#include "localhsm/cluster-name.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -27,6 +28,7 @@ void page_begin(struct page *page, struct page_medium medium, const char *title,
 	*page = (struct page){.form = medium.form,
 	    .width = medium.columns > 0 ? medium.columns : LINE_WIDTH,
 	    .is_screen = medium.columns > 0,
+	    .names = medium.names,
 	    .out = out,
 	    .last = PAGE_RAW};
 	page_form_head(medium.form, title, out);
@@ -58,6 +60,20 @@ void page_end_plain(struct page *page)
 	page_end(page);
 }
 
+static void put_piece(void *to, const char *piece, size_t len, bool is_name)
+{
+	struct page *page = to;
+	char *text = strndup(piece, len);
+
+	if (!text)
+		page->block.failed = true;
+	else if (is_name)
+		page_form_quote(page->form, page->n_columns > 0, text, &page->block);
+	else
+		page_form_say(page->form, text, &page->block);
+	free(text);
+}
+
 PRINTF_LIKE(2, 0) static void say(struct page *page, const char *format, va_list values)
 {
 	char *text = NULL;
@@ -66,7 +82,10 @@ PRINTF_LIKE(2, 0) static void say(struct page *page, const char *format, va_list
 		page->block.failed = true;
 		return;
 	}
-	page_form_say(page->form, text, &page->block);
+	if (page->names)
+		cluster_names_split(page->names, text, put_piece, page);
+	else
+		page_form_say(page->form, text, &page->block);
 	free(text);
 }
 
@@ -91,7 +110,14 @@ void page_put(struct page *page, enum page_block block, const char *format, ...)
 
 void page_quote(struct page *page, const char *text)
 {
+	const char *name = cluster_names_find(page->names, text);
+
 	page_form_quote(page->form, page->n_columns > 0, text, &page->block);
+	if (*name != '\0') {
+		bytes_append_text(&page->block, " (");
+		page_form_quote(page->form, page->n_columns > 0, name, &page->block);
+		bytes_append_char(&page->block, ')');
+	}
 }
 
 void page_quote_command(struct page *page, const char *text)
@@ -163,14 +189,16 @@ static void say_markdown_words(struct page *page, char *rest)
 
 void page_say_visible(struct page *page, const char *text)
 {
-	struct bytes visible = BYTES_INIT;
+	struct bytes named = BYTES_INIT, visible = BYTES_INIT;
 
-	visible_append_line(&visible, text);
+	cluster_names_annotate(page->names, text, &named);
+	visible_append_line(&visible, bytes_text(&named));
 	if (page->form == PAGE_MARKDOWN)
 		say_markdown_words(page, (char *)visible.data);
 	else
 		page_form_say(page->form, bytes_text(&visible), &page->block);
-	page->block.failed = page->block.failed || visible.failed;
+	page->block.failed = page->block.failed || named.failed || visible.failed;
+	bytes_done(&named);
 	bytes_done(&visible);
 }
 

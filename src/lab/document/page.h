@@ -47,6 +47,7 @@ struct page {
 	 * markers that control line wrapping (see screen_wrap()).
 	 */
 	bool is_screen;
+	const struct cluster_names *names; /* See struct page_medium. */
 	struct bytes *out;
 	struct bytes block;
 	enum page_block last; /* The type of the previous block. */

@@ -117,6 +117,11 @@ void verify_count_user(struct verification *verification, struct row *row, enum 
 	verification->user_states[state]++;
 }
 
+const struct saved_inventory *verify_inventory(const struct verification *verification)
+{
+	return &verification->listed;
+}
+
 void verify_free(struct verification *verification)
 {
 	if (!verification)
