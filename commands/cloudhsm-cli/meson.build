@@ -14,6 +14,7 @@ sources = files(
   'advice/advice.c',
   'advice/data.c',
   'advice/key.c',
+  'advice/quorum.c',
   'cluster/activate.c',
   'cluster/hsm-info.c',
   'cluster/mtls-deregister-trust-anchor.c',

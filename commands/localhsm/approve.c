@@ -8,17 +8,18 @@
 #include "commands/common/complete.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/approve-register.h"
 #include "commands/localhsm/commands.h"
 #include "json/json.h"
 #include "localhsm/cluster-name.h"
 
-enum option { OPT_FILE, OPT_AS, OPT_KEY, OPT_CLUSTER_ID };
+enum option { OPT_FILE, OPT_AS, OPT_KEY, OPT_REGISTER, OPT_CLUSTER_ID };
 
 static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.help = "The token file that cloudhsm-cli generated",
-	.flags = OPTION_POSITIONAL | OPTION_REQUIRED},
+	.flags = OPTION_POSITIONAL | OPTION_IN_USAGE},
     [OPT_AS] = {.name = "as",
 	.type = OPTION_LIST,
 	.metavar = "NAME",
@@ -27,38 +28,77 @@ static const struct option_spec options[] = {
     [OPT_KEY] = {.name = "key",
 	.type = OPTION_PATH,
 	.metavar = "PEM",
-	.help = "Sign with this private key instead of the keys that localhsm has saved"},
+	.flags = OPTION_REPEATS,
+	.help =
+	    "Sign with this private key instead of the keys that localhsm has saved. Repeat the "
+	    "option to sign with several keys"},
+    [OPT_REGISTER] = {.name = "register",
+	.type = OPTION_SECRET,
+	.metavar = "NAME[:PASSWORD]",
+	.flags = OPTION_REPEATS,
+	.help =
+	    "Instead of signing a token, create and register a signing key for this user. If "
+	    "you omit the password, the command prompts you. Repeat the option for several users"},
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
 	.flags = OPTION_NOT_EMPTY,
-	.help = "The ID or name of the cluster that issued the MFA token. Required if several "
-		"clusters have a user with the same name",
+	.help =
+	    "The ID or name of the cluster. If you have several clusters, this option is required "
+	    "with --register, and for an MFA token whose user's name isn't unique",
 	.complete = complete_cluster_names},
 };
 
 static const struct example examples[] = {
     {"Sign a token with your own key", "approve new.token --key admin.key"},
+    {"Create and register a signing key for a user", "approve --register alice:Passw0rd!"},
 };
 
 static const struct reply_node name_node = {"", REPLY_STRING};
 static const struct reply_node members[] = {{"service", REPLY_STRING},
-    OPTIONAL_STRING("cluster-id"), LIST_NODE("signed-by", &name_node), {"signatures", REPLY_NUMBER},
-    {"required", REPLY_NUMBER}, {"still-needed", REPLY_NUMBER}};
+    OPTIONAL_STRING("cluster-id"),
+    /* These fields describe a signed token. */
+    {"signed-by", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
+    {"signatures", REPLY_NUMBER, REPLY_OPTIONAL}, {"required", REPLY_NUMBER, REPLY_OPTIONAL},
+    {"still-needed", REPLY_NUMBER, REPLY_OPTIONAL},
+    /* These fields are the result of --register. */
+    {"registered", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
+    {"already-registered", REPLY_ARRAY, REPLY_OPTIONAL, &name_node, 1},
+    OPTIONAL_STRING("user-keys")};
 static const struct reply_node answer = OBJECT_NODE("", members);
 
-static int run(struct command_context *context, const struct args *args, struct reply *reply,
+static int check(const struct args *args, struct error *err)
+{
+	size_t names, keys;
+
+	(void)args_list(args, OPT_AS, &names);
+	(void)args_list(args, OPT_KEY, &keys);
+	if (args_has(args, OPT_REGISTER) && (args_has(args, OPT_FILE) || names + keys > 0))
+		return error_raise(err, ERR_USAGE,
+		    "the argument '--register' cannot be used with a token file, '--as', or "
+		    "'--key'. "
+		    "Repeat '--register' for each user");
+	if (!args_has(args, OPT_REGISTER) && !args_has(args, OPT_FILE))
+		return error_raise(err, ERR_USAGE, "specify a token file to sign, or '--register'");
+	if (names > 0 && keys > names)
+		return error_raise(err, ERR_USAGE,
+		    "there are more '--key' options than '--as' options. To sign as the user who "
+		    "registered each key, omit '--as'");
+	return 0;
+}
+
+static int sign(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	const struct app *app = context->app;
 	struct approve job = {.path = args_text(args, OPT_FILE),
 	    .home = app->host.home.estate,
-	    .key_path = args_text(args, OPT_KEY),
 	    .cluster_id = args_text(args, OPT_CLUSTER_ID)};
 	struct cluster_choice choice;
 	int rc = estate_resolve_name(app->host.estate, &choice, &job.cluster_id, err);
 
 	job.names = args_list(args, OPT_AS, &job.n_names);
+	job.key_paths = args_list(args, OPT_KEY, &job.n_key_paths);
 	if (rc == 0)
 		rc = approve_file(app->host.estate, &job, err);
 	if (rc == 0) {
@@ -85,29 +125,58 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return rc;
 }
 
+static int run(struct command_context *context, const struct args *args, struct reply *reply,
+    struct error *err)
+{
+	return args_has(args, OPT_REGISTER) ? approve_run_register(context, args, reply, err)
+					    : sign(context, args, reply, err);
+}
+
+static void write_details(struct bytes *text)
+{
+	bytes_append_text(text,
+	    "For a quorum token, the command keeps any existing signatures and adds as many as are "
+	    "still required. The command signs on behalf of users who are allowed to approve the "
+	    "operation. Each of those users must have a registered signing key and must not be "
+	    "locked out. If you specify --key without --as, the command signs as the user who "
+	    "registered each key. The command fails if it can't add at least one signature.\n\n"
+	    "A registration token or MFA token is signed by a single user. An MFA token doesn't "
+	    "identify its user. If exactly one user has MFA enabled, the command signs as that "
+	    "user. "
+	    "Otherwise, you must specify --as or --key. If the token is already signed, you can "
+	    "use "
+	    "--as or --key to sign it again with a different key. If the key doesn't belong to a "
+	    "known user, the 'signed-by' output field shows the path of the key file.\n\n"
+	    "With --register, the command first tries every password, so a wrong name or password "
+	    "fails before any key is registered. A wrong password counts toward the user's "
+	    "lockout. "
+	    "A user who has already registered a key keeps that key, and is listed in the "
+	    "'already-registered' output field.\n\n"
+	    "The private keys are saved unencrypted in the LOCALHSM_HOME directory, as "
+	    "user-keys/CLUSTER_ID/USERNAME.pem. 'localhsm up', 'localhsm apply', and 'localhsm "
+	    "twin' "
+	    "save their keys in the same place.\n\n"
+	    "This command doesn't support Client SDK 3 tokens, which require a separate file for "
+	    "each signature. For those tokens, see the help for the approveToken command in "
+	    "cloudhsm_mgmt_util or key_mgmt_util.");
+}
+
 const struct command command_approve = {
     .path = "approve",
-    .summary = "Sign a quorum, registration, or MFA token",
+    .summary = "Sign a quorum or MFA token, or register signing keys",
     .description =
-	"Adds signatures to a token file that cloudhsm-cli generated. The command fails if it "
-	"can't add at least one signature. A quorum token is valid only while the user who "
-	"generated it stays logged in, so keep that session open and run this command in a second "
-	"terminal.\n\n"
-	"For a quorum token, the command keeps any existing signatures and adds as many as are "
-	"still required. The command signs on behalf of users who are allowed to approve the "
-	"operation. Each of those users must have a registered signing key and must not be locked "
-	"out. By default, it uses the private keys that 'localhsm up', 'localhsm apply', and "
-	"'localhsm twin' save in the LOCALHSM_HOME directory as user-keys/CLUSTER_ID/USERNAME.pem. "
-	"If you specify --key without --as, the command signs as the user who registered that "
-	"key.\n\n"
-	"A registration token or MFA token is signed by a single user. An MFA token doesn't "
-	"identify its user. If exactly one user has MFA enabled, the command signs as that user. "
-	"Otherwise, you must specify --as or --key. If the token is already signed, you can use "
-	"--as or --key to sign it again with a different key. If the key doesn't belong to a known "
-	"user, the 'signed-by' output field shows the path of the key file.\n\n"
-	"This command doesn't support Client SDK 3 tokens, which require a separate file for each "
-	"signature. For those tokens, see the help for the approveToken command in "
-	"cloudhsm_mgmt_util or key_mgmt_util.",
+	"Adds signatures to a quorum, registration, or MFA token file that cloudhsm-cli generated. "
+	"By default, the command signs with the keys that localhsm has saved for the approvers.\n\n"
+	"A quorum token is valid only while the user who generated it stays logged in, so keep "
+	"that "
+	"session open. Press Ctrl-Z to suspend the session, run this command, and then resume the "
+	"session with 'fg'.\n\n"
+	"With --register, the command instead prepares existing admins or crypto users to approve "
+	"operations. It logs in as each user, generates and registers a signing key, and saves the "
+	"private key unencrypted in the estate's directory.\n\n"
+	"For details, see localhsm-approve(1).",
+    .section = {"DETAILS", write_details},
+    .check = check,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

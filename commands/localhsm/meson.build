@@ -6,6 +6,7 @@ sources = files(
   'app.c',
   'apply.c',
   'approve.c',
+  'approve-register.c',
   'audit-log.c',
   'check.c',
   'client-host.c',

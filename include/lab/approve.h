@@ -3,15 +3,21 @@
 #define LOCALHSM_LAB_APPROVE_H
 
 #include "base/attributes.h"
+#include "base/secret.h"
 #include "localhsm/estate.h"
+#include "localhsm/user.h"
 
 struct json;
+struct lab;
 
 struct approve {
 	/* The token file, and the directory that stores the estate. */
 	const char *path, *home;
-	/* The values of --key and --cluster-id. Either may be NULL. */
-	const char *key_path, *cluster_id;
+	const char *cluster_id; /* The value of --cluster-id, or NULL. */
+	/* The files of the private keys to sign with. If there are none, the saved keys are used.
+	 */
+	const char *const *key_paths;
+	size_t n_key_paths;
 	/* The users to sign as. If there are none, approve_file() chooses the users. */
 	const char *const *names;
 	size_t n_names;
@@ -32,5 +38,22 @@ struct approve {
  * added.
  */
 MUST_CHECK int approve_file(struct estate *estate, struct approve *request, struct error *err);
+
+/* A user for whom approve_register() creates a signing key. */
+struct approver {
+	char name[USERNAME_MAX + 1];
+	struct secret password;
+	/* The remaining fields are outputs. */
+	enum user_role role;
+	bool had_key; /* True if the user had already registered a key, which is then kept. */
+};
+
+/*
+ * Generates, registers, and saves a signing key for each user who has none. All passwords are
+ * tried first, so a wrong name or password fails before any key is registered. The cluster must be
+ * in lab->config.
+ */
+MUST_CHECK int approve_register(const struct lab *lab, const char *cluster_id,
+    struct approver *users, size_t count, struct error *err);
 
 #endif

@@ -25,10 +25,8 @@ static void advise_unrelated(const struct args *args, struct error *err)
 	const char *source = value_of(args, "source-cluster-id");
 
 	error_advise(err,
-	    "Cluster %s is not a clone of %s. To create a clone, find a backup with 'localhsm "
-	    "cloudhsmv2 describe-backups --filters clusterIds=%s', and then run 'localhsm up "
-	    "--source-backup-id <BACKUP ID>'. To copy a key to an unrelated cluster, wrap it and "
-	    "unwrap it instead.",
+	    "Cluster %s is not a clone of %s. To create a clone, run 'localhsm up --clone-of "
+	    "%s'. To copy a key to an unrelated cluster, wrap it and unwrap it instead.",
 	    value_of(args, "destination-cluster-id"), source, source);
 }
 

@@ -17,6 +17,7 @@ struct bytes;
 struct command_context;
 struct connection;
 struct error;
+struct key_view;
 
 /* Replaces the general hint in 'err' with a specific one. This is cloudhsm-cli's 'advise' hook. */
 void advise(const struct command_context *context, const struct args *args, struct error *err);
@@ -63,5 +64,12 @@ void advise_base64(const struct args *args, struct error *err);
  * or --signature-path.
  */
 void advise_value_as_path(const struct args *args, struct error *err);
+
+/*
+ * Call these functions after setting a quorum value, or after creating a key. On a terminal, they
+ * print a hint if too few users have registered signing keys to meet the quorum.
+ */
+void advise_admin_quorum(struct command_context *context, unsigned value);
+void advise_key_quorum(struct command_context *context, const struct key_view *key);
 
 #endif

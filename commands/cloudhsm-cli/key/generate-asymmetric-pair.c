@@ -3,6 +3,7 @@
 
 #include "base/guess.h"
 #include "cli/args.h"
+#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/options.h"
 #include "commands/cloudhsm-cli/key/reply.h"
@@ -132,6 +133,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc != 0)
 		return rc;
 	key_pair_reply_fill(reply, &public_key, &private_key);
+	advise_key_quorum(context, &private_key);
 	key_view_done(&public_key);
 	key_view_done(&private_key);
 	return 0;

@@ -2,6 +2,7 @@
 #include "commands/cloudhsm-cli/commands.h"
 
 #include "cli/args.h"
+#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/options.h"
 #include "commands/cloudhsm-cli/key/reply.h"
@@ -76,6 +77,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc != 0)
 		return rc;
 	key_reply_fill(reply, &key, NULL);
+	advise_key_quorum(context, &key);
 	key_view_done(&key);
 	return 0;
 }

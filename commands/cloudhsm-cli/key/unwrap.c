@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "cli/args.h"
 #include "commands/cloudhsm-cli/advice/advice.h"
+#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/mechanism.h"
 #include "commands/cloudhsm-cli/key/reply.h"
@@ -219,6 +220,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc != 0)
 		return rc;
 	key_reply_fill(reply, &key, NULL);
+	advise_key_quorum(context, &key);
 	key_view_done(&key);
 	return 0;
 }

@@ -3,6 +3,7 @@
 
 #include "cli/args.h"
 #include "cli/reply.h"
+#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/options.h"
 #include "commands/common/roles.h"
@@ -58,9 +59,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 		    (enum quorum_service)args_choice(args, OPT_SERVICE),
 		    (unsigned)args_number(args, OPT_VALUE, 0), approval, err);
 	quorum_approval_free(approval);
-	if (rc == 0)
-		reply_string(reply, NULL, "Set quorum value successful");
-	return rc;
+	if (rc != 0)
+		return rc;
+	reply_string(reply, NULL, "Set quorum value successful");
+	advise_admin_quorum(context, (unsigned)args_number(args, OPT_VALUE, 0));
+	return 0;
 }
 
 const struct command command_quorum_token_sign_set_quorum_value = {

@@ -2,8 +2,8 @@
  * Signs a quorum, registration, or MFA token file on behalf of HSM users.
  *
  * approve_file() reads the file, finds the eligible signers in the HSMs, and signs with either
- * their saved private keys or the key given by --key. The file is rewritten only if a signature was
- * added. The HSMs are never modified.
+ * their saved private keys or the keys given by --key. The file is rewritten only if a signature
+ * was added. The HSMs are never modified.
  */
 #include "lab/approve.h"
 
@@ -27,6 +27,12 @@
 #define CANNOT_SIGN "User %s can't sign the token. %s"
 #define NEW_TOKEN "Generate a new token in an interactive session, and keep that session open"
 
+/* A key that was specified with --key. */
+struct given_key {
+	struct secret material;
+	struct bytes spki; /* The public half of the key. */
+};
+
 struct approval_job {
 	struct approve *request;
 	struct error *err;
@@ -43,12 +49,12 @@ struct approval_job {
 	 */
 	struct user_row *users;
 	size_t n_users;
-	/*
-	 * The private key to sign with. It comes from --key, or else from the signing keys that
-	 * localhsm saved for its users.
+	/* The keys from --key that the current signer may use. If there are none, 'kept' is used.
 	 */
-	struct secret material;
-	struct bytes spki; /* The public half of the private key specified with --key. */
+	const struct given_key *keys;
+	size_t n_keys;
+	struct secret kept;            /* The signing key that localhsm saved for the signer. */
+	const struct secret *material; /* The private key to sign with. */
 };
 
 static int add_users(struct approval_job *job, const struct partition *hsm)
@@ -129,7 +135,7 @@ static int read_hsms(struct approval_job *job, struct store *store)
 	return rc;
 }
 
-static int read_key(struct approval_job *job, const char *path, struct error *err)
+static int read_key(const char *path, struct given_key *key, struct error *err)
 {
 	struct secret pem = SECRET_INIT;
 	struct pem_key found;
@@ -137,10 +143,10 @@ static int read_key(struct approval_job *job, const char *path, struct error *er
 
 	if (rc == 0)
 		rc =
-		    crypto_key_from_pem(path, &pem, KEY_CLASS_PRIVATE, &found, &job->material, err);
+		    crypto_key_from_pem(path, &pem, KEY_CLASS_PRIVATE, &found, &key->material, err);
 	secret_done(&pem);
-	if (rc == 0 && (crypto_public_of_private(&job->material, &job->spki, err) != 0 ||
-			   partition_check_user_key(job->spki.data, job->spki.len, err) != 0))
+	if (rc == 0 && (crypto_public_of_private(&key->material, &key->spki, err) != 0 ||
+			   partition_check_user_key(key->spki.data, key->spki.len, err) != 0))
 		rc = error_raisef(err, ERR_LAB,
 		    "The file %s doesn't contain a 2048-bit RSA key. Generate one with 'openssl "
 		    "genrsa 2048'",
@@ -155,11 +161,18 @@ static bool has_key(const struct user_row *user, const void *spki, size_t len)
 
 static bool find_key(struct approval_job *job, const struct user_row *user)
 {
-	if (job->request->key_path)
-		return has_key(user, job->spki.data, job->spki.len);
-	secret_done(&job->material);
-	kept_key_find(job->request->home, user, &job->material);
-	return job->material.len > 0;
+	for (size_t i = 0; i < job->n_keys; i++) {
+		if (has_key(user, job->keys[i].spki.data, job->keys[i].spki.len)) {
+			job->material = &job->keys[i].material;
+			return true;
+		}
+	}
+	if (job->n_keys > 0)
+		return false;
+	secret_done(&job->kept);
+	kept_key_find(job->request->home, user, &job->kept);
+	job->material = &job->kept;
+	return job->kept.len > 0;
 }
 
 /*
@@ -169,8 +182,8 @@ static bool find_key(struct approval_job *job, const struct user_row *user)
 static const char *reason_cannot_sign(struct approval_job *job, const struct user_row *user)
 {
 	if (!user->quorum && (job->file.approval || !user->mfa))
-		return "The user has not registered a signing key. To register one, generate a "
-		       "registration token and sign it with --key";
+		return "The user has not registered a signing key. To register one, run "
+		       "'localhsm approve --register <NAME>'";
 	if (job->key.view.reference && !partition_user_approves_key(user, &job->key))
 		return "Only the key's owner and the users that the key is shared with can approve "
 		       "this operation. Specify another user with --as";
@@ -181,7 +194,7 @@ static const char *reason_cannot_sign(struct approval_job *job, const struct use
 		       "change-password'";
 	if (find_key(job, user))
 		return NULL;
-	return job->request->key_path
+	return job->n_keys > 0
 		   ? "The user has registered a different signing key. Specify the registered key "
 		     "with --key"
 		   : "localhsm doesn't have the user's registered signing key. Specify the private "
@@ -196,7 +209,7 @@ static const char *reason_cannot_sign(struct approval_job *job, const struct use
  */
 static int find_user(struct approval_job *job, const char *name, const struct user_row **found)
 {
-	const bool has_key_option = job->request->key_path != NULL;
+	const bool has_key_option = job->n_keys > 0;
 	char wanted[USERNAME_MAX + 1];
 	bool is_ambiguous = false;
 	int rc = name ? user_name_normalise(name, wanted, job->err) : 0;
@@ -239,7 +252,7 @@ static int sign(struct approval_job *job, const unsigned char *digest, const str
 {
 	static const struct sign_parameters rsa = {SIGN_RSA_PKCS, SIGN_DATA_HASH, HASH_SHA256};
 	struct bytes signature = BYTES_INIT;
-	int rc = crypto_sign(&rsa, &job->material, digest, CRYPTO_SHA256_LEN, &signature, job->err);
+	int rc = crypto_sign(&rsa, job->material, digest, CRYPTO_SHA256_LEN, &signature, job->err);
 
 	if (rc == 0 &&
 	    !token_put_base64(object, old ? "signed" : "signature", signature.data, signature.len))
@@ -278,14 +291,39 @@ static int sign_as(struct approval_job *job, const struct user_row *user, bool i
 	return sign(job, digest, NULL, entry);
 }
 
+/* Signs as each user that --as names, or else as the user who registered each key from --key. */
+static int sign_as_named(struct approval_job *job)
+{
+	const struct approve *request = job->request;
+	const struct given_key *keys = job->keys;
+	const struct user_row *user = NULL;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < request->n_names; i++) {
+		rc = find_user(job, request->names[i], &user);
+		if (rc == 0 && user)
+			rc = sign_as(job, user, true);
+	}
+	for (size_t i = 0; rc == 0 && request->n_names == 0 && i < request->n_key_paths; i++) {
+		job->keys = &keys[i];
+		job->n_keys = 1;
+		rc = find_user(job, NULL, &user);
+		if (rc == 0)
+			rc = user ? sign_as(job, user, true)
+				  : FAIL(job,
+					"No user has registered the key %s. Specify an approver's "
+					"private key",
+					request->key_paths[i]);
+	}
+	return rc;
+}
+
 static int sign_quorum_token(struct approval_job *job)
 {
 	struct approve *request = job->request;
-	const size_t named =
-	    request->n_names ? request->n_names : (size_t)(request->key_path != NULL);
+	const bool named = request->n_names + request->n_key_paths > 0;
 	const struct approval_signature *bad = NULL;
 	const struct json *list = json_member(job->file.root, "signatures");
-	const struct user_row *user = NULL;
 	int rc;
 
 	if (list && json_type_of(list) != JSON_ARRAY && json_type_of(list) != JSON_NULL)
@@ -308,15 +346,8 @@ static int sign_quorum_token(struct approval_job *job)
 	if (rc == 0 && request->signatures == 0 &&
 	    !json_set(job->file.root, "signatures", json_new_array()))
 		rc = error_raise(job->err, ERR_MEMORY);
-	for (size_t i = 0; rc == 0 && i < named; i++) {
-		rc = find_user(job, request->n_names ? request->names[i] : NULL, &user);
-		if (rc == 0)
-			rc = user ? sign_as(job, user, true)
-				  : FAIL(job,
-					"No user has registered the key %s. Specify an approver's "
-					"private key",
-					request->key_path);
-	}
+	if (rc == 0)
+		rc = sign_as_named(job);
 	for (size_t i = 0; rc == 0 && !named && i < job->n_users; i++)
 		rc = request->signatures < request->required ? sign_as(job, &job->users[i], false)
 							     : 0;
@@ -346,17 +377,18 @@ static int sign_proofs(struct approval_job *job)
 	struct json *list = json_member_mutable(job->file.root, "tokens");
 	const struct user_row *user = NULL;
 	const char *reason;
-	int rc = request->n_names > 1
-		     ? FAIL(job, "Only one user can sign this token. Specify --as only once")
+	int rc = request->n_names > 1 || job->n_keys > 1
+		     ? FAIL(job, "Only one user can sign this token. Specify %s only once",
+			   request->n_names > 1 ? "--as" : "--key")
 		     : find_user(job, name, &user);
 
-	if (rc == 0 && user && !request->key_path && (reason = reason_cannot_sign(job, user)))
+	if (rc == 0 && user && job->n_keys == 0 && (reason = reason_cannot_sign(job, user)))
 		rc = FAIL(job, CANNOT_SIGN, user->name, reason);
 	request->service = proofs->data.len > 0 ? "registration" : "mfa";
 	request->is_key_unregistered =
 	    rc == 0 && proofs->data.len == 0 && (!user || !find_key(job, user));
 	for (size_t i = 0; rc == 0 && i < job->file.proofs.count; i++) {
-		if (proofs[i].signature.len == 0 || request->key_path || request->n_names)
+		if (proofs[i].signature.len == 0 || job->n_keys > 0 || request->n_names)
 			rc = sign(
 			    job, proofs[i].digest, &proofs[i].signature, json_at_mutable(list, i));
 	}
@@ -364,7 +396,7 @@ static int sign_proofs(struct approval_job *job)
 		return FAIL(
 		    job, "The token is already signed. Continue in the session that generated it");
 	if (rc == 0 && !json_append(request->signed_by,
-			   json_new_string(user ? user->name : request->key_path)))
+			   json_new_string(user ? user->name : request->key_paths[0])))
 		rc = error_raise(job->err, ERR_MEMORY);
 	return rc;
 }
@@ -395,10 +427,17 @@ static int sign_file(struct approval_job *job, struct store *store, const struct
 
 int approve_file(struct estate *estate, struct approve *request, struct error *err)
 {
-	struct approval_job job = {.request = request, .err = err};
+	struct given_key *keys = calloc(request->n_key_paths + 1, sizeof(*keys));
+	struct approval_job job = {
+	    .request = request, .err = err, .keys = keys, .n_keys = request->n_key_paths};
 	struct stat old = {.st_mode = 0600};
-	int rc = request->key_path ? read_key(&job, request->key_path, err) : 0;
+	int rc = 0;
 
+	if (!keys)
+		return error_raise(err, ERR_MEMORY);
+	job.material = &keys[0].material;
+	for (size_t i = 0; rc == 0 && i < request->n_key_paths; i++)
+		rc = read_key(request->key_paths[i], &keys[i], err);
 	request->signed_by = json_new_array();
 	request->required = 1;
 	if (stat(request->path, &old) == 0 && !S_ISREG(old.st_mode))
@@ -420,7 +459,11 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 	token_proofs_done(&job.file.proofs);
 	key_object_done(&job.key);
 	free(job.users);
-	secret_done(&job.material);
-	bytes_done(&job.spki);
+	secret_done(&job.kept);
+	for (size_t i = 0; i < request->n_key_paths; i++) {
+		secret_done(&keys[i].material);
+		bytes_done(&keys[i].spki);
+	}
+	free(keys);
 	return rc;
 }

@@ -1,3 +1,3 @@
-# Signs token files with the keys of their approvers.
+# Registers the signing keys of approvers, and signs token files with them.
 
-approve = static_library('approve', files('approve.c'), kwargs: layer)
+approve = static_library('approve', files('approve.c', 'register.c'), kwargs: layer)
