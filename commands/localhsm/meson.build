@@ -46,6 +46,7 @@ sources = files(
   'table.c',
   'translate.c',
   'twin.c',
+  'twin-client.c',
   'up.c',
   'up-luna.c',
   'up-users.c',

@@ -12,6 +12,7 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/commands.h"
 #include "commands/localhsm/output.h"
+#include "commands/localhsm/twin-client.h"
 #include "lab/movement.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
@@ -185,6 +186,7 @@ static void show(const struct args *args, struct reply *reply, const struct save
 {
 	struct output output = output_begin(args, reply);
 
+	output_name_saved_clusters(&output, twin);
 	if (output.format == OUTPUT_JSON)
 		show_json(reply, twin, keys, config);
 	else
@@ -220,6 +222,21 @@ static void start_journal(struct command_context *context, struct estate *estate
 	context_warn(context, err.text);
 }
 
+static void conclude(struct command_context *context, const struct saved_inventory *twin)
+{
+	for (size_t i = 0; i < twin->n_clusters; i++) {
+		const struct listed_cluster *cluster = &twin->clusters[i];
+
+		context_summarize_after(context,
+		    "Created a twin of %s with %zu %s and %zu dummy %s.", cluster->cluster_id,
+		    COUNTED(cluster->n_users, "user"),
+		    COUNTED(cluster->n_keys - cluster->n_refused, "key"));
+	}
+	context_hint_after(context,
+	    "To rehearse, run your script with 'localhsm run -- <COMMAND>', and then run 'localhsm "
+	    "report' to see what the script did");
+}
+
 static int create_twins(struct command_context *context, const struct args *args,
     struct saved_inventory *twin, struct reply *reply, struct error *err)
 {
@@ -241,10 +258,12 @@ static int create_twins(struct command_context *context, const struct args *args
 		rc = error_raise(err, ERR_LAB, "Interrupted. No clusters were created");
 	if (rc == 0) {
 		warn_about_gaps(context, twin, output_is_text(args));
+		twin_client_repair(context, twin);
 		start_journal(context, app->host.estate);
 		show(args, reply, twin, has_user_keys(twin) ? keys : NULL,
 		    config_path(app->host.config));
 		advise_several(context, app->host.estate, app->host.config, before);
+		conclude(context, twin);
 	}
 	free(keys);
 	return rc;

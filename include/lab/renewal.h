@@ -49,6 +49,12 @@ struct renewal {
 MUST_CHECK int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err);
 
 /*
+ * Records that 'cluster_id' now identifies another cluster, so that renewal_finish() also updates
+ * the other client configurations that list it.
+ */
+void renewal_add_cluster(const struct lab *lab, struct renewal *renewal, const char *cluster_id);
+
+/*
  * Updates the client configurations in which renewal_begin() found only deleted clusters. The
  * replacement clusters are copied from cloudhsm-cli's configuration file. Call this while
  * lab->config still holds the configuration lock. If an update fails, the function continues with

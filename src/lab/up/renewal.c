@@ -135,6 +135,30 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 	return retire_ca_file(lab, err);
 }
 
+static bool lists_cluster(
+    const struct lab *lab, const struct config *config, const char *cluster_id)
+{
+	struct error ignored = ERROR_INIT;
+	char id[RESOURCE_ID_MAX + 1];
+
+	for (size_t i = 0; i < config_cluster_count(config); i++) {
+		if (lab_identify(lab, config, i, id, &ignored) == 0 && strcmp(id, cluster_id) == 0)
+			return config_has_standard_ca_file(config, i);
+	}
+	return false;
+}
+
+void renewal_add_cluster(const struct lab *lab, struct renewal *renewal, const char *cluster_id)
+{
+	for (size_t i = 0; i < LAB_TOOLS; i++) {
+		struct config *config = lab_tool_load(lab, &lab_tools[i]);
+
+		if (config && lists_cluster(lab, config, cluster_id))
+			renewal->stale |= 1U << i;
+		config_free(config);
+	}
+}
+
 /*
  * The following functions update the configuration files of the client libraries and Client SDK 3
  * tools. They copy the new clusters from the cloudhsm-cli configuration.
