@@ -4,7 +4,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/quoted.h"
+#include "base/visible.h"
 #include "cli/command.h"
+#include "commands/common/annotate.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 #include "localhsm/snapshot.h"
@@ -31,9 +34,11 @@ void advise_several(struct command_context *context, struct estate *estate,
 {
 	size_t count = advice_count_clusters(config);
 	struct bytes text = BYTES_INIT, lines = BYTES_INIT, removals = BYTES_INIT;
+	struct cluster_names names = {.count = 0};
 
 	if (count < 2 || count <= before)
 		return;
+	annotate_read_names(estate, &names);
 	bytes_append_format(&text,
 	    "The configuration now has %zu clusters, so cloudhsm-cli commands need one of these "
 	    "options to select a cluster:",
@@ -46,7 +51,13 @@ void advise_several(struct command_context *context, struct estate *estate,
 		if (list == &removals)
 			quoted_append_words(list, "configure-cli", "remove-cluster");
 		quoted_append_words(list, "--cluster-id", id);
+		if (list == &lines && *cluster_names_find(&names, id) != '\0') {
+			bytes_append_text(list, " (");
+			visible_append_line(list, cluster_names_find(&names, id));
+			bytes_append_char(list, ')');
+		}
 	}
+	cluster_names_done(&names);
 	if (removals.len > 0)
 		bytes_append_format(&lines,
 		    "\n"
@@ -56,6 +67,13 @@ void advise_several(struct command_context *context, struct estate *estate,
 	bytes_done(&removals);
 	bytes_done(&lines);
 	bytes_done(&text);
+}
+
+void advise_variables(struct command_context *context)
+{
+	context_hint_lines_after(context,
+	    "To set a shell variable to the ID of each named cluster, run:",
+	    "\n  eval \"$(localhsm env)\"");
 }
 
 static size_t count_hsms_in(const struct cluster_view *cluster, const char *zone)

@@ -31,6 +31,8 @@ void advise_several(struct command_context *context, struct estate *estate,
  * least one subnet.
  */
 const char *advice_next_zone(const struct cluster_view *cluster);
+/* Prints a hint on how to get the IDs of named clusters as shell variables. */
+void advise_variables(struct command_context *context);
 /* Prints hints on how to start using a cluster that 'localhsm up' has just created. */
 void advise_beginning(struct command_context *context, const struct config *config,
     const struct cluster_view *cluster, bool has_new_admin);

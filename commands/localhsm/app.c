@@ -158,11 +158,18 @@ int app_settings(struct command_context *context, const struct args *args, const
 	return rc;
 }
 
+static enum home_use home_use_of(const struct command *command)
+{
+	if (command == &command_destroy || command == &command_leave)
+		return HOME_EDIT;
+	/* 'approve --register' logs in with the configuration that cloudhsm-cli uses. */
+	return command == &command_approve ? HOME_READ : HOME_MAKE;
+}
+
 int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err)
 {
 	struct app *app = context->app;
-	const bool removes_estate = command == &command_destroy || command == &command_leave;
 	int rc;
 
 	/*
@@ -175,11 +182,12 @@ int app_prepare(struct command_context *context, const struct command *command,
 		app->is_unrecorded = true;
 		return 0;
 	}
-	rc = host_find(&app->host, removes_estate ? HOME_EDIT : HOME_MAKE, err);
+	rc = host_find(&app->host, home_use_of(command), err);
 	host_begin_entry(&app->host);
 	/* The other commands do not exist on AWS, and work the same in strict mode. */
 	host_judge_leniencies(command->style == ANSWER_AWS ? &app->host : NULL);
-	app->is_unrecorded = command == &command_report || command == &command_plan;
+	app->is_unrecorded =
+	    command == &command_report || command == &command_plan || command == &command_env;
 	app->host.ports.context = context;
 	app->host.ports.progress = app_show_progress;
 	/* A skeleton is of a call, and none is made. */

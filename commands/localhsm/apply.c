@@ -2,6 +2,7 @@
 #include "commands/localhsm/apply.h"
 
 #include "base/error.h"
+#include "base/plural.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "cli/reply.h"
@@ -186,17 +187,35 @@ static int tell_failure(const char *path, const struct lab_report *report, struc
 	return ERR_LAB;
 }
 
-static int carry_out(struct app *app, const char *path, struct lab_plan *plan, struct reply *reply,
-    struct error *err)
+static void conclude(struct command_context *context, const struct lab_report *report)
 {
+	const struct app *app = context->app;
+
+	if (report->created + report->changed == 0)
+		context_summarize_after(context, "The estate already matches the file, so nothing was changed.");
+	else
+		context_summarize_after(context, "Created %zu %s, changed %zu, and left %zu unchanged.",
+		    COUNTED(report->created, "resource"), report->changed, report->unchanged);
+	context_hint_after(context, "To see what the estate contains, run 'localhsm status'");
+	if (report->n_clusters > 0 && advice_count_clusters(app->host.config) > 1)
+		advise_variables(context);
+}
+
+static int carry_out(struct command_context *context, const char *path, struct lab_plan *plan,
+    size_t clusters_before, struct reply *reply, struct error *err)
+{
+	const struct app *app = context->app;
 	const struct lab lab = app_lab(app);
 	struct lab_report report = LAB_REPORT_INIT;
 	int rc = lab_apply(&lab, plan, &report, err);
 
-	if (rc != 0)
+	if (rc != 0) {
 		rc = tell_failure(path, &report, err);
-	else if (reply)
+	} else if (reply) {
 		show(reply, &report, config_path(app->host.config));
+		advise_several(context, app->host.estate, app->host.config, clusters_before);
+		conclude(context, &report);
+	}
 	lab_report_done(&report);
 	return rc;
 }
@@ -218,9 +237,7 @@ int apply_file(
 		rc = host_open_estate(&app->host, true, err);
 	}
 	if (rc == 0)
-		rc = carry_out(app, lab_plan_name(path), plan, reply, err);
-	if (rc == 0 && reply)
-		advise_several(context, app->host.estate, app->host.config, before);
+		rc = carry_out(context, lab_plan_name(path), plan, before, reply, err);
 	lab_plan_free(plan);
 	return rc;
 }

@@ -30,6 +30,7 @@ static const struct option_spec options[] = {
     [OPT_CLUSTER_ID] =
 	{
 	    .name = "cluster-id",
+	    .positional = "CLUSTER",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
 	    .help = "The ID or name of the cluster whose audit logs you want to print",

@@ -36,6 +36,7 @@ static const struct option_spec options[] = {
 	"Check real clusters by reading the inventory files in the specified directory. To create "
 	"these files, run localhsm's 'collect' script"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
+	.positional = "CLUSTER",
 	.type = OPTION_STRING,
 	.metavar = "ID",
 	.flags = OPTION_NOT_EMPTY,

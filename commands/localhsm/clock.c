@@ -148,6 +148,23 @@ static int run_reset(struct command_context *context, const struct args *args UN
 	"'seconds-ahead' output field shows how far the simulated clock is ahead of the system " \
 	"clock, and is negative if the simulated clock is behind."
 
+static const struct example examples[] = {
+    {"Show the simulated time", "clock"},
+};
+
+const struct command command_clock = {
+    .path = "clock",
+    .summary = "Show or change the simulated time",
+    .description = "Without a subcommand, shows the current simulated time, as 'localhsm clock "
+		   "show' does.",
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &answer,
+    .style = ANSWER_CLOUDHSM,
+    .needs = NEEDS_ESTATE,
+    .run = run_show,
+};
+
 const struct command command_clock_show = {
     .path = "clock show",
     .summary = "Show the current simulated time",

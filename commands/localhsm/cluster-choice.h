@@ -4,6 +4,9 @@
 
 #include "localhsm/cluster-name.h"
 
+struct args;
+struct command_context;
+
 /* The default value that the help shows for a cluster ID option. */
 #define ONLY_CLUSTER "the existing cluster, if there is only one"
 
@@ -17,5 +20,18 @@
  */
 MUST_CHECK int cluster_choose(struct estate *estate, const char *option,
     struct cluster_choice *choice, const char **cluster_id, struct error *err);
+
+/*
+ * Returns the argument that selects a cluster in a suggested localhsm command. It is the cluster's
+ * name if that is unambiguous and needs no quotes, and 'cluster_id' otherwise.
+ */
+const char *cluster_argument(const struct cluster_names *names, const char *cluster_id);
+
+/*
+ * Implements the 'advise' hook for two mistakes: a cluster name that is passed to an AWS command,
+ * and an inventory's directory that is passed in place of a cluster.
+ */
+void advise_about_cluster(
+    const struct command_context *context, const struct args *args, struct error *err);
 
 #endif

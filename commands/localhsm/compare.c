@@ -32,6 +32,7 @@ static const struct option_spec options[] = {
     [OPT_SOURCE_CLUSTER_ID] =
 	{
 	    .name = "source-cluster-id",
+	    .positional = "SOURCE",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
 	    .help = "ID or name of the source cluster in the comparison",
@@ -41,6 +42,7 @@ static const struct option_spec options[] = {
     [OPT_DESTINATION_CLUSTER_ID] =
 	{
 	    .name = "destination-cluster-id",
+	    .positional = "DESTINATION",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
 	    .help = "ID or name of the destination cluster to compare with the source",
@@ -69,8 +71,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Find out which users and keys are missing from a cloned cluster",
-	"compare --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
-	"<DESTINATION_CLUSTER_ID>"},
+	"compare <SOURCE_CLUSTER_ID> <DESTINATION_CLUSTER_ID>"},
     {"Show what has changed in a cluster since a snapshot was saved",
 	"compare --source-snapshot lab.snapshot --source-cluster-id <CLUSTER_ID> "
 	"--destination-cluster-id <CLUSTER_ID>"},
@@ -79,7 +80,7 @@ static const struct example examples[] = {
 static int refuse_same(struct error *err)
 {
 	return error_raise(err, ERR_USAGE,
-	    "--source-cluster-id and --destination-cluster-id name the same cluster. Specify two different clusters");
+	    "the source and destination arguments name the same cluster. Specify two different clusters");
 }
 
 static int check(const struct args *args, struct error *err)
@@ -138,16 +139,48 @@ static int compare_snapshot(struct host *host, const char *path, struct compare_
 	return rc;
 }
 
-static void show(const struct args *args, const struct compare_request *request,
+static void show(struct estate *estate, const struct args *args, const struct compare_request *request,
     const struct comparison *comparison, struct reply *reply)
 {
 	struct output output = output_begin(args, reply);
 
+	output_name_clusters(&output, estate);
 	if (output.format == OUTPUT_JSON)
 		compare_write_json(reply_members(reply), comparison, request);
 	else
 		compare_write_page(&output.text, comparison, request, output.medium);
 	output_end(&output, reply);
+}
+
+static bool has_fix(const struct comparison *comparison)
+{
+	for (size_t i = 0; i < comparison->count; i++) {
+		if (comparison->differences[i].fix != FIX_NONE)
+			return true;
+	}
+	return false;
+}
+
+static void conclude(struct command_context *context, const struct args *args,
+    const struct compare_request *request, const struct comparison *comparison)
+{
+	const bool fails = args_has(args, OPT_CHECK) && comparison->count > 0;
+
+	if (fails) {
+		context_warn_after(context, compare_summary(comparison).text);
+		context_set_status(context, 1);
+	}
+	context_summarize_after(context, "Compared %s%s with %s.%s%s", request->source_id,
+	    args_has(args, OPT_SOURCE_SNAPSHOT) ? " in the snapshot" : "", request->destination_id,
+	    fails ? "" : " ", fails ? "" : compare_summary(comparison).text);
+	if (comparison->count > 0 && !output_is_text(args))
+		context_hint_after(context,
+		    has_fix(comparison)
+			? "For a report with the commands that resolve the differences, add '--output text'"
+			: "For a report that explains the differences, add '--output text'");
+	else if (has_fix(comparison))
+		context_hint_after(context,
+		    "Run the suggested commands in order, and then compare the clusters again");
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -172,11 +205,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		 : compare(&app->host, &request, choices, &comparison, err);
 	if (rc != 0)
 		return rc;
-	show(args, &request, &comparison, reply);
-	if (args_has(args, OPT_CHECK) && comparison.count > 0) {
-		context_warn_after(context, compare_summary(&comparison).text);
-		context_set_status(context, 1);
-	}
+	show(app->host.estate, args, &request, &comparison, reply);
+	conclude(context, args, &request, &comparison);
 	comparison_done(&comparison);
 	return rc;
 }

@@ -22,6 +22,7 @@ enum option { OPT_CLUSTER_ID, OPT_YES };
 
 static const struct option_spec options[] = {
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
+	.positional = "CLUSTER",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
 	.complete = complete_cluster_names,
@@ -34,7 +35,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Delete a cluster without asking for confirmation", "down --cluster-id <CLUSTER_ID> --yes"},
+    {"Delete a cluster without asking for confirmation", "down <CLUSTER_ID> --yes"},
 };
 
 static const struct reply_node text_node = {.name = "", .type = REPLY_STRING};

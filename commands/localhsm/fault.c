@@ -59,6 +59,7 @@ static const struct option_spec set_options[] = {
     [OPT_CLUSTER_ID] =
 	{
 	    .name = "cluster-id",
+	    .positional = "CLUSTER",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
 	    .help = "Inject the fault into all HSMs in the cluster with this ID or name",
@@ -102,6 +103,7 @@ static const struct option_spec clear_options[] = {
     [OPT_CLUSTER_ID] =
 	{
 	    .name = "cluster-id",
+	    .positional = "CLUSTER",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
 	    .help = "Clear only the faults in the cluster with this ID or name",
@@ -312,6 +314,22 @@ static int run_clear(struct command_context *context, const struct args *args, s
 	reply_end(reply);
 	return 0;
 }
+
+static const struct example examples[] = {
+    {"List the current faults", "fault"},
+};
+
+const struct command command_fault = {
+    .path = "fault",
+    .summary = "Inject faults into HSMs, and list or clear them",
+    .description = "Without a subcommand, lists the active faults, as 'localhsm fault list' does.",
+    .examples = examples,
+    .n_examples = ARRAY_LENGTH(examples),
+    .reply = &list_answer,
+    .style = ANSWER_CLOUDHSM,
+    .needs = NEEDS_ESTATE,
+    .run = run_list,
+};
 
 const struct command command_fault_set = {
     .path = "fault set",

@@ -7,6 +7,7 @@
 #include "cli/reply.h"
 #include "commands/common/aws-settings.h"
 #include "commands/common/complete-place.h"
+#include "commands/common/complete.h"
 #include "commands/common/roles.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/leftover.h"
@@ -15,19 +16,27 @@
 #include "commands/localhsm/status-screen.h"
 #include "lab/status-page.h"
 #include "lab/status.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* How many inconsistent users and keys the JSON lists without --all. Each key has to be opened. */
 #define JSON_ITEMS_MAX 100
 
-enum option { OPT_REGION, OPT_ALL, OPT_OUTPUT };
+enum option { OPT_CLUSTER_ID, OPT_REGION, OPT_ALL, OPT_OUTPUT };
 
 static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_HTML};
 
 static const struct option_spec options[] = {
+    [OPT_CLUSTER_ID] = {.name = "cluster-id",
+	.positional = "CLUSTER",
+	.complete = complete_cluster_names,
+	.type = OPTION_STRING,
+	.flags = OPTION_NOT_EMPTY,
+	.help = "Show only the cluster with this ID or name, which can be in any Region"},
     [OPT_REGION] = {.name = "region",
 	.complete = complete_regions,
 	.type = OPTION_STRING,
@@ -40,16 +49,37 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Show the clusters in the default Region", "status"},
+    {"Show one cluster, given its ID or name", "status <CLUSTER_ID>"},
     {"Show the clusters and subnets in another Region", "status --region eu-west-1"},
     {"List every backup, and every inconsistent user and key", "status --all"},
     {"Print the status as JSON for a script", "status --output json"},
     {"Create an HTML page that shows all Regions", "status --output html"},
 };
 
-static int read_status(struct estate *estate, const struct config *config, const struct args *args,
-    struct status_view *view, struct error *err)
+/* Opens the Region of the chosen cluster. If 'cluster_id' is NULL, opens the usual Region. */
+static int open_region(struct estate *estate, const struct args *args, const char *cluster_id,
+    struct estate **regional, struct error *err)
 {
-	struct status_query query = {.region = view->region, .config = config};
+	const char *given = args_text(args, OPT_REGION);
+	char found[REGION_MAX + 1], *region = NULL;
+	int rc = cluster_id ? estate_region_of(estate, cluster_id, found, err)
+			    : aws_region(given, &region, err);
+
+	if (rc == 0 && cluster_id && found[0] == '\0')
+		rc = cluster_refuse_unknown(cluster_id, err);
+	else if (rc == 0 && cluster_id && given && strcmp(given, found) != 0)
+		rc = error_raisef(err, ERR_LAB, "Cluster %s is in Region %s. Omit --region",
+		    cluster_id, found);
+	if (rc == 0)
+		rc = estate_in_region(estate, cluster_id ? found : region, regional, err);
+	free(region);
+	return rc;
+}
+
+static int read_status(struct estate *estate, const struct config *config, const char *cluster_id,
+    const struct args *args, struct status_view *view, struct error *err)
+{
+	struct status_query query = {.region = view->region, .cluster_id = cluster_id, .config = config};
 	int rc = estate_subnets(estate, &view->subnets, &view->n_subnets, err);
 
 	query.inconsistent.limit = output_is_text(args) ? SCREEN_LIST_MAX : JSON_ITEMS_MAX;
@@ -81,10 +111,11 @@ static int show(struct command_context *context, struct estate *estate,
 }
 
 static int draw(
-    const struct host *host, const struct args *args, struct reply *reply, struct error *err)
+    const struct host *host, const char *cluster_id, const struct args *args, struct reply *reply, struct error *err)
 {
 	const struct status_page_options page = {.location = host->home.estate,
 	    .config = host->config,
+	    .cluster_id = cluster_id,
 	    .shows_all = args_has(args, OPT_ALL)};
 	struct bytes text = BYTES_INIT;
 	int rc = status_page_write(&text, host->estate, &page, err);
@@ -101,12 +132,12 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct app *app = context->app;
 	struct status_view view = {.location = app->host.home.estate};
 	struct estate *estate = NULL;
-	char *region;
-	int rc = aws_region(args_text(args, OPT_REGION), &region, err);
+	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
+	struct cluster_choice choice;
+	int rc = estate_resolve_name(app->host.estate, &choice, &cluster_id, err);
 
 	if (rc == 0)
-		rc = estate_in_region(app->host.estate, region, &estate, err);
-	free(region);
+		rc = open_region(app->host.estate, args, cluster_id, &estate, err);
 	if (rc != 0)
 		return rc;
 	rc = config_load(app->host.home.client, &app->host.config, NULL);
@@ -115,9 +146,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc != 0)
 		app->host.config = NULL;
 	if (output_format(args) == OUTPUT_HTML)
-		return draw(&app->host, args, reply, err);
+		return draw(&app->host, cluster_id, args, reply, err);
 	view.region = estate_chosen_region(estate);
-	rc = read_status(estate, app->host.config, args, &view, err);
+	rc = read_status(estate, app->host.config, cluster_id, args, &view, err);
 	if (rc == 0)
 		rc = show(context, estate, &view, args, reply, err);
 	if (rc == 0 && status_sum_up(&view.status, view.region).clusters == 0)

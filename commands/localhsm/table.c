@@ -1,8 +1,10 @@
 /* localhsm: its commands, in the order of its help. */
 #include "commands/programs.h"
 
+#include "commands/common/annotate.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/aws/call.h"
+#include "commands/localhsm/cluster-choice.h"
 #include "commands/localhsm/commands.h"
 
 static const struct command *const commands[] = {
@@ -23,9 +25,6 @@ static const struct command_heading headings[] = {
 
 static const struct command_group groups[] = {
     {"snapshot", "Save the estate to a file, or restore it"},
-    {"clock", "Show or change the simulated time"},
-    {"fault", "Inject faults into HSMs, and list or clear them"},
-    {"set", "Show or change the estate's settings"},
 };
 
 static const struct example start[] = {
@@ -51,8 +50,9 @@ static const char backups[] = EXPLAINED("snapshot save, cloudhsmv2 describe-back
     "use 'snapshot save' to back up the whole estate, or 'describe-backups' to list cluster "
     "backups");
 
-static const char one_cluster[] =
-    EXPLAINED("--cluster-id <CLUSTER_ID>", "the --cluster-id option accepts a cluster ID or name");
+static const char clones[] =
+    EXPLAINED("--clone-of <CLUSTER>, --source-backup-id <BACKUP_ID>",
+	"the first option clones a cluster as it is now, and the second restores an earlier backup");
 
 static const struct mistake mistakes[] = {
     {"log", logs},
@@ -78,11 +78,12 @@ static const struct mistake mistakes[] = {
 		   "clusters")},
     {"test", "run, drill"},
     {"setup", "up"},
-    {"audit-log *", one_cluster},
-    {"down *", one_cluster},
-    {"check *", "--cluster-id <CLUSTER_ID>, --inventory <DIR>"},
-    {"plan *", "--source-cluster-id <CLUSTER_ID>, --inventory <DIR>"},
-    {"compare *", "--source-cluster-id <CLUSTER_ID> --destination-cluster-id <CLUSTER_ID>"},
+    {"clone", "up --clone-of <CLUSTER> --name <NAME>"},
+    {"up --from", clones},
+    {"up --source", clones},
+    {"up --clone", clones},
+    {"up *", "--name <NAME>, --clone-of <CLUSTER>"},
+    {"register", "approve --register <NAME:PASSWORD>"},
     {"up -f", "apply <FILE>"},
     {"apply -f", "apply <FILE>"},
     {"apply --file", "apply <FILE>"},
@@ -164,6 +165,8 @@ const struct program localhsm = {
     .folds_errors = true,
     .settings = app_settings,
     .prepare = app_prepare,
+    .advise = advise_about_cluster,
+    .annotate = annotate_clusters,
     .finish = app_finish,
     .record = app_record,
     .exception_name = aws_exception_name,

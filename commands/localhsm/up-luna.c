@@ -1,6 +1,7 @@
 /* Implements 'localhsm up --hsm-type luna', which creates CloudHSM Classic appliances. */
 #include "commands/localhsm/up-luna.h"
 
+#include "base/plural.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
@@ -26,7 +27,7 @@ bool up_is_luna(const struct args *args)
 int up_luna_check(const struct args *args, struct error *err)
 {
 	static const char *const luna_options[] = {"partitions", "partition-password", "domain"};
-	static const char *const cluster_options[] = {"source-backup-id", "name"};
+	static const char *const cluster_options[] = {"clone-of", "source-backup-id", "name"};
 
 	for (size_t i = 0; up_is_luna(args) && i < ARRAY_LENGTH(cluster_options); i++) {
 		if (args_has_by_name(args, cluster_options[i]))
@@ -87,6 +88,8 @@ int up_luna(struct command_context *context, const struct args *args, const stru
 	if (rc == 0)
 		rc = create_appliances(
 		    &((struct app *)context->app)->host, &request, region, reply, err);
+	context_summarize_after(
+	    context, "Created %zu Luna %s.", COUNTED(request.appliances, "appliance"));
 	context_hint_after(context,
 	    "Use lunash to administer an appliance, and ckdemo or cmu to work with its partitions");
 	return rc;

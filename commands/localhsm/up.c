@@ -2,6 +2,7 @@
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"
+#include "base/plural.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "cli/reply.h"
@@ -11,6 +12,7 @@
 #include "commands/localhsm/advice.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/leftover.h"
+#include "commands/localhsm/up-clone.h"
 #include "commands/localhsm/up-luna.h"
 #include "commands/localhsm/up-users.h"
 #include "lab/status.h"
@@ -32,6 +34,7 @@ enum option {
 	OPT_HSM_TYPE,
 	OPT_MODE,
 	OPT_HSMS,
+	OPT_CLONE_OF,
 	OPT_SOURCE_BACKUP_ID,
 	OPT_REGION,
 	OPT_ADMIN_PASSWORD,
@@ -62,19 +65,26 @@ static const struct option_spec options[] = {
 		"own commands"},
     [OPT_HSM_TYPE] = {.name = "hsm-type",
 	CHOICES(types),
-	.default_text = "hsm2m.medium",
+	.default_text = "the source's type with --clone-of, otherwise hsm2m.medium",
 	.help = "The HSM type"},
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
-	.default_text = "the backup's mode if you restore a backup, otherwise FIPS",
+	.default_text = "the source's mode for a clone, otherwise FIPS",
 	.help = "The cluster mode"},
     [OPT_HSMS] = {.name = "hsms",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
 	.min = 1,
 	.max = CLUSTER_HSMS_MAX,
-	.default_text = DIGITS_OF(LAB_HSMS_DEFAULT),
+	.default_text = "the source's number with --clone-of, otherwise " DIGITS_OF(LAB_HSMS_DEFAULT),
 	.help = "The number of HSMs to create. The HSMs are distributed across Availability Zones"},
+    [OPT_CLONE_OF] = {.name = "clone-of",
+	.complete = complete_cluster_names,
+	.type = OPTION_STRING,
+	.metavar = "CLUSTER",
+	.flags = OPTION_NOT_EMPTY,
+	.help = "Back up the cluster with this ID or name, and create a clone that has all of its "
+		"current users and keys"},
     [OPT_SOURCE_BACKUP_ID] = {.name = "source-backup-id",
 	.complete = complete_backups,
 	.type = OPTION_STRING,
@@ -83,14 +93,14 @@ static const struct option_spec options[] = {
     [OPT_REGION] = {.name = "region",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "the Region that the AWS CLI would use",
+	.default_text = "the source's Region with --clone-of, otherwise the Region that the AWS CLI would use",
 	.help = "The Region in which to create the cluster"},
     [OPT_ADMIN_PASSWORD] = {.name = "admin-password",
 	.type = OPTION_SECRET,
 	.metavar = "PASSWORD",
 	.help = "The password for the first admin. If you omit this option, the command uses "
 		"LOCALHSM_ADMIN_PASSWORD or prompts you. You don't need a password to create a "
-		"cluster from a backup"},
+		"clone"},
     [OPT_CRYPTO_USER] = {.name = "crypto-user",
 	.type = OPTION_SECRET,
 	.flags = OPTION_REPEATS,
@@ -138,6 +148,7 @@ static const struct example examples[] = {
 	"up --admin-password Passw0rd! --admins 3 --quorum 2"},
     {"Create an hsm1.medium cluster to use as the source of a rehearsal",
 	"up --hsm-type hsm1.medium --admin-password Passw0rd!"},
+    {"Clone a cluster, given its ID or name", "up --clone-of <CLUSTER_ID> --name green"},
     {"Clone a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
     {"Create a Luna appliance with one partition", "up --hsm-type luna --admin-password Passw0rd!"},
 };
@@ -150,6 +161,7 @@ static const struct reply_node members[] = {
     OPTIONAL_STRING("state"),
     {"hsms", REPLY_ARRAY, REPLY_OPTIONAL, &status_hsm_reply, 1},
     OPTIONAL_STRING("name"),
+    OPTIONAL_STRING("source-backup-id"),
     OPTIONAL_STRING("user-keys"),
     OPTIONAL_STRING("config"),
     {"appliances", REPLY_ARRAY, REPLY_OPTIONAL, &status_appliance_reply, 1},
@@ -166,6 +178,8 @@ static void show(
 	status_write_cluster(reply_members(reply), cluster);
 	if (name)
 		reply_string(reply, "name", name);
+	if (cluster->source_backup_id[0] != '\0')
+		reply_string(reply, "source-backup-id", cluster->source_backup_id);
 	if (home && snprintf(keys, sizeof(keys), "%s/" KEPT_KEYS_DIRECTORY, home) > 0)
 		reply_string(reply, "user-keys", keys);
 	reply_string(reply, "config", config);
@@ -210,48 +224,84 @@ static int open_lab(struct app *app, const char *region, struct lab *lab, struct
 	return rc == 0 ? estate_in_region(app->host.estate, region, &lab->estate, err) : rc;
 }
 
-static int make(struct command_context *context, const struct lab_cluster_request *request,
-    const char *region, struct reply *reply, struct error *err)
+/* Prints the warnings about a new cluster, followed by a summary and the next steps. */
+static void conclude(struct command_context *context, const struct lab *lab,
+    const struct lab_cluster_request *request, const struct cluster_view *cluster, size_t before)
 {
-	struct app *app = context->app;
-	struct cluster_view cluster;
-	struct lab lab = {.estate = NULL};
-	size_t before = 0;
-	int rc = app_edit_config(app, err);
+	const char *region = estate_chosen_region(lab->estate);
+	struct cluster_choice source;
+	const bool is_clone = up_clone_find_source(lab->estate, cluster, &source);
 
-	if (rc == 0) {
-		before = advice_count_clusters(app->host.config);
-		rc = open_lab(app, region, &lab, err);
-	}
-	if (rc == 0 && request->name)
-		rc = estate_check_name_is_free(lab.estate, request->name, err);
-	if (rc == 0)
-		rc = lab_make_cluster(&lab, request, &cluster, err);
-
-	if (rc == ERR_INTERRUPTED)
-		return error_raise(err, ERR_LAB, "Interrupted. No cluster was created");
-	/* No exception of an operation that nobody called. */
-	if (rc == ERR_API_NOT_FOUND && request->source_backup_id)
-		return error_raisef(err, ERR_LAB,
-		    "%s Run 'localhsm cloudhsmv2 describe-backups --region %s' to list the "
-		    "available backups",
-		    err->text, region);
-	if (rc != 0 && error_class_of(err->code) == CLASS_API)
-		return error_raise(err, ERR_LAB, err->text);
-	if (rc != 0)
-		return rc;
-	show(reply, &cluster, request->name, request->admins > 0 ? lab.home : NULL, config_path(app->host.config));
-	advise_several(context, app->host.estate, app->host.config, before);
-	leftover_report(context, app, lab.estate, NULL);
-	advise_beginning(context, app->host.config, &cluster, request->source_backup_id == NULL);
+	advise_several(context, lab->estate, lab->config, before);
+	leftover_report(context, context->app, lab->estate, NULL);
 	if (request->quorum > QUORUM_OFF && request->quorum == request->admins)
 		context_warn_after(context,
 		    "The quorum requires approval from every admin. If one admin loses access, the "
 		    "quorum can't be met, and nobody can administer the cluster. AWS recommends at "
 		    "least one more admin than the quorum value");
+	if (is_clone) {
+		up_clone_warn_of_differences(
+		    context, lab->estate, source.id, cluster, request->source_cluster_id != NULL);
+		context_summarize_after(context, "Created %s in %s with %zu %s, as a clone of %s.",
+		    cluster->cluster_id, region, COUNTED(cluster->n_hsms, "HSM"), source.id);
+	} else {
+		context_summarize_after(context, "Created %s in %s with %zu %s.",
+		    cluster->cluster_id, region, COUNTED(cluster->n_hsms, "HSM"));
+	}
+	advise_beginning(context, lab->config, cluster, cluster->source_backup_id[0] == '\0');
+	if (request->name && advice_count_clusters(lab->config) > 1)
+		advise_variables(context);
 	if (request->admins > 0)
 		context_hint_after(context, "To sign a token with the admins' keys, keep its "
 					    "session open and run 'localhsm approve <FILE>'");
+}
+
+static int explain_failure(
+    const struct lab_cluster_request *request, const char *region, struct error *err)
+{
+	if (err->code == ERR_INTERRUPTED)
+		return error_raise(err, ERR_LAB, "Interrupted. No cluster was created");
+	if (error_class_of(err->code) != CLASS_API)
+		return (int)err->code;
+	/* The user didn't call an AWS operation, so don't report an AWS exception. */
+	if (request->source_cluster_id)
+		return error_raisef(err, ERR_LAB, "Can't clone cluster %s. %s",
+		    request->source_cluster_id, err->text);
+	if (err->code == ERR_API_NOT_FOUND && request->source_backup_id)
+		return error_raisef(err, ERR_LAB,
+		    "%s Run 'localhsm cloudhsmv2 describe-backups --region %s' to list the "
+		    "available backups, or use --clone-of to clone a cluster",
+		    err->text, region);
+	return error_raise(err, ERR_LAB, err->text);
+}
+
+static int make(struct command_context *context, const struct args *args,
+    struct lab_cluster_request request, const char *region, struct reply *reply, struct error *err)
+{
+	struct app *app = context->app;
+	struct cluster_choice source;
+	struct cluster_view cluster;
+	struct lab lab = {.estate = NULL};
+	size_t before = 0;
+	int rc = app_edit_config(app, err);
+
+	if (rc == 0 && args_has(args, OPT_CLONE_OF))
+		rc = host_open_estate(&app->host, false, err);
+	if (rc == 0 && args_has(args, OPT_CLONE_OF))
+		rc = up_clone_prepare(app->host.estate, args, &source, &request, &region, err);
+	if (rc == 0) {
+		before = advice_count_clusters(app->host.config);
+		rc = open_lab(app, region, &lab, err);
+	}
+	if (rc == 0 && request.name)
+		rc = estate_check_name_is_free(lab.estate, request.name, err);
+	if (rc == 0)
+		rc = lab_make_cluster(&lab, &request, &cluster, err);
+	if (rc != 0)
+		return explain_failure(&request, region, err);
+	show(reply, &cluster, request.name, request.admins > 0 ? lab.home : NULL,
+	    config_path(app->host.config));
+	conclude(context, &lab, &request, &cluster, before);
 	cluster_view_done(&cluster);
 	return 0;
 }
@@ -259,7 +309,11 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 static int check(const struct args *args, struct error *err)
 {
 	const unsigned quorum = (unsigned)args_number(args, OPT_QUORUM, QUORUM_OFF);
+	const unsigned source = args_has(args, OPT_CLONE_OF) ? OPT_CLONE_OF : OPT_SOURCE_BACKUP_ID;
 
+	if (args_has(args, OPT_CLONE_OF) && args_has(args, OPT_SOURCE_BACKUP_ID))
+		return error_raise(err, ERR_USAGE,
+		    "the argument '--clone-of' cannot be used with '--source-backup-id'");
 	if (args_has(args, OPT_NAME) && !cluster_name_is_plain(args_text(args, OPT_NAME)))
 		return error_raisef(err, ERR_USAGE,
 		    "invalid value '%s' for '--name <NAME>': the name must be 1 to %d letters, "
@@ -271,12 +325,12 @@ static int check(const struct args *args, struct error *err)
 			    "the argument '--%s' cannot be used with '--hsm-type luna', because a "
 			    "Luna appliance has partitions instead of users",
 			    options[i].name);
-		if (args_has(args, i) && args_has(args, OPT_SOURCE_BACKUP_ID))
+		if (args_has(args, i) && args_has(args, source))
 			return error_raisef(err, ERR_USAGE,
-			    "the argument '--%s' cannot be used with '--source-backup-id', because "
+			    "the argument '--%s' cannot be used with '--%s', because "
 			    "the cluster gets its users from the backup. To add users, log in as "
 			    "one of the cluster's admins",
-			    options[i].name);
+			    options[i].name, options[source].name);
 	}
 	if (quorum > args_number(args, OPT_ADMINS, 1))
 		return error_raisef(err, ERR_USAGE,
@@ -309,52 +363,66 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = up_users_read(args, OPT_CRYPTO_USER, &users, err);
 	request.crypto_users = users.at;
 	request.n_crypto_users = users.count;
-	if (rc == 0 && !request.source_backup_id)
+	if (rc == 0 && !request.source_backup_id && !args_has(args, OPT_CLONE_OF))
 		rc = take_password(context, args, &password, err);
 	/* Until here Ctrl-C ends the command at once. */
 	interrupt_hold(&((struct app *)context->app)->host.ports);
 	if (rc == 0 && up_is_luna(args))
 		rc = up_luna(context, args, &password, region, reply, err);
 	else if (rc == 0)
-		rc = make(context, &request, region, reply, err);
+		rc = make(context, args, request, region, reply, err);
 	free(region);
 	up_users_done(&users);
 	secret_done(&password);
 	return rc;
 }
 
+static void write_details(struct bytes *text)
+{
+	bytes_append_text(text,
+	    "For a new cluster, the command creates the cluster and its HSMs, generates a "
+	    "certificate authority (CA), and signs the cluster certificate. It then initializes and "
+	    "activates the cluster. The CA certificate is saved in the client's etc directory. The "
+	    "CA's private key is discarded. If you need that key, create the cluster with 'localhsm "
+	    "cloudhsmv2' and openssl instead.\n\n"
+	    "A clone doesn't need to be initialized or activated, because it has the same users, "
+	    "keys, and CA as its source. As on AWS, a clone must have the source's mode, and can't "
+	    "have an older HSM type. For a clone in another Region, --clone-of copies the backup to "
+	    "that Region. AWS has no operation that creates a backup on request, so on AWS you must "
+	    "add an HSM or wait for the daily backup. With --source-backup-id, the command warns if "
+	    "the source has changed since the backup was taken.\n\n"
+	    "The value of --crypto-user has the form NAME:PASSWORD, like the CLOUDHSM_PIN "
+	    "environment variable. You can't create users together with a clone or a Luna "
+	    "appliance.\n\n"
+	    "The --admins option creates admins named admin, admin2, and so on. The --quorum option "
+	    "sets the same quorum value for all quorum services. The 'user-keys' output field shows "
+	    "the directory that contains the admins' signing keys. Each key is saved as "
+	    "CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These "
+	    "key files aren't encrypted, and they aren't included in snapshots or shared with other "
+	    "hosts. 'localhsm down' and 'localhsm destroy' keep the key files, because you need "
+	    "them if you later restore the cluster from a backup or snapshot.\n\n"
+	    "With --hsm-type luna, the command creates CloudHSM Classic appliances instead of a "
+	    "cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
+	    "initialized with the admin password. Its partitions are named partition1, partition2, "
+	    "and so on, and appear as slots in the ckdemo and cmu tools.");
+}
+
 const struct command command_up = {
     .path = "up",
-    .summary = "Create a cluster that is ready to use",
+    .summary = "Create or clone a cluster that is ready to use",
     .description =
-	"Creates a simulated cluster that you can use immediately with cloudhsm-cli. The command "
-	"creates the cluster and its HSMs, generates a certificate authority (CA), and signs the "
-	"cluster certificate. It then initializes the cluster, activates it with a first admin "
-	"named 'admin', and adds it to the client configuration. If you don't have an estate yet, "
-	"the command creates one. If a step fails or you interrupt the command, no cluster is "
-	"created and the configuration is unchanged.\n\n"
-	"To create crypto users at the same time, use --crypto-user. The option's value has the "
-	"form NAME:PASSWORD, like the CLOUDHSM_PIN environment variable. You can't combine "
-	"--crypto-user with --source-backup-id or --hsm-type luna.\n\n"
-	"The --admins option creates admins named admin, admin2, and so on. The --quorum option "
-	"sets the same quorum value for all quorum services. The 'user-keys' output field shows "
-	"the directory that contains the admins' signing keys. Each key is saved as "
-	"CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These key "
-	"files aren't encrypted, and they aren't included in snapshots or shared with other hosts. "
-	"'localhsm down' and 'localhsm destroy' keep the key files, because you need them if you "
-	"later restore the cluster from a backup or snapshot.\n\n"
+	"Creates a simulated cluster with a first admin named 'admin', and adds it to the client "
+	"configuration, so that you can use it immediately with cloudhsm-cli. If you don't have an "
+	"estate (a simulated AWS account) yet, the command creates one. If a step fails or you "
+	"interrupt the command, no cluster is created and the configuration is unchanged.\n\n"
+	"With --clone-of, the command backs up an existing cluster, and creates a clone from that "
+	"backup. The clone has all of the source's current users and keys. You can later copy "
+	"keys between the two clusters with 'cloudhsm-cli key replicate'.\n\n"
 	"If the configuration contains more than one cluster, you must pass --cluster-id to "
-	"cloudhsm-cli commands. In that case, this command prints a warning that lists the cluster "
-	"IDs.\n\n"
-	"A cluster that you create from a backup doesn't need to be initialized or activated, "
-	"because it has the same users, keys, and CA as the original cluster.\n\n"
-	"Each cluster's CA certificate is saved in the client's etc directory. The CA's private "
-	"key is discarded. If you need that key, create the cluster with 'localhsm cloudhsmv2' and "
-	"openssl instead.\n\n"
-	"With --hsm-type luna, the command creates CloudHSM Classic appliances instead of a "
-	"cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
-	"initialized with the admin password. Its partitions are named partition1, partition2, and "
-	"so on, and appear as slots in the ckdemo and cmu tools.",
+	"cloudhsm-cli commands. If you name your clusters, 'localhsm env' provides their IDs as "
+	"shell variables.\n\n"
+	"For details, see localhsm-up(1).",
+    .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -44,6 +44,7 @@ struct status_page_options {
 	const struct config *config; /* This host's client configuration, or NULL. */
 	/* The settings for serving the page over HTTP, or NULL if the page is saved to a file. */
 	const struct status_page_session *session;
+	const char *cluster_id; /* The only cluster to show, or NULL to show all clusters. */
 	bool shows_all; /* If true, the lists aren't truncated when the page is saved to a file. */
 };
 

@@ -264,8 +264,10 @@ struct status_query {
 	 * false, users and keys are grouped by cluster, and keys are sorted by key reference.
 	 */
 	bool sorts_by_label;
-	size_t events;               /* The maximum number of events to return. */
-	const char *region;          /* Limits the lists to one Region. NULL means all Regions. */
+	size_t events;      /* The maximum number of events to return. */
+	const char *region; /* Limits the lists to one Region. NULL means all Regions. */
+	/* If not NULL, all other clusters and their backups are left out. */
+	const char *cluster_id;
 	const struct config *config; /* This host's client configuration, or NULL. */
 };
 

@@ -49,7 +49,12 @@ struct lab_cluster_request {
 	/* If NULL, the cluster uses the backup's mode, or FIPS if there is no backup. */
 	const char *mode;
 	const char *source_backup_id; /* The ID or ARN of the backup to restore, or NULL. */
-	uint64_t hsms;                /* Number of HSMs to create. Must be at least 1. */
+	/*
+	 * The ID of a cluster in any Region, or NULL. That cluster is backed up, and the backup is
+	 * restored as if it were 'source_backup_id'.
+	 */
+	const char *source_cluster_id;
+	uint64_t hsms; /* Number of HSMs to create. Must be at least 1. */
 	/* The first admin's password. Ignored when restoring a backup. */
 	const struct secret *password;
 	const char *name; /* The value of the Name tag, or NULL for no tag. */
@@ -89,6 +94,13 @@ MUST_CHECK int lab_check_config(const struct config *config, struct error *err);
  */
 MUST_CHECK int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *request,
     struct cluster_view *cluster, struct error *err);
+
+/*
+ * Describes a cluster in any Region, and sets *regional to the handle for that Region. Returns
+ * ERR_LAB if there is no such cluster. The caller must free *cluster with cluster_view_done().
+ */
+MUST_CHECK int lab_describe_cluster(struct estate *estate, const char *cluster_id,
+    struct estate **regional, struct cluster_view *cluster, struct error *err);
 
 /*
  * Adds HSMs to a cluster to increase their number from 'present' to 'wanted'. The HSMs are

@@ -87,6 +87,7 @@ feature_tests = {
   'twin/facts': ['thorough'],
   'twin/saved_lists': ['long'],
   'up/everyday': [],
+  'up/names': [],
   'up/officers': ['thorough'],
   'user/lockout': ['long'],
   'verify/command': ['thorough'],

@@ -104,7 +104,7 @@ class OwnCommandsTest(LabTest):
         self.assertRefused(estate.run("localhsm", "up", "--name", "blue", "--admin-password", PASSWORD),
                            re.compile(f"taken by {made['cluster-id']}"))
         other = estate.clusters["source"]
-        rest = {("check", "cluster-id"): [],
+        rest = {("check", "cluster-id"): [], ("status", "cluster-id"): [],
                 ("plan", "destination-cluster-id"): ["--source-cluster-id", other],
                 ("compare", "destination-cluster-id"): ["--source-cluster-id", other],
                 ("compare", "source-cluster-id"): ["--destination-cluster-id", other]}
@@ -126,13 +126,14 @@ class OwnCommandsTest(LabTest):
 
     def test_set_without_a_value_shows_the_current_setting(self):
         estate = self.lab.estate("none")
-        settings = {command.words[1] for command in COMMANDS.values() if command.words[0] == "set"}
+        settings = {command.words[1] for command in COMMANDS.values() if command.path.startswith("set ")}
         for setting in settings:
             self.assertTrue(estate.lab_command("set", setting).data)
+        self.assertEqual(estate.lab_command("set").data.keys(), settings)
         self.assertFalse(os.path.exists(estate.home), "showing a setting made an estate")
         # Run `set account-id` last, because the examples of other settings refer to the default account ID.
         for command in sorted(COMMANDS.values(), key=lambda command: command.path == "set account-id"):
-            for example in command.examples if command.words[0] == "set" else ():
+            for example in command.examples if command.path.startswith("set ") else ():
                 words = example["command"].replace("www-data", str(os.getgid())).split()
                 answer = estate.lab_command(*words).data
                 shown = estate.lab_command(*words[:2]).data
@@ -140,6 +141,7 @@ class OwnCommandsTest(LabTest):
                     self.assertNotEqual(shown, {"access": "owner"})
                 else:
                     self.assertEqual(shown, answer, example["command"])
+                self.assertEqual(estate.lab_command("set").data[words[1]], shown.get("number", shown.get(words[1])))
 
     def screen(self, estate, columns, *words):
         """Returns the lines that localhsm prints to a terminal 'columns' wide. COLUMNS is unset, so it must query the

@@ -63,6 +63,9 @@ ELSEWHERE["localhsm destroy"] = {"name"}
 # Its answer depends on the machine: tests/features/config/doctor.py has it.
 ELSEWHERE["localhsm doctor"] = {"output"}
 NEVER_REFUSED.add("localhsm doctor")
+# The output of env contains this machine's paths. tests/features/up/names.py tests it.
+DEPEND_ON_HOST = {"localhsm doctor", "localhsm env"}
+ELSEWHERE["localhsm status"] = {"cluster-id"}  # tests/features/up/names.py passes it as an argument.
 # The tests in tests/features/check use this synonym of --inventory.
 ELSEWHERE["localhsm check"] = {"lists"}
 
@@ -89,7 +92,7 @@ class CoverageTest(unittest.TestCase):
     def test_every_command_has_its_three(self):
         for name, seen in self.seen.items():
             with self.subTest(command=name):
-                self.assertTrue(seen["0"] or name in NEED_DATABASE | {"localhsm doctor"}, "no transcript in which it succeeds")
+                self.assertTrue(seen["0"] or name in NEED_DATABASE | DEPEND_ON_HOST, "no transcript in which it succeeds")
                 self.assertTrue(seen["2"], "no transcript of a usage error")
                 if name not in NEVER_REFUSED:
                     self.assertTrue(seen["1"], "no transcript in which it is refused")

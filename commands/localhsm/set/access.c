@@ -37,34 +37,45 @@ static int check(const struct args *args, struct error *err)
 	return 0;
 }
 
-static int change(struct host *host, const char *group, struct bytes *access, struct error *err)
+static int change(struct host *host, const char *group, struct error *err)
 {
 	int rc = host_open_estate(host, true, err);
 
 	if (rc != 0)
 		return rc;
 	interrupt_hold(&host->ports);
-	bytes_append_text(access, group ? group : "");
 	return host_set_group(host, group, err);
+}
+
+int setting_put_access(const struct host *host, struct reply *reply, struct error *err)
+{
+	struct bytes group = BYTES_INIT;
+	int rc = host_get_group(host, &group, err);
+
+	if (rc == 0 && bytes_failed(&group))
+		rc = error_raise(err, ERR_MEMORY);
+	if (rc == 0)
+		reply_string(reply, "access", group.len > 0 ? bytes_text(&group) : "owner");
+	bytes_done(&group);
+	return rc;
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	struct app *app = context->app;
-	struct bytes group = BYTES_INIT;
-	int rc = args_has(args, OPT_GROUP) || args_has(args, OPT_OWNER)
-		     ? change(&app->host, args_text(args, OPT_GROUP), &group, err)
-		     : host_get_group(&app->host, &group, err);
+	const char *group = args_text(args, OPT_GROUP);
+	const bool changes = group || args_has(args, OPT_OWNER);
+	int rc = changes ? change(&app->host, group, err) : 0;
 
-	if (rc == 0 && bytes_failed(&group))
-		rc = error_raise(err, ERR_MEMORY);
-	if (rc == 0) {
-		reply_object(reply, NULL);
-		reply_string(reply, "access", group.len > 0 ? bytes_text(&group) : "owner");
-		reply_end(reply);
-	}
-	bytes_done(&group);
+	if (rc != 0)
+		return rc;
+	reply_object(reply, NULL);
+	if (changes)
+		reply_string(reply, "access", group && *group != '\0' ? group : "owner");
+	else
+		rc = setting_put_access(&app->host, reply, err);
+	reply_end(reply);
 	return rc;
 }
 

@@ -29,27 +29,36 @@ static const struct example examples[] = {
 static const struct reply_node members[] = {{.name = "caller", .type = REPLY_STRING}};
 static const struct reply_node answer = OBJECT_NODE("", members);
 
+int setting_put_caller(struct estate *estate, struct reply *reply, struct error *err)
+{
+	struct identity caller = {.kind = IDENTITY_USER, .arn = IDENTITY_DEFAULT};
+	const int rc = estate ? estate_caller(estate, estate_region_at(0), &caller, err) : 0;
+	/* If the user specified a role rather than a role session, show the role's ARN. */
+	const bool is_role = caller.kind == IDENTITY_ROLE && !caller.is_path_unknown;
+
+	if (rc == 0)
+		reply_string(reply, "caller", is_role ? caller.principal : caller.arn);
+	return rc;
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	struct app *app = context->app;
 	const char *arn = args_text(args, OPT_ARN);
-	struct identity caller = {.kind = IDENTITY_USER, .arn = IDENTITY_DEFAULT};
 	int rc = arn ? host_open_estate(&app->host, true, err) : setting_open_estate(context, err);
 
 	if (rc == 0 && arn)
 		rc = estate_set_caller(app->host.estate, arn, err);
-	else if (rc == 0 && app->host.estate)
-		rc = estate_caller(app->host.estate, estate_region_at(0), &caller, err);
 	if (rc != 0)
 		return rc;
-	/* If the user specified a role rather than a role session, show the role's ARN. */
-	if (!arn && caller.kind == IDENTITY_ROLE && !caller.is_path_unknown)
-		arn = caller.principal;
 	reply_object(reply, NULL);
-	reply_string(reply, "caller", arn ? arn : caller.arn);
+	if (arn)
+		reply_string(reply, "caller", arn);
+	else
+		rc = setting_put_caller(app->host.estate, reply, err);
 	reply_end(reply);
-	return 0;
+	return rc;
 }
 
 const struct command command_set_caller = {

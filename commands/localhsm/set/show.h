@@ -4,6 +4,9 @@
 
 #include "cli/command.h"
 
+struct estate;
+struct host;
+
 #define SHOW_DESCRIPTION                                                                           \
 	"If you don't specify a value, the command prints the current setting. If the estate "     \
 	"doesn't exist yet, the command prints the default value."
@@ -16,5 +19,10 @@ MUST_CHECK int setting_open_estate(struct command_context *context, struct error
 /* Writes the setting's value to 'reply', as an object with a single field named 'name'. */
 MUST_CHECK int setting_show(
     struct command_context *context, const char *name, struct reply *reply, struct error *err);
+
+/* Writes the "caller" field to an open object in 'reply'. 'estate' may be NULL. */
+MUST_CHECK int setting_put_caller(struct estate *estate, struct reply *reply, struct error *err);
+/* Writes the "access" field to an open object in 'reply'. */
+MUST_CHECK int setting_put_access(const struct host *host, struct reply *reply, struct error *err);
 
 #endif

@@ -154,6 +154,45 @@ int estate_back_up(struct estate *estate, const char *cluster_id, struct error *
 	return rc;
 }
 
+static int find_current_backup(struct estate *estate, const struct cluster_row *cluster,
+    struct backup_row *backup, struct error *err)
+{
+	struct hsm_row hsm;
+	bool has_hsm = false;
+	int rc;
+
+	if (!estate_is_serving(cluster))
+		return error_raisef(err, ERR_API_INVALID_REQUEST,
+		    "The cluster is in the %s state, and only an activated cluster has backups",
+		    cluster_state_name(cluster->state));
+	rc = estate_find_active_hsm(estate, cluster->cluster_id, &hsm, &has_hsm, err);
+	if (rc != 0)
+		return rc;
+	return has_hsm ? estate_take_backup(
+			     estate, cluster, hsm.partition, BACKUP_OF_CLUSTER, backup, err)
+		       : estate_latest_backup(estate, cluster, backup, err);
+}
+
+int estate_back_up_now(struct estate *estate, const char *cluster_id,
+    char backup_id[RESOURCE_ID_MAX + 1], struct error *err)
+{
+	struct backup_row backup = {.partition = 0};
+	struct cluster_row cluster;
+	int rc = store_begin(estate->store, STORE_FLUSH, err);
+
+	if (rc != 0)
+		return rc;
+	rc = estate_find_cluster(estate, cluster_id, &cluster, err);
+	if (rc == 0) {
+		rc = find_current_backup(estate, &cluster, &backup, err);
+		cluster_row_done(&cluster);
+	}
+	rc = estate_finish(estate, rc, err);
+	if (rc == 0)
+		memcpy(backup_id, backup.backup_id, sizeof(backup.backup_id));
+	return rc;
+}
+
 int estate_backup_ready(struct estate *estate, const char *backup_id, struct error *err)
 {
 	struct backup_row row;

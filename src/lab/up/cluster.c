@@ -75,7 +75,7 @@ static int create_cluster(struct cluster_job *job, struct error *err)
 	struct create_cluster_request request = {
 	    .hsm_type = wanted->hsm_type,
 	    .mode = wanted->mode,
-	    .source_backup_id = wanted->source_backup_id,
+	    .source_backup_id = job->backup_id,
 	};
 	const char *subnet_ids[CLUSTER_SUBNETS_MAX];
 	struct subnet_choice subnets;
@@ -94,8 +94,8 @@ static int create_cluster(struct cluster_job *job, struct error *err)
 		request.tags = &name;
 		request.n_tags = 1;
 	}
-	if (!request.mode && wanted->source_backup_id)
-		request.mode = mode_of_backup(job->lab->estate, wanted->source_backup_id);
+	if (!request.mode && job->backup_id)
+		request.mode = mode_of_backup(job->lab->estate, job->backup_id);
 	if (!request.mode)
 		request.mode = cluster_mode_name(CLUSTER_MODE_FIPS);
 	rc = estate_create_cluster(job->lab->estate, &request, &cluster, err);
@@ -248,13 +248,15 @@ static int initialize_and_activate(struct cluster_job *job, struct error *err)
 static int build_cluster(struct cluster_job *job, struct cluster_view *cluster, struct error *err)
 {
 	const struct lab *lab = job->lab;
-	int rc = create_cluster(job, err);
+	int rc = job->request->source_cluster_id ? job_back_up_source(job, err) : 0;
 
+	if (rc == 0)
+		rc = create_cluster(job, err);
 	if (rc == 0)
 		rc = create_hsms(job, 0, 1, err);
 	if (rc == 0)
-		rc = job->request->source_backup_id ? job_write_ca_file(job, err)
-						    : initialize_and_activate(job, err);
+		rc = job->backup_id ? job_write_ca_file(job, err)
+				    : initialize_and_activate(job, err);
 	if (rc == 0)
 		rc = create_hsms(job, 1, job->request->hsms, err);
 	if (rc == 0)
@@ -322,8 +324,10 @@ static int build_atomically(
 int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *request,
     struct cluster_view *cluster, struct error *err)
 {
-	struct cluster_job job = {
-	    .lab = lab, .request = request, .is_first = config_is_template(lab->config)};
+	struct cluster_job job = {.lab = lab,
+	    .request = request,
+	    .backup_id = request->source_backup_id,
+	    .is_first = config_is_template(lab->config)};
 	int rc = lab_check_config(lab->config, err);
 
 	if (rc == 0)

@@ -2,6 +2,7 @@
 
 sources = files(
   'client.c',
+  'clone.c',
   'cluster.c',
   'down.c',
   'down-host.c',

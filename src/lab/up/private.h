@@ -26,6 +26,9 @@ struct cluster_job {
 	const struct lab_cluster_request *request;
 	/* The cluster's ID, or "" if the cluster hasn't been created yet. */
 	char cluster_id[RESOURCE_ID_MAX + 1];
+	/* The ID or ARN of the backup that the cluster is created from, or NULL. */
+	const char *backup_id;
+	char fresh_backup_id[RESOURCE_ID_MAX + 1]; /* The storage for a new backup's ID. */
 	struct bytes config_text;
 	/* The temporary file with the new client configuration, or NULL. */
 	struct file_draft *config;
@@ -57,6 +60,13 @@ void job_append_configure_command(const struct cluster_job *job, struct bytes *c
  * isn't configured.
  */
 MUST_CHECK int lab_forget_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
+
+/* clone.c */
+/*
+ * Backs up the request's source cluster, copies the backup to the job's Region if necessary, and
+ * sets job->backup_id. The caller must have turned off the simulated delays.
+ */
+MUST_CHECK int job_back_up_source(struct cluster_job *job, struct error *err);
 
 /* remove.c */
 /*

@@ -314,6 +314,7 @@ static int read_status(struct estate *estate, const struct status_page_options *
 	struct status_query query = status_page_query(options);
 
 	query.config = options->config;
+	query.cluster_id = options->cluster_id;
 	return status_read(estate, &query, status, err);
 }
 

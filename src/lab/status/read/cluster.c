@@ -162,7 +162,8 @@ int status_add_clusters(struct collector *collector, struct error *err)
 		return error_raise(err, ERR_MEMORY);
 	}
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (rows[i].state != CLUSTER_DELETED)
+		if (rows[i].state != CLUSTER_DELETED &&
+		    status_includes(collector, rows[i].cluster_id))
 			rc = add_cluster(collector, &rows[i], err);
 	}
 	cluster_rows_free(rows, count);

@@ -17,7 +17,7 @@ int status_add_backups(struct collector *collector, struct error *err)
 		const struct backup_row *row = &rows[count];
 		struct status_backup *backup;
 
-		if (row->state == BACKUP_DELETED)
+		if (row->state == BACKUP_DELETED || !status_includes(collector, row->cluster_id))
 			continue;
 		backup = POOL_ADD(&status->pool, status->backups, status->n_backups);
 		SET_TEXT(backup->backup_id, row->backup_id);

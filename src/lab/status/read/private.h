@@ -37,4 +37,7 @@ MUST_CHECK int status_add_tokens(struct collector *collector, const struct statu
  */
 void status_cut_list(struct status_list *list, const struct status_range *range, bool sorts);
 
+/* Returns true unless the query is limited to another cluster. */
+bool status_includes(const struct collector *collector, const char *cluster_id);
+
 #endif

@@ -38,6 +38,13 @@ const char *status_health_text(enum status_health health)
 	return healths[health].text;
 }
 
+bool status_includes(const struct collector *collector, const char *cluster_id)
+{
+	const char *wanted = collector->query->cluster_id;
+
+	return !wanted || strcmp(wanted, cluster_id) == 0;
+}
+
 static bool uses_region(const struct status *status, const char *region)
 {
 	bool uses = false;
