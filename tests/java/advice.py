@@ -11,6 +11,9 @@ from jce import JAR, JDK, JVM, USER, JavaTest
 from lab import ALICE, PASSWORD
 
 PAGE = Path(__file__).resolve().parents[2] / "docs/man/localhsm-jce.7.md"
+KEYTOOL = ('keytool -providerpath "$LOCALHSM_JCE_JAR" '
+           "-providerclass com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")
+MAKE_CA = "openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -keyout ca.key -subj /CN=issuer -out ca.crt"
 
 
 def examples(heading):
@@ -20,12 +23,12 @@ def examples(heading):
 
 
 class Advice(JavaTest):
-    def under_run(self, script):
+    def under_run(self, script, *run_options):
         """Runs a script in strict mode in a temporary estate, and returns the result."""
         options = " ".join(option for option in JVM if option != "-ea")
         variables = {**sanitizers.for_java(), **USER, "LOCALHSM_JCE_JAR": JAR, "JAVA_TOOL_OPTIONS": options}
-        return self.estate.run("localhsm", "run", "--network", "--strict", "--crypto-user", f"alice:{PASSWORD}", "--",
-                               "env", *(f"{name}={value}" for name, value in variables.items()),
+        return self.estate.run("localhsm", "run", "--network", "--strict", "--crypto-user", f"alice:{PASSWORD}",
+                               *run_options, "--", "env", *(f"{name}={value}" for name, value in variables.items()),
                                "sh", "-ec", f'PATH={JDK}/bin:$PATH\n{script}', timeout=500)
 
     def summary(self, script):
@@ -33,8 +36,8 @@ class Advice(JavaTest):
         self.assertNotEqual(0, done.status)
         return done.stderr[done.stderr.index("localhsm run: The command failed"):]
 
-    def assert_works(self, script):
-        done = self.under_run(script)
+    def assert_works(self, script, *run_options):
+        done = self.under_run(script, *run_options)
         self.assertEqual(0, done.status, done.stdout + done.stderr)
 
     def program(self, *words):
@@ -72,9 +75,7 @@ class Advice(JavaTest):
         self.start("hsm2m")
         certify, program, add_and_sign = examples("Certificates")
         self.estate.write("AddCertificate.java", program)
-        self.estate.shell("""set -e
-            openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -keyout ca.key -subj /CN=issuer -out ca.crt
-            zip app.jar ca.crt""")
+        self.estate.shell(f"{MAKE_CA} && zip app.jar ca.crt")
         sign = add_and_sign[add_and_sign.index("jarsigner"):]
         generate = ("cloudhsm-cli key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 "
                     "--public-label release.pub --private-label release --private-attributes sign=true\n")
@@ -84,13 +85,27 @@ class Advice(JavaTest):
 
     def test_keytool_cannot_set_a_label(self):
         self.start("hsm2m")
-        keytool = ("keytool -genkeypair -alias web -keyalg RSA -keysize 2048 -dname CN=web -keystore web.store "
-                   '-storetype CloudHSM -storepass changeit -keypass changeit -providerpath "$LOCALHSM_JCE_JAR" '
-                   "-providerclass com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")
-        self.assertRegex(self.summary(keytool + " -providername CloudHSM"),
+        generate = (f"{KEYTOOL} -genkeypair -alias web -keyalg RSA -keysize 2048 -dname CN=web -keystore web.store "
+                    "-storetype CloudHSM -storepass changeit -keypass changeit")
+        self.assertRegex(self.summary(generate + " -providername CloudHSM"),
                          r'KeyStore.setKeyEntry.*\n  Cause: The given alias "web" does not match label ""\.\n'
                          r"  Fix: .*omit its -providername option")
-        self.assert_works(keytool + "\ncloudhsm-cli key list | grep '\"web\"'")
+        self.assert_works(generate + "\ncloudhsm-cli key list | grep '\"web\"'")
+
+    def test_keytool_converts_an_ordinary_keystore(self):
+        self.start("hsm2m")
+        self.estate.shell(f"""set -e
+            {MAKE_CA}
+            openssl pkcs12 -export -name ca -inkey ca.key -in ca.crt -passout pass:changeit -out ca.p12""")
+        show = f"{KEYTOOL} -list -alias ca -storetype CloudHSM -storepass changeit -keystore "
+        self.assertIn("Convert it with keytool -importkeystore", self.summary(show + "ca.p12"))
+        self.assert_works(f"{KEYTOOL} -importkeystore -srckeystore ca.p12 -srcstorepass changeit -destkeystore ca.store"
+                          f" -deststoretype CloudHSM -deststorepass changeit\n{show} ca.store")
+
+    def test_unapproved_algorithm_needs_another_mode(self):
+        self.start("hsm2m")
+        option = re.search(r"create the test cluster with (--mode \w+)", self.summary(self.program("Unapproved")))[1]
+        self.assert_works(self.program("Unapproved"), *option.split())
 
 
 if __name__ == "__main__":

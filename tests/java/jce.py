@@ -408,6 +408,9 @@ class Systems(JavaTest):
             self.skipTest("no mount namespace can be made here")
         done = without_exec(*self.words("--class-path=" + CLASSES.replace(JAR, "jar"), "Life"))
         self.assertRegex(done.stderr, "probably mounted noexec. Start the JVM with -Djava.io.tmpdir=")
+        done = without_exec(
+            *self.words("--class-path=" + CLASSES.replace(JAR, "jar"), f"-Djava.io.tmpdir={self.home}", "Life"))
+        self.assertEqual("1\n", done.stdout, done.stderr)
 
         prefix = Path(self.estate.path("a prefix"))
         files = {"java/jce.jar": JAR, "lib/libcloudhsm_jce.so": self.library, "bin/localhsm": os.devnull}

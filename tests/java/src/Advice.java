@@ -310,6 +310,12 @@ class Advice extends Program {
         follow("cloudhsm-cli key set-attribute --filter attr.label=other-tool --name encrypt --value true");
         cipher(hsm(), GCM, Cipher.ENCRYPT_MODE, found, null).doFinal(DATA);
 
+        Key stale = aes("replaced", true);
+        follow("cloudhsm-cli key delete --filter attr.label=replaced");
+        aes("replaced", true);
+        told("Look up the key again", () -> cipher(hsm(), GCM, Cipher.ENCRYPT_MODE, stale, null));
+        cipher(hsm(), GCM, Cipher.ENCRYPT_MODE, keyStore().getKey("replaced", null), null);
+
         String[] list = "cloudhsm-cli key list --filter attr.label=kept".split(" ");
         SecretKey lost = generate(hsm(), "AES", "SIZE", 256, "LABEL", "kept");
         check(!command(list).contains("\"kept\"") && log().contains("set KeyAttribute.TOKEN to true"), "a session key");

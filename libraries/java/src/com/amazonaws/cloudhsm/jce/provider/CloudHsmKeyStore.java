@@ -65,6 +65,11 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         return new String(HexFormat.of().parseHex(alias), StandardCharsets.UTF_8);
     }
 
+    /** An ordinary alias such as "ca" can consist of hexadecimal digits too, but it rarely decodes to valid UTF-8. */
+    private static boolean isEncoded(String alias) {
+        return alias.matches("[0-9a-f]*") && alias.length() % 2 == 0 && encode(decode(alias)).equals(alias);
+    }
+
     private Answer ask(String operation, Object... arguments) {
         try {
             return session.call(operation, arguments);
@@ -361,7 +366,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         KeyStore loaded = Jdk.get(() -> KeyStore.getInstance("PKCS12", "SUN"));
         loaded.load(in, password);
         for (String alias : Collections.list(Jdk.get(loaded::aliases))) {
-            if (!alias.matches("[0-9a-f]*") || alias.length() % 2 != 0) {
+            if (!isEncoded(alias)) {
                 throw reported(new IOException(
                         "The file is not a CloudHSM key store. Convert it with keytool -importkeystore"));
             }
