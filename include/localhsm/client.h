@@ -34,6 +34,12 @@ MUST_CHECK int client_new(struct store *store, const struct config *config,
  * configuration. The string isn't copied, so it must remain valid while the client uses it.
  */
 void client_trust(struct client *client, const char *anchor);
+enum client_library { LIBRARY_NONE, LIBRARY_PKCS11, LIBRARY_JCE, LIBRARY_OPENSSL };
+/*
+ * Declares that the client belongs to a library. Unlike a command-line tool, a library applies the
+ * key availability check only when it first uses a key.
+ */
+void client_set_library(struct client *client, enum client_library library);
 /* Ends all logins, wipes their session keys, and frees the client. Accepts NULL. */
 void client_free(struct client *client);
 

@@ -52,6 +52,7 @@ void connection_done(struct connection *connection)
 	free(connection->warning);
 	free(connection->last_warning);
 	absences_free(connection->absences);
+	used_keys_done(connection);
 	secret_done(&connection->password);
 }
 
@@ -194,6 +195,11 @@ static int load_identity(struct connection *connection, struct error *err)
 	free(connection->client_certificate);
 	connection->client_certificate = chain.data ? bytes_detach(&chain, NULL) : NULL;
 	return 0;
+}
+
+void client_set_library(struct client *client, enum client_library library)
+{
+	client->library = library;
 }
 
 void client_trust(struct client *client, const char *anchor)
@@ -369,7 +375,7 @@ static int look_up(struct connection *connection, struct error *err)
 	if (!rc && !connection->n_links)
 		rc = error_raise(err, ERR_HSM_DISCONNECTED);
 	if (rc == ERR_HSM_DISCONNECTED)
-		connection_forget_login(connection);
+		connection_suffer_outage(connection);
 	if (!rc) {
 		connection->type = oldest_type(connection);
 		connection->mode = cluster.mode;

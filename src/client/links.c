@@ -11,10 +11,14 @@ void connection_links_free(struct hsm_link *links, size_t count)
 	free(links);
 }
 
-/* One that was replaced is another one, whatever its id and address. */
+/*
+ * Returns true if a connection to 'a' is still a connection to 'b'. It isn't if the HSM was
+ * replaced, even at the same address, or if the HSM was unreachable in between.
+ */
 static bool is_same(const struct topology_hsm *a, const struct topology_hsm *b)
 {
-	return a->partition == b->partition && strcmp(a->hsm_id, b->hsm_id) == 0;
+	return a->partition == b->partition && a->n_returns == b->n_returns &&
+	       strcmp(a->hsm_id, b->hsm_id) == 0;
 }
 
 static struct hsm_link *find_link(struct connection *connection, const struct topology_hsm *hsm)
@@ -128,6 +132,7 @@ static bool was_away(const struct connection *connection, const struct topology_
 {
 	for (size_t i = 0; i < connection->n_absent; i++) {
 		if (connection->absent[i].miss == MISS_AWAY &&
+		    connection->absent[i].n_returns == hsm->n_returns &&
 		    strcmp(connection->absent[i].hsm_id, hsm->hsm_id) == 0)
 			return true;
 	}
@@ -139,8 +144,8 @@ static bool was_away(const struct connection *connection, const struct topology_
  * client hears of each new HSM from the others, and logs in there at once. Ours sleeps between its
  * requests, and may find all HSMs replaced. links are those of now; the connection is as it was.
  */
-static int login_survives(struct connection *connection, const struct hsm_link *links, size_t count,
-    bool *survives, struct error *err)
+static int login_survives(struct connection *connection, const struct topology_cluster *cluster,
+    const struct hsm_link *links, size_t count, bool *survives, struct error *err)
 {
 	bool has_new_hsm = false, had_outage = false;
 	int64_t newest = 0;
@@ -157,15 +162,17 @@ static int login_survives(struct connection *connection, const struct hsm_link *
 			return 0;
 		has_new_hsm |= before ? !before->login_tried : !was_away(connection, &links[i].hsm);
 	}
-	if (!has_new_hsm)
+	if (!has_new_hsm || cluster->n_outages != connection->n_outages) {
+		*survives = connection_restores_login(connection);
 		return 0;
+	}
 	for (size_t i = 0; i < connection->n_links; i++) {
 		if (connection->links[i].hsm.partition > newest)
 			newest = connection->links[i].hsm.partition;
 	}
 	rc = topology_had_outage(
 	    connection->client->store, connection->cluster_id, newest, &had_outage, err);
-	*survives = !had_outage;
+	*survives = !had_outage || connection_restores_login(connection);
 	return rc;
 }
 
@@ -176,6 +183,7 @@ static void add_absent(
 
 	memcpy(absent->hsm_id, hsm->hsm_id, sizeof(absent->hsm_id));
 	absent->miss = miss;
+	absent->n_returns = hsm->n_returns;
 }
 
 /* Those of the cluster that are none of the links. */
@@ -222,7 +230,7 @@ int connection_adopt_links(
 		count += admitted;
 	}
 	if (!rc)
-		rc = login_survives(connection, links, count, &survives, err);
+		rc = login_survives(connection, cluster, links, count, &survives, err);
 	if (!rc)
 		rc = note_absent(connection, cluster, links, count, err);
 	if (rc) {
@@ -239,6 +247,7 @@ int connection_adopt_links(
 	connection->links = links;
 	connection->n_links = count;
 	connection->n_hsms = cluster->n_hsms;
+	connection->n_outages = cluster->n_outages;
 	connection->logs_only_changes = store_logs_only_changes(connection->client->store);
 	/* A login lives on its HSMs: when the last one that knew it is gone, so is the login. */
 	if (!rc && connection->role != ROLE_NONE && !survives &&

@@ -27,6 +27,7 @@ sources = files(
   'key/select.c',
   'key/sign.c',
   'key/use-cache.c',
+  'key/used.c',
   'key/wrap.c',
   'quorum/kept-key.c',
   'quorum/quorum.c',

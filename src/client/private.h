@@ -15,6 +15,7 @@
 
 #include "base/attributes.h"
 #include "base/error.h"
+#include "base/hash-table.h"
 #include "base/ports.h"
 #include "base/secret.h"
 #include "base/trial.h"
@@ -54,6 +55,7 @@ enum miss { MISS_AWAY, MISS_JOINING, MISS_MFA, MISS_LOGIN, MISS_USER, MISS_REFUS
 struct absent_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	enum miss miss;
+	uint64_t n_returns; /* See struct topology_hsm. */
 };
 
 struct connection {
@@ -79,6 +81,9 @@ struct connection {
 	size_t n_hsms;             /* Number of HSMs in the cluster, including unreachable ones. */
 	struct absent_hsm *absent; /* The HSMs that are unreachable or still joining. */
 	size_t n_absent;
+	uint64_t n_outages; /* The cluster's number of outages at the last refresh. */
+	/* The keys that a library has used, and that passed the key availability check then. */
+	struct hash_table used_keys;
 	/*
 	 * Identifies the version of the database at the last refresh, so that later changes can be
 	 * detected.
@@ -136,6 +141,7 @@ struct client {
 	const struct ports *ports;
 	struct connection *connections; /* One connection for each configured cluster. */
 	size_t n_connections;
+	enum client_library library;
 	const char *anchor; /* The CA certificate from client_trust(), or NULL. */
 };
 
@@ -486,6 +492,14 @@ MUST_CHECK int connection_login_joined(struct connection *connection, struct err
  * sessions later, for example at the next login.
  */
 void connection_forget_login(struct connection *connection);
+/*
+ * Returns true if the client logs in again by itself after an outage. Only the PKCS #11 library can
+ * do so here, and only under the alternative of GUESS_PKCS11_LOGIN_AFTER_OUTAGE. The JCE provider
+ * and the OpenSSL libraries log in again in their own code.
+ */
+bool connection_restores_login(const struct connection *connection);
+/* Ends the sessions and destroys the session keys, because no HSM is reachable. */
+void connection_suffer_outage(struct connection *connection);
 
 struct token_proofs;
 /*
@@ -579,6 +593,14 @@ struct unwrapping {
 MUST_CHECK int make_finish(struct connection *connection, struct key_object *key,
     struct secret *material, struct bytes *public_material, const struct unwrapping *unwrapping,
     struct key_view *view, struct error *err);
+
+/* key/used.c */
+
+/* Remembers that a key has passed the key availability check, if the client is a library. */
+MUST_CHECK int used_keys_add(struct connection *connection, uint64_t handle, struct error *err);
+/* Returns true if the key is exempt from the key availability check because it is already in use. */
+bool used_keys_exempt(const struct connection *connection, uint64_t handle);
+void used_keys_done(struct connection *connection);
 
 /* key/select.c */
 

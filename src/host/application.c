@@ -289,6 +289,13 @@ static int connect_cluster(struct application *application, size_t index, struct
 	    &application->clusters[index].connection, err);
 }
 
+static enum client_library library_of(const char *program)
+{
+	if (program && strcmp(program, CONFIG_PKCS11) == 0)
+		return LIBRARY_PKCS11;
+	return program && strcmp(program, CONFIG_JCE) == 0 ? LIBRARY_JCE : LIBRARY_OPENSSL;
+}
+
 static int open_clusters(struct application *application, const char **warning, struct error *err)
 {
 	struct host *host = &application->host;
@@ -302,6 +309,7 @@ static int open_clusters(struct application *application, const char **warning, 
 	rc = host_open_client(host, getenv(CONFIG_VARIABLE), warning, err);
 	if (rc != 0)
 		return rc;
+	client_set_library(host->client, library_of(host->program));
 	count = application->options.uses_all_clusters ? config_cluster_count(host->config) : 1;
 	application->clusters = calloc(count > 0 ? count : 1, sizeof(*application->clusters));
 	if (!application->clusters)

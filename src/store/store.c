@@ -32,6 +32,8 @@ static void setting_fields(struct bytes *data, const char *name, const char *val
 static const char *const common[] = {
     "account-id", "caller", "clock-mark", "clock-offset-us", "journal", "lag", "logs", "strict", "trace"};
 
+static const char select_setting[] = "SELECT value, mac, name FROM setting WHERE name = ?";
+
 static int query_setting(
     struct store *store, const char *name, struct db_rows **rows, struct error *err)
 {
@@ -46,8 +48,12 @@ static int query_setting(
 			    "ttttttttt", common[0], common[1], common[2], common[3], common[4],
 			    common[5], common[6], common[7], common[8]);
 	}
-	return db_query_cached(store->db, err, rows, version,
-	    "SELECT value, mac, name FROM setting WHERE name = ?", "t", name);
+	return db_query_cached(store->db, err, rows, version, select_setting, "t", name);
+}
+
+void store_setting_expect(struct store *store, const char *name)
+{
+	db_expect(store->db, select_setting, "t", name);
 }
 
 /* Goes to the row of a setting. */

@@ -211,6 +211,8 @@ MUST_CHECK int store_part_undo(struct store *store, struct error *err);
  */
 MUST_CHECK int store_setting_get(
     struct store *store, const char *name, char **value, struct error *err);
+/* Announces that store_setting_get() will read this setting, which saves a round trip. */
+void store_setting_expect(struct store *store, const char *name);
 MUST_CHECK int store_setting_set(
     struct store *store, const char *name, const char *value, struct error *err);
 MUST_CHECK int store_setting_remove(struct store *store, const char *name, struct error *err);

@@ -58,6 +58,7 @@ static int load_hsms(struct store *store, struct topology_cluster *cluster, stru
 	if (!cluster->hsms || !cluster->joining)
 		rc = error_raise(err, ERR_MEMORY);
 	expect_hsms(store, rows, count);
+	topology_expect_returns(store, cluster->cluster_id);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (!rows[i].partition)
 			continue;
@@ -89,6 +90,8 @@ static int load(struct store *store, const char *cluster_id, struct topology_clu
 	row.cluster_certificate = NULL;
 	cluster_row_done(&row);
 	rc = load_hsms(store, cluster, err);
+	if (rc == 0)
+		rc = topology_read_returns(store, cluster, err);
 	if (rc != 0)
 		topology_cluster_done(cluster);
 	return rc;

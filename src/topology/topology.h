@@ -35,6 +35,8 @@ struct topology_hsm {
 	bool reachable; /* False if a simulated failure blocks connections */
 	bool loses_writes;
 	struct hsm_faults faults;
+	/* Number of times that the HSM has become reachable again after an 'unreachable' fault. */
+	uint64_t n_returns;
 };
 
 struct topology_cluster {
@@ -54,6 +56,8 @@ struct topology_cluster {
 	 */
 	struct topology_hsm *joining;
 	size_t n_joining;
+	/* Number of outages that ended when an unreachable HSM became reachable again. */
+	uint64_t n_outages;
 };
 void topology_cluster_done(struct topology_cluster *cluster);
 
@@ -115,7 +119,18 @@ MUST_CHECK int topology_record_arrival(
  */
 MUST_CHECK int topology_had_outage(struct store *store, const char *cluster_id, int64_t partition,
     bool *had_outage, struct error *err);
-/* Removes the cluster's outage record. Call this when the cluster is deleted. */
+/*
+ * Call this just before an HSM's 'unreachable' fault is removed. It increments the HSM's
+ * 'n_returns', and the cluster's 'n_outages' if no other HSM is reachable.
+ */
+MUST_CHECK int topology_record_return(
+    struct store *store, const char *cluster_id, const char *hsm_id, struct error *err);
+/* Announces a call to topology_read_returns(), which saves a round trip. */
+void topology_expect_returns(struct store *store, const char *cluster_id);
+/* Fills in 'n_outages' and each HSM's 'n_returns'. topology_find() calls this function. */
+MUST_CHECK int topology_read_returns(
+    struct store *store, struct topology_cluster *cluster, struct error *err);
+/* Removes the cluster's outage records. Call this when the cluster is deleted. */
 MUST_CHECK int topology_forget_outages(
     struct store *store, const char *cluster_id, struct error *err);
 

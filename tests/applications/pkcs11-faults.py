@@ -116,7 +116,7 @@ class FaultTest(unittest.TestCase):
         self.refuses(ck.DATA_LEN_RANGE, session.run, "Encrypt", RSA_PKCS, public, bytes(246))
         self.assertIn("the data has 246 bytes, but the limit is 245", self.log())
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][1]["hsm-id"]
-        for code, *fault in ((ck.FUNCTION_FAILED, "throttled"), (ck.FUNCTION_FAILED, "unreachable", "--hsm-id", hsm),
+        for code, *fault in ((ck.FUNCTION_FAILED, "unreachable", "--hsm-id", hsm), (ck.FUNCTION_FAILED, "throttled"),
                              (ck.DEVICE_ERROR, "unreachable")):
             self.fault(*fault)
             self.refuses(code, session.run, "Decrypt", RSA_PKCS, private, sealed)

@@ -185,8 +185,12 @@ int check_usable(struct connection *connection, const struct selected_key *key, 
 	if (key->version == 0 || !connection_checks_availability(connection))
 		return 0;
 	rc = select_all_holders(connection, key, &all, err);
-	if (rc != 0 || count_holders(&all) >= AVAILABILITY_MINIMUM)
+	if (rc != 0)
 		return rc;
+	if (count_holders(&all) >= AVAILABILITY_MINIMUM)
+		return used_keys_add(connection, key->handle, err);
+	if (used_keys_exempt(connection, key->handle))
+		return 0;
 	ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::key",
 	    "Key 0x%016" PRIx64 " does not meet the availability requirements - The key must be"
 	    " available on at least 2 HSMs before being used.",

@@ -402,6 +402,20 @@ void connection_forget_login(struct connection *connection)
 	connection->warning = NULL;
 }
 
+bool connection_restores_login(const struct connection *connection)
+{
+	return connection->role != ROLE_NONE && connection->client->library == LIBRARY_PKCS11 &&
+	       !guess_holds(GUESS_PKCS11_LOGIN_AFTER_OUTAGE);
+}
+
+void connection_suffer_outage(struct connection *connection)
+{
+	if (connection_restores_login(connection))
+		forget_sessions(connection);
+	else
+		connection_forget_login(connection);
+}
+
 int client_logout(struct connection *connection, struct error *err)
 {
 	struct store *store = connection->client->store;

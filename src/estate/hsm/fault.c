@@ -152,8 +152,12 @@ static int clear(
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (!is_meant(&faults[i], request))
 			continue;
-		rc = store_fault_remove(
-		    estate->store, faults[i].hsm_id, fault_kind_name(faults[i].kind), err);
+		if (faults[i].kind == FAULT_UNREACHABLE)
+			rc = topology_record_return(
+			    estate->store, faults[i].cluster_id, faults[i].hsm_id, err);
+		if (rc == 0)
+			rc = store_fault_remove(
+			    estate->store, faults[i].hsm_id, fault_kind_name(faults[i].kind), err);
 		*cleared += rc == 0;
 	}
 	free(faults);

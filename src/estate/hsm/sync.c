@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "partition/partition.h"
 #include "store/rows/partition.h"
+#include "topology/topology.h"
 
 #include <stdlib.h>
 
@@ -42,6 +43,25 @@ static int are_alike(
 	return rc;
 }
 
+/* Removes the unreachable HSMs from the list, because they neither send nor receive keys. */
+static int drop_unreachable(
+    struct estate *estate, struct hsm_row *hsms, size_t *count, struct error *err)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < *count; i++) {
+		struct hsm_faults faults;
+		const int rc = topology_faults(estate->store, hsms[i].hsm_id, &faults, err);
+
+		if (rc != 0)
+			return rc;
+		if (!faults.has[FAULT_UNREACHABLE])
+			hsms[kept++] = hsms[i];
+	}
+	*count = kept;
+	return 0;
+}
+
 int estate_synchronise(struct estate *estate, const char *cluster_id, struct error *err)
 {
 	struct hsm_row *hsms = NULL;
@@ -51,6 +71,8 @@ int estate_synchronise(struct estate *estate, const char *cluster_id, struct err
 
 	if (rc == 0)
 		rc = are_alike(estate, hsms, count, &alike, err);
+	if (rc == 0 && !alike)
+		rc = drop_unreachable(estate, hsms, &count, err);
 	if (rc != 0 || alike) {
 		free(hsms);
 		return rc;

@@ -168,6 +168,9 @@ TRIGGERS = {
                            "--query 'Clusters[0].Hsms[0].EniIp'); p11 --list-slots",
                            "configure-pkcs11 --cluster-id $SOURCE; p11 --list-slots"),
     "PKCS11_SEARCH_BEFORE_LOGIN": ("keys", "p11 --list-objects", 'pkcs11-tool --module "$MODULE" --list-objects'),
+    "PKCS11_LOGIN_AFTER_OUTAGE": ("keys", "use_twice 'fault_on_one unreachable; localhsm fault clear'",
+                                  "use_twice 'localhsm fault set --kind unreachable; localhsm fault clear'"),
+    "AVAILABILITY_AT_FIRST_USE": ("keys", "use_twice true", "use_twice 'fault_on_one unreachable'"),
     "OPENSSL_DETAILS": ("keys", "ec secp256r1 --private-attributes sign=true; "
                         "alice key generate-file --encoding reference-pem --path f --filter attr.label=q; sign_with f",
                         "wrap aes-pkcs5-pad q kek --path q; alice key delete --filter attr.label=q; "
@@ -329,6 +332,8 @@ OTHER_ANSWERS = {
     "PKCS11_LATE_REFUSAL": ("CKR_FUNCTION_FAILED",),
     "PKCS11_TOKEN_LABEL": ("token label *: cluster-",),
     "PKCS11_SEARCH_BEFORE_LOGIN": ("C_FindObjectsInit failed.*CKR_USER_NOT_LOGGED_IN",),
+    "PKCS11_LOGIN_AFTER_OUTAGE": ("^used twice",),
+    "AVAILABILITY_AT_FIRST_USE": ("CKR_FUNCTION_FAILED",),
     "OPENSSL_DETAILS": (FAILS,),
 }
 

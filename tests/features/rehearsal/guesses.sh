@@ -142,6 +142,22 @@ fi
 p11() { pkcs11-tool --module "$MODULE" --login --pin "alice:$P" "$@"; }
 # p11_encrypt ID: encrypts one block through the PKCS #11 library, with the AES key that has this ID.
 p11_encrypt() { head -c 16 /dev/zero | p11 --encrypt --mechanism AES-ECB --id "$1" --output-file sealed; }
+# use_twice COMMAND: uses a token key through PKCS #11 before and after the shell command, in one process.
+use_twice() {
+	python3 - "$MODULE" "alice:$P" "$(declare -f fault_on_one); $1" <<'END'
+import subprocess, sys
+from PyKCS11 import *
+library = PyKCS11Lib()
+library.load(sys.argv[1])
+session = library.openSession(library.getSlotList()[0], CKF_RW_SESSION)
+session.login(sys.argv[2])
+key = session.generateKey([(CKA_VALUE_LEN, 32), (CKA_TOKEN, True), (CKA_ENCRYPT, True)])
+session.encrypt(key, bytes(16), Mechanism(CKM_AES_ECB))
+subprocess.run(["bash", "-c", sys.argv[3]], check=True)
+session.encrypt(key, bytes(16), Mechanism(CKM_AES_ECB))
+print("used twice")
+END
+}
 # sign_with FILE: signs through the OpenSSL provider, with the key in the reference file FILE.
 sign_with() {
 	head -c 32 /dev/zero | CLOUDHSM_PIN=alice:$P openssl pkeyutl -sign -inkey "$1" -out signature \

@@ -35,10 +35,13 @@ void rule_two_hsms(struct checker *checker)
 	if (count_active(checker) != 2)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "The cluster has only two HSMs, and clients require two HSMs by default. If "
-		     "one HSM fails, clients can't use any keys until AWS replaces it. You can let "
-		     "clients use a single HSM by disabling the key availability check. However, "
-		     "keys that you create during an outage would then exist on only one HSM.");
+	say(checker,
+	    "The cluster has only two HSMs, and clients require two HSMs by default. If one HSM "
+	    "fails, running applications keep using the keys that they have already used, so you "
+	    "might not notice. However, an application that restarts can't use any key until AWS "
+	    "replaces the HSM, and no client can list or create keys. You can let clients use a "
+	    "single HSM by disabling the key availability check, but keys that you create during "
+	    "an outage would then exist on only one HSM.");
 	repair_by_new_hsm(checker);
 }
 
