@@ -17,6 +17,7 @@
 #include "commands/common/annotate.h"
 #include "commands/common/credentials.h"
 #include "commands/common/roles.h"
+#include "localhsm/client-trial.h"
 #include "localhsm/client.h"
 #include "localhsm/config-hints.h"
 #include "localhsm/config.h"
@@ -298,10 +299,11 @@ void app_record(struct command_context *context, const struct command_result *re
 	record_in_journal(context, result);
 }
 
-void app_finish(struct command_context *context, const struct command *command UNUSED)
+void app_finish(struct command_context *context, const struct command *command)
 {
 	const struct app *app = context->app;
 
+	trial_end_call(&app->host.ports, command->path, NULL);
 	warn(context, app->connection);
 	warn(context, app->source);
 	warn(context, app->destination);

@@ -44,6 +44,8 @@ enum option {
 	OPT_ALL,
 	OPT_ONLY,
 	OPT_FAIL_ON,
+	OPT_ALLOW_FAILED_REQUESTS,
+	OPT_ALLOW_NO_RECOVERY,
 	OPT_FAIL_FAST,
 	OPT_TIMEOUT,
 	OPT_MAX_COPY,
@@ -55,8 +57,8 @@ static const struct option_choice verdicts[] = {
     {"recovered", "Require the command to succeed on the first attempt in every trial"},
     {"stuck", "Make the drill fail if the command produces a wrong result, hangs, or doesn't "
 	      "recover when it is rerun"},
-    {"silent",
-	"Make the drill fail if the command produces a wrong result, causes damage, or hangs"},
+    {"silent", "Make the drill fail if the command produces a wrong result, causes damage, hangs, "
+	       "or keeps running but never works again"},
     {"lost", "Make the drill fail only if key material is lost"},
     {"never", "Report problems, but don't let them make the drill fail"},
 };
@@ -104,6 +106,15 @@ static const struct option_spec options[] = {
 	.default_text = "silent",
 	.help = "The severity threshold for test results. The drill exits with status 1 if any "
 		"result is at or above this threshold"},
+    [OPT_ALLOW_FAILED_REQUESTS] = {.name = "allow-failed-requests",
+	.type = OPTION_FLAG,
+	.help = "Let the command exit with status 0 although a cryptographic operation failed. Use "
+		"this option for a service that reports a failed request to its caller. The "
+		"service must still recover"},
+    [OPT_ALLOW_NO_RECOVERY] = {.name = "allow-no-recovery",
+	.type = OPTION_FLAG,
+	.help = "Don't report a process that keeps running but never works again after a fault. If "
+		"the command fails, the drill then reruns it"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
 	.help = "Stop as soon as one trial fails"},
@@ -292,6 +303,8 @@ static int run_trials(struct command_context *context, const struct args *args,
 	    .ports = &app->host.ports,
 	    .jobs = (unsigned)args_number(args, OPT_JOBS, count_processors()),
 	    .tries_all = args_has(args, OPT_ALL),
+	    .allows = {[REASON_NO_RECOVERY] = args_has(args, OPT_ALLOW_NO_RECOVERY),
+		[REASON_IGNORED_ERROR] = args_has(args, OPT_ALLOW_FAILED_REQUESTS)},
 	    .fails_fast = args_has(args, OPT_FAIL_FAST),
 	    .fail_on = read_fail_on(args),
 	    .environment = variables,
@@ -323,7 +336,8 @@ static int run_trials(struct command_context *context, const struct args *args,
  */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {
-	static const enum option repeated[] = {OPT_SNAPSHOT, OPT_APPLY, OPT_TIMEOUT, OPT_MAX_COPY};
+	static const enum option repeated[] = {OPT_SNAPSHOT, OPT_APPLY, OPT_ALLOW_FAILED_REQUESTS,
+	    OPT_ALLOW_NO_RECOVERY, OPT_TIMEOUT, OPT_MAX_COPY};
 	size_t count;
 	const char *const *argv = args_list(args, OPT_COMMAND, &count);
 
@@ -332,7 +346,8 @@ static void quote_command(const struct args *args, struct bytes *before, struct 
 		if (!args_has(args, repeated[i]))
 			continue;
 		bytes_append_format(before, " --%s", options[repeated[i]].name);
-		quoted_append_words(before, args_text(args, repeated[i]));
+		if (options[repeated[i]].type != OPTION_FLAG)
+			quoted_append_words(before, args_text(args, repeated[i]));
 	}
 	bytes_append_text(after, "--");
 	for (size_t i = 0; i < count; i++)
@@ -433,8 +448,40 @@ static void write_details(struct bytes *text)
 	    "limit error. The 'killed' fault kills the command right after the change takes "
 	    "effect. AWS API calls that change a resource are tested with three faults: "
 	    "'lost-answer', 'throttled', and 'killed'. Read-only requests are tested with two "
-	    "faults: 'unreachable' and 'throttled'. Logging in, listing keys, and wrapping keys "
-	    "all count as read-only requests.",
+	    "faults: 'unreachable' and 'throttled'. Logging in, listing keys, and cryptographic "
+	    "operations all count as read-only requests.",
+
+	    "The cryptographic operations are signing, verifying, encrypting, decrypting, wrapping "
+	    "a key, and creating a session key. The drill tests them in the PKCS #11, JCE, and "
+	    "OpenSSL libraries, and in cloudhsm-cli. The 'throttled' fault fails one operation. "
+	    "The 'unreachable' fault simulates a brief outage of every HSM, so it also ends the "
+	    "process's login and destroys its session keys.",
+
+	    "Each trial has one of five results. The result 'same' means that the command "
+	    "succeeded, and the final state matches the baseline. The result 'recovered' means "
+	    "that the command failed, but a rerun produced the correct state. The result 'stuck' "
+	    "means that the command timed out, that it failed and a rerun also failed, or that a "
+	    "process never recovered. The report shows a stuck trial as 'hang' if the command "
+	    "timed out, and as 'damage' if a resource was duplicated, deleted, or made "
+	    "inaccessible. The result 'silent' means that the command reported success, but the "
+	    "final state is wrong, an output file is missing or empty, or a failed operation was "
+	    "ignored. The result 'lost' means that the command destroyed the last copy of a key.",
+
+	    "A process has never recovered if, after the fault has ended, its last three or more "
+	    "library calls fail, and the command completes fewer operations than in the baseline. "
+	    "Failures to log in or to clean up aren't counted, nor are those that also occur in "
+	    "the baseline. If the command fails, three of the calls must come from one thread, "
+	    "unless there are at least 20, because each thread of an exiting process can fail "
+	    "once. The result is 'stuck' with the reason 'no-recovery'. The drill doesn't rerun "
+	    "the command, because a restart hides this bug. To turn the finding off, specify "
+	    "--allow-no-recovery.",
+
+	    "The command has ignored an error if it exits with status 0, but completes fewer "
+	    "operations of the failed type than in the baseline. The drill applies this rule only "
+	    "if both baseline runs complete the same number. The result is 'silent' with the "
+	    "reason 'ignored-error'. To turn the finding off, specify --allow-failed-requests. To "
+	    "test a service, use a command that starts the service, sends it at least ten "
+	    "requests, and stops it.",
 
 	    "If one of localhsm's guesses about AWS affects your command, the drill adds a trial "
 	    "that simulates what happens if the guess is wrong. The trial is named 'guess:NAME', "
@@ -497,9 +544,11 @@ static void write_details(struct bytes *text)
 	    "verifies that the permissions of your original files haven't changed. This check "
 	    "covers up to 2,000 files in each directory that the drill copied.",
 
-	    "The drill doesn't inject faults into signing operations on an HSM. It also doesn't "
-	    "inject faults into CloudHSM Classic (Luna) appliances, or into localhsm's own "
-	    "commands, such as 'localhsm up'. The drill doesn't check the command's output, or the "
+	    "The drill doesn't inject faults into connecting, logging out, generating random "
+	    "numbers, reading attributes, or changing and deleting session keys. A passing result "
+	    "lists the command's requests that weren't tested. The drill also doesn't inject "
+	    "faults into CloudHSM Classic (Luna) appliances, or into localhsm's own commands, such "
+	    "as 'localhsm up'. The drill doesn't check the command's output, or the "
 	    "contents of the files that the command writes. It also ignores session keys, logs, "
 	    "tags, grants, resource policies, automatic backups, and CloudHSM Classic resources. "
 	    "When the drill compares new keys between runs, it checks their labels, owners, and "
@@ -518,31 +567,22 @@ static void write_details(struct bytes *text)
 
 const struct command command_drill = {
     .path = "drill",
-    .summary = "Test a script by injecting HSM and network faults",
+    .summary = "Test a script or an application by injecting faults",
     .description =
-	"Tests whether a command leaves your users, keys, and clusters in the correct state when "
-	"something goes wrong. Put -- before the command.\n\n"
-	"The drill first runs the command twice without faults, and records the final state as the "
-	"expected result (the baseline). It then runs a series of test cases, called trials. Each "
-	"trial injects one fault into one request, reruns the command if it fails, and compares "
-	"the final state with the baseline.\n\n"
-	"Every run starts from a private copy of your estate, and can't access your real AWS "
-	"credentials. The drill also copies the working directory, your home directory, and the "
-	"directory of the script that you are testing. If the command changes files in any other "
-	"location, the drill doesn't undo those changes.\n\n"
-	"By default, localhsm accepts a few requests that AWS rejects. The drill turns on strict "
-	"mode, so these requests fail as they do on AWS.\n\n"
-	"Each trial has one of five results. The result 'same' means that the command succeeded, "
-	"and the final state matches the baseline. The result 'recovered' means that the command "
-	"failed, but a rerun produced the correct state. The result 'stuck' means that the command "
-	"timed out, or that it failed and a rerun also failed. The result 'silent' means a silent "
-	"failure: the command reported success, but the final state is wrong. A missing or empty "
-	"output file also counts as a silent failure. The result 'lost' means that the command "
-	"destroyed the last copy of a key.\n\n"
-	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. The drill "
-	"also fails if the command times out or causes damage in any trial. Examples of damage are "
-	"a duplicate key, a deleted user, and a lost password. The exit status is also 1 if the "
-	"command fails before any fault is injected, or if the drill can't inject its faults.",
+	"Tests whether a script or an application handles HSM and network faults correctly. Put -- "
+	"before the command.\n\n"
+	"The drill first runs the command twice without faults, and records the expected result "
+	"(the baseline). It then runs a series of trials. Each trial injects one fault into one "
+	"request, reruns the command if it fails, and compares the final state with the "
+	"baseline.\n\n"
+	"Every run uses strict mode and a private copy of your estate, and can't access your real "
+	"AWS credentials. The drill also copies the working directory, your home directory, and "
+	"the script's directory. It doesn't undo changes to any other files.\n\n"
+	"By default, the drill exits with status 1 if the command loses a key, reports success "
+	"after a wrong result or an ignored error, causes damage such as a duplicate key, times "
+	"out, or keeps running but never works again. The exit status is also 1 if the command "
+	"fails without a fault, or if the drill can't inject its faults. For the meaning of each "
+	"result, run 'man localhsm-drill'.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -57,12 +57,19 @@ static inline const char *trial_fault_name(enum trial_fault fault)
  * Name of the file in which 'localhsm drill' logs each request of the command under test. Each line
  * has these tab-separated fields:
  * - The request type
- * - Four flags, for an API call, a read-only request, an applied change, and an injected failure
+ * - Five flags, for an API call, a read-only request, a cryptographic operation, an applied change,
+ *   and an injected fault
  * - The ID of the journal entry
  * - The program name
  * - The name of the affected resource
  */
 #define TRIAL_CHANGES "changes"
+/*
+ * Name of the file that logs how the command's calls ended. Each line has these tab-separated
+ * fields: an enum trial_event, the process ID, the thread ID, the program name, and the event's
+ * text.
+ */
+#define TRIAL_EVENTS "events"
 /*
  * Name of the file that counts the changes that the command under test has made. Each change
  * appends one byte, so the file size is the count.
@@ -93,9 +100,23 @@ struct trial_change {
 	 * connection failures can be injected into these requests.
 	 */
 	bool is_read;
+	/*
+	 * True for a cryptographic operation, which also counts as read-only. TRIAL_UNREACHABLE
+	 * then simulates an outage, which ends the login and destroys the session keys.
+	 */
+	bool is_operation;
 	const char *subject;    /* name of the affected resource, or NULL */
 	int64_t entry;          /* ID of the command's entry in the journal, or 0 */
 	enum trial_fault fault; /* the failure to inject; set by the 'begin' callback */
+};
+
+/* The values are the characters that represent the events in TRIAL_EVENTS. */
+enum trial_event {
+	EVENT_FAULT = '!',     /* The fault was injected. The text is the request type. */
+	EVENT_COMPLETED = '+', /* An operation or a change succeeded. The text is its type. */
+	EVENT_FAILED = '-',    /* A library call failed. The text is the error. */
+	/* No fault can be injected into a request that succeeded. The text names the call. */
+	EVENT_UNTESTED = '?',
 };
 
 enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };
@@ -140,6 +161,8 @@ struct trial_port {
 	 * a fingerprint of the wrapped data.
 	 */
 	void (*wrapped)(uint64_t reference, const unsigned char *data, size_t len);
+	/* Optional callback that adds a line to TRIAL_EVENTS. */
+	void (*event)(enum trial_event event, const char *text);
 };
 
 #endif

@@ -116,6 +116,8 @@ struct drill_change {
 	 */
 	const char *command;
 	bool is_read;
+	bool is_operation;    /* True for a cryptographic operation, which counts as read-only. */
+	bool is_from_library; /* True if a library sent the request, and not one of our programs. */
 	/*
 	 * 'n_of_kind' is the number of recorded requests that have the same type as this one.
 	 * 'index_in_kind' is this request's zero-based position among them.
@@ -138,6 +140,35 @@ struct drill_run {
 	 * therefore moved its simulated clock forward.
 	 */
 	bool advanced_clock;
+};
+
+/* The ways in which a command can mishandle a fault without changing the final state. */
+enum drill_reason {
+	REASON_NONE,
+	REASON_NO_RECOVERY,   /* A process kept running, but never worked again. */
+	REASON_IGNORED_ERROR, /* The command exited with status 0, although it skipped an operation.
+			       */
+	REASONS
+};
+/* Returns the name that JSON output uses for a reason other than REASON_NONE. */
+const char *drill_reason_name(enum drill_reason reason);
+
+/* Describes how the command mishandled a fault. The strings need escaping. */
+struct drill_lapse {
+	enum drill_reason reason;
+	/*
+	 * For REASON_NO_RECOVERY: the program, the number of its calls that failed after the fault
+	 * had ended, and the last error.
+	 */
+	const char *program, *error;
+	unsigned n_failed;
+	/* True if the process wouldn't have failed if the PKCS #11 library logged in by itself. */
+	bool lacks_login;
+	/*
+	 * For REASON_IGNORED_ERROR: how many operations of the faulted type the command completed
+	 * in this trial and in the baseline.
+	 */
+	unsigned n_completed, n_expected;
 };
 
 enum drill_variant {
@@ -209,6 +240,7 @@ struct drill_trial {
 	/* Number of times that this trial has run the tested command. */
 	size_t n_runs;
 	struct drill_differences differences;
+	struct drill_lapse lapse;
 	/*
 	 * Number of key wrap requests that the tested command sent. A request into which a failure
 	 * was injected isn't counted. Each trial runs in a worker process, and this field is valid
@@ -230,8 +262,8 @@ bool drill_has_damage(const struct drill_trial *trial);
 bool drill_has_timeout(const struct drill_trial *trial);
 /*
  * Returns the severity of a trial's result, for comparison with the --fail-on threshold. The
- * severity is normally trial->verdict. There is one exception: if a DRILL_STUCK command timed out
- * or damaged a resource, the function returns the more severe DRILL_SILENT.
+ * severity is normally trial->verdict. There is one exception: if a DRILL_STUCK command timed out,
+ * damaged a resource, or never recovered, the function returns the more severe DRILL_SILENT.
  */
 enum drill_verdict drill_severity(const struct drill_trial *trial);
 
@@ -283,6 +315,9 @@ struct drill {
 	 * run. These lockouts are assumed to be intentional.
 	 */
 	struct drill_names locked_clusters;
+	/* The calls and commands in the baseline whose requests the drill can't inject faults into.
+	 */
+	struct drill_names untested;
 	unsigned limit_seconds;         /* The time limit for each run of the command. */
 	unsigned baseline_milliseconds; /* The duration of the first baseline run. */
 	/*
@@ -319,6 +354,7 @@ struct drill_request {
 	const struct ports *ports;
 	unsigned jobs;
 	bool tries_all;
+	bool allows[REASONS]; /* The findings that the user has turned off. */
 	/*
 	 * If true, no more trials are started once a trial's result is at least as severe as
 	 * 'fail_on'.
@@ -394,8 +430,8 @@ bool drill_passes(const struct drill_view *view);
 extern const struct reply_node drill_reply;
 void drill_write_json(struct json_writer *out, const struct drill_view *view);
 /*
- * Writes the report as text, Markdown, or HTML. On a terminal, the worst problem and the summary
- * come last so that they stay visible. Marks 'out' as failed if memory runs out.
+ * Writes the report as text, Markdown, or HTML. On a terminal, the summary comes last so that it
+ * stays visible. Marks 'out' as failed if memory runs out.
  */
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out);
 /* Writes the report as JUnit XML, with one <testcase> element for each trial. */

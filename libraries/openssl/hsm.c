@@ -8,6 +8,7 @@
 #include "libraries/openssl/login.h"
 #include "localhsm/application-report.h"
 #include "localhsm/application.h"
+#include "localhsm/client-trial.h"
 #include "localhsm/crypto-context.h"
 
 #include <errno.h>
@@ -178,6 +179,8 @@ static void run_job(void)
 	call.rc = call.work(call.job, call.err);
 	if (application_note_result(&application, call.rc))
 		call.rc = call.work(call.job, call.err);
+	trial_end_call(
+	    &application.host.ports, front_end.name, call.rc != 0 ? call.err->text : NULL);
 	application_end(&application);
 	crypto_context_leave(before);
 }
@@ -230,6 +233,12 @@ static int check_curve(enum key_curve curve, struct error *err)
 	return hsm_unsupported(err, key_curve_name(curve), advice);
 }
 
+/* Returns the drill's name for an operation with a private key. */
+static const char *kind_of(const struct key_wanted *wanted)
+{
+	return wanted->purpose == KEY_TO_SIGN ? "sign" : "decrypt";
+}
+
 static int open_key(const struct reference *reference, struct key_wanted wanted,
     struct key_use **use, struct error *err)
 {
@@ -238,6 +247,8 @@ static int open_key(const struct reference *reference, struct key_wanted wanted,
 
 	if (rc == 0)
 		rc = connection_request(application.connection, err);
+	if (rc == 0)
+		rc = connection_trial_operation(application.connection, kind_of(&wanted), err);
 	if (rc == 0)
 		rc = reference_find(&application, reference, &key, err);
 	if (rc == 0 && key.curve != CURVE_NONE && key.curve != CURVE_ED25519)
@@ -274,6 +285,8 @@ static int use_key(void *data, struct error *err)
 		cipher_free(cipher);
 	}
 	key_use_free(use);
+	if (rc == 0)
+		trial_note_completed(&application.host.ports, kind_of(&request->wanted));
 	if (rc == 0 && request->check)
 		rc = request->check(job->result.data, job->result.len, err);
 	return rc;

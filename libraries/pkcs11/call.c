@@ -1,7 +1,14 @@
 /* This file implements the locking and logging that surround each exported PKCS #11 function. */
 #include "libraries/pkcs11/call.h"
 
+#include "libraries/pkcs11/names.h"
+#include "localhsm/client-trial.h"
+
 #include <pthread.h>
+#include <string.h>
+
+/* The type of operation that this thread's current call has sent to an HSM, or NULL. */
+static _Thread_local const char *requested_kind;
 
 /*
  * Locks the library's mutex and refreshes the connections to the clusters. An unreachable HSM is
@@ -63,7 +70,8 @@ struct result call_enter(enum call_kind kind)
 	    "The library is not initialized" FIX "Call C_Initialize, and check its return code");
 }
 
-struct result call_request(const struct session *session, struct operation *operation)
+struct result call_request(
+    const struct session *session, struct operation *operation, const char *kind)
 {
 	struct connection *connection = session_connection(session);
 	struct error err = ERROR_INIT;
@@ -71,8 +79,11 @@ struct result call_request(const struct session *session, struct operation *oper
 	/* Don't simulate an HSM request if no user is logged in or the operation is inactive. */
 	if (connection_role(connection) == ROLE_NONE || (operation && !operation->mechanism))
 		return RESULT_OK;
-	if (connection_request(connection, &err) == 0)
+	if (connection_request(connection, &err) == 0 &&
+	    (!operation || connection_trial_operation(connection, kind, &err) == 0)) {
+		requested_kind = kind;
 		return RESULT_OK;
+	}
 	if (operation)
 		operation_end(operation);
 	if (err.code == ERR_THROTTLED)
@@ -88,10 +99,42 @@ void call_unlock(void *before)
 	crypto_context_leave(before);
 }
 
+/*
+ * Returns true if a failed call shows that the application can't do its work. Cleaning up and
+ * logging in don't count, and neither do routine results or the later calls of a failed operation.
+ */
+static bool is_failed_work(const char *name, CK_RV code)
+{
+	static const char *const chores[] = {"C_Initialize", "C_Finalize", "C_CloseSession",
+	    "C_CloseAllSessions", "C_Login", "C_Logout", "C_DestroyObject"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(chores); i++) {
+		if (strcmp(name, chores[i]) == 0)
+			return false;
+	}
+	return code != CKR_OK && code != CKR_SIGNATURE_INVALID && code != CKR_BUFFER_TOO_SMALL &&
+	       code != CKR_ATTRIBUTE_TYPE_INVALID && code != CKR_ATTRIBUTE_SENSITIVE &&
+	       code != CKR_OPERATION_NOT_INITIALIZED;
+}
+
+static void tell_drill(const char *name, CK_RV code)
+{
+	const struct ports *ports = &module.application.host.ports;
+
+	if (requested_kind && !strstr(name, "Update") &&
+	    (code == CKR_OK || code == CKR_SIGNATURE_INVALID))
+		trial_note_completed(ports, requested_kind);
+	requested_kind = NULL;
+	trial_end_call(
+	    ports, name, is_failed_work(name, code) ? return_code_name(code).text : NULL);
+}
+
 CK_RV call_leave(const char *name, void *before, struct result result)
 {
 	if (!is_ok(result) || (module.is_open && module.logs_all))
 		log_return(name, result);
+	if (module.application.host.ports.trial)
+		tell_drill(name, result_code(result));
 	call_unlock(before);
 	return result_code(result);
 }

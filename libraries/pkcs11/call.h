@@ -40,9 +40,11 @@ CK_RV call_leave(const char *name, void *before, struct result result);
 void call_unlock(void *before);
 /*
  * Simulates sending the current call to an HSM, so that injected failures such as throttling affect
- * it. On failure, also terminates 'operation' unless it is NULL.
+ * it. On failure, also terminates 'operation' unless it is NULL. 'kind' is the drill's name for the
+ * operation, such as "sign".
  */
-struct result call_request(const struct session *session, struct operation *operation);
+struct result call_request(
+    const struct session *session, struct operation *operation, const char *kind);
 
 /*
  * Each of these macros forms the body of an exported function. It takes the locks, evaluates
@@ -59,10 +61,11 @@ struct result call_request(const struct session *session, struct operation *oper
  * application is only asking for the output length.
  */
 #define WITH_REQUEST(handle, expression)                                                           \
-	WITH_SESSION(handle, is_ok(result = call_request(s, NULL)) ? (expression) : result)
+	WITH_SESSION(handle, is_ok(result = call_request(s, NULL, NULL)) ? (expression) : result)
 #define WITH_DATA(handle, operation, out, expression)                                              \
 	WITH_OPERATION(handle,                                                                     \
-	    !(out) || is_ok(result = call_request(s, &s->operation)) ? (expression) : result)
+	    !(out) || is_ok(result = call_request(s, &s->operation, #operation)) ? (expression)    \
+										 : result)
 
 /*
  * Replaces the application's handle with the internal object ID, and then evaluates 'expression'.

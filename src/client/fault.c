@@ -8,6 +8,8 @@
 #include "base/leniency.h"
 #include "store/rows/journal.h"
 
+#include <stdio.h>
+
 #define RETRIES 3
 #define FIRST_RETRY_DELAY                                                                          \
 	50U /* Milliseconds before the first retry. The delay doubles each time. */
@@ -78,6 +80,7 @@ int connection_request(struct connection *connection, struct error *err)
 {
 	int rc = apply_throttling(connection, err);
 
+	trial_note_request(connection->client->ports);
 	for (size_t i = 0; i < connection->n_links; i++)
 		connection->links[i].refused = false;
 	return rc != 0 ? rc
@@ -170,7 +173,7 @@ int connection_send_in_trial(
 	    .entry = store_entry(connection->client->store)};
 	int rc;
 
-	trial->begin(&change);
+	trial_offer(connection->client->ports, &change);
 	if (change.fault == TRIAL_THROTTLED)
 		rc = error_raise(err, ERR_THROTTLED);
 	else if (change.fault == TRIAL_NO_FAULT)
@@ -182,31 +185,63 @@ int connection_send_in_trial(
 	 * HSM doesn't count, because it changed a session key.
 	 */
 	trial->end(&change, fan_out->committed && !fan_out->only);
+	if (rc == 0)
+		trial_note_completed(connection->client->ports, change.kind);
 	return rc;
 }
 
-static int read_in_trial(
-    struct connection *connection, const char *kind, const char *subject, struct error *err)
+static int read_in_trial(struct connection *connection, struct trial_change read, struct error *err)
 {
-	const struct trial_port *trial = connection->client->ports->trial;
-	struct trial_change read = {.kind = kind,
-	    .is_read = true,
-	    .subject = subject,
-	    .entry = store_entry(connection->client->store)};
+	const struct ports *ports = connection->client->ports;
 
-	trial->begin(&read);
-	trial->end(&read, false);
+	read.is_read = true;
+	read.entry = store_entry(connection->client->store);
+	trial_offer(ports, &read);
+	ports->trial->end(&read, false);
 	if (read.fault == TRIAL_NO_FAULT)
 		return 0;
-	return error_raise(
-	    err, read.fault == TRIAL_THROTTLED ? ERR_THROTTLED : ERR_HSM_DISCONNECTED);
+	if (read.fault == TRIAL_THROTTLED)
+		return error_raise(err, ERR_THROTTLED);
+	if (read.is_operation) {
+		connection_suffer_outage(connection);
+		connection->missed_hsm = true;
+	}
+	return error_raise(err, ERR_HSM_DISCONNECTED);
+}
+
+bool connection_is_in_trial(const struct connection *connection)
+{
+	return connection->client->ports->trial && connection->meets_faults;
 }
 
 int connection_trial_read(struct connection *connection, const char *kind, struct error *err)
 {
-	return connection->client->ports->trial && connection->meets_faults
-		   ? read_in_trial(connection, kind, NULL, err)
+	return connection_is_in_trial(connection)
+		   ? read_in_trial(connection, (struct trial_change){.kind = kind}, err)
 		   : 0;
+}
+
+int connection_trial_operation(struct connection *connection, const char *kind, struct error *err)
+{
+	if (!connection_is_in_trial(connection))
+		return 0;
+	return read_in_trial(
+	    connection, (struct trial_change){.kind = kind, .is_operation = true}, err);
+}
+
+int connection_send_operation(
+    struct connection *connection, struct fan_out *fan_out, struct error *err)
+{
+	char kind[64];
+	int rc;
+
+	(void)snprintf(kind, sizeof(kind), "session-%s", fan_out->kind);
+	rc = connection_trial_operation(connection, kind, err);
+	if (rc == 0)
+		rc = connection_send(connection, fan_out, err);
+	if (rc == 0)
+		trial_note_completed(connection->client->ports, kind);
+	return rc;
 }
 
 int connection_trial_login(struct connection *connection, const char *username, struct error *err)
@@ -219,7 +254,8 @@ int connection_trial_login(struct connection *connection, const char *username, 
 	 */
 	return connection->client->ports->trial && leniency_has_judge() &&
 		       !connection->client->anchor
-		   ? read_in_trial(connection, "login", username, err)
+		   ? read_in_trial(connection,
+			 (struct trial_change){.kind = "login", .subject = username}, err)
 		   : 0;
 }
 

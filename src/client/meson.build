@@ -13,6 +13,7 @@ sources = files(
   'pem.c',
   'reach.c',
   'request.c',
+  'trial-events.c',
   'wait.c',
   'key/absence.c',
   'key/change.c',

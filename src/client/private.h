@@ -19,6 +19,7 @@
 #include "base/ports.h"
 #include "base/secret.h"
 #include "base/trial.h"
+#include "localhsm/client-trial.h"
 #include "localhsm/client.h"
 #include "localhsm/config.h"
 #include "partition/key/object.h"
@@ -384,6 +385,9 @@ void connection_record_use(const struct connection *connection);
 
 /* fault.c */
 
+/* Returns true if a drill is running, and its faults can affect this connection. */
+bool connection_is_in_trial(const struct connection *connection);
+
 /*
  * Returns ERR_ANSWER_LOST if an injected fault drops the response. Call this function after
  * committing a persistent change.
@@ -428,6 +432,20 @@ MUST_CHECK int connection_trial_login(
  */
 MUST_CHECK int connection_begin_list(
     struct connection *connection, const char *kind, struct error *err);
+
+/*
+ * Works like connection_send() for a request that creates session keys during a drill. The drill
+ * tests such a request as a cryptographic operation.
+ */
+MUST_CHECK int connection_send_operation(
+    struct connection *connection, struct fan_out *fan_out, struct error *err);
+
+/* trial-events.c */
+
+/* Notes that the current call sends a request, which is untested unless trial_offer() follows. */
+void trial_note_request(const struct ports *ports);
+/* Lets the drill choose a fault for the request. A drill must be running. */
+void trial_offer(const struct ports *ports, struct trial_change *change);
 
 /* Simulated delays (wait.c). These functions must be called outside a transaction. */
 
@@ -598,7 +616,8 @@ MUST_CHECK int make_finish(struct connection *connection, struct key_object *key
 
 /* Remembers that a key has passed the key availability check, if the client is a library. */
 MUST_CHECK int used_keys_add(struct connection *connection, uint64_t handle, struct error *err);
-/* Returns true if the key is exempt from the key availability check because it is already in use. */
+/* Returns true if the key is exempt from the key availability check because it is already in use.
+ */
 bool used_keys_exempt(const struct connection *connection, uint64_t handle);
 void used_keys_done(struct connection *connection);
 

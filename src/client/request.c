@@ -321,8 +321,11 @@ int connection_send(struct connection *connection, struct fan_out *fan_out, stru
 
 int connection_fan_out(struct connection *connection, struct fan_out *fan_out, struct error *err)
 {
-	if (fan_out->kind && fan_out->durability == STORE_FLUSH && connection->meets_faults &&
-	    connection->client->ports->trial)
+	const bool is_tested = fan_out->kind && connection_is_in_trial(connection);
+
+	if (is_tested && fan_out->durability == STORE_FLUSH)
 		return connection_send_in_trial(connection, fan_out, err);
+	if (is_tested && fan_out->makes_key)
+		return connection_send_operation(connection, fan_out, err);
 	return connection_send(connection, fan_out, err);
 }

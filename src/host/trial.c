@@ -22,6 +22,10 @@
 #include <unistd.h>
 
 #define KILL_WAIT_SECONDS 60
+/* A log line has some short fields, followed by two texts that are truncated to TEXT_MAX bytes. */
+#define FIELDS_SIZE 128
+#define TEXT_MAX 400
+#define LINE_SIZE (FIELDS_SIZE + 2 * (1 + TEXT_MAX) + 1)
 /*
  * Only this many leading bytes of a wrapped key are used for its fingerprint. The number fits
  * within one AES block, and is a multiple of 3 so that the bytes encode to base64 without padding.
@@ -84,18 +88,41 @@ static void kill_trial(void)
 	(void)raise(SIGKILL);
 }
 
+/* Appends a line that consists of 'fields', the program name, and 'text', which may be NULL. */
+static void append_line(const char *name, const char *fields, const char *text)
+{
+	const char *const texts[] = {program_invocation_short_name, text ? text : ""};
+	char line[LINE_SIZE];
+	size_t len = (size_t)snprintf(line, FIELDS_SIZE, "%s", fields);
+
+	for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
+		line[len++] = '\t';
+		for (size_t at = 0; texts[i][at] != '\0' && at < TEXT_MAX; at++)
+			line[len++] = (char)(strchr("\t\n", texts[i][at]) ? ' ' : texts[i][at]);
+	}
+	line[len++] = '\n';
+	(void)append(name, line, len);
+}
+
+static void record_event(enum trial_event event, const char *text)
+{
+	char fields[FIELDS_SIZE];
+
+	(void)snprintf(
+	    fields, sizeof(fields), "%c\t%ld\t%ld", event, (long)getpid(), (long)gettid());
+	append_line(TRIAL_EVENTS, fields, text);
+}
+
 static void end_change(const struct trial_change *change, bool is_made)
 {
-	char line[512];
-	int len;
+	char fields[FIELDS_SIZE];
 
-	len = snprintf(line, sizeof(line), "%.64s\t%d\t%d\t%d\t%d\t%" PRId64 "\t%.64s\t",
-	    change->kind, change->is_call, change->is_read, is_made,
-	    change->fault != TRIAL_NO_FAULT, change->entry, program_invocation_short_name);
-	for (const char *at = change->subject; at && *at && len < (int)sizeof(line) - 1; at++)
-		line[len++] = (char)(*at == '\t' || *at == '\n' ? ' ' : *at);
-	line[len++] = '\n';
-	(void)append(TRIAL_CHANGES, line, (size_t)len);
+	(void)snprintf(fields, sizeof(fields), "%.64s\t%d\t%d\t%d\t%d\t%d\t%" PRId64, change->kind,
+	    change->is_call, change->is_read, change->is_operation, is_made,
+	    change->fault != TRIAL_NO_FAULT, change->entry);
+	append_line(TRIAL_CHANGES, fields, change->subject);
+	if (change->fault != TRIAL_NO_FAULT)
+		record_event(EVENT_FAULT, change->kind);
 	if (is_made && !change->is_read)
 		(void)append(TRIAL_MADE, ".", 1);
 	if (change->fault == TRIAL_KILLED)
@@ -152,7 +179,7 @@ static void begin_elsewhere(struct trial_change *change)
 void host_join_trial(struct host *host)
 {
 	static const struct trial_port own = {
-	    begin_change, end_change, record_password, record_wrapped_key};
+	    begin_change, end_change, record_password, record_wrapped_key, record_event};
 	static const struct trial_port other = {begin_elsewhere, end_change};
 	const char *directory = sandbox_variable(TRIAL_DIRECTORY);
 	const char *estate = directory ? path_within(directory, host->home.estate) : NULL;

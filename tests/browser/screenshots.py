@@ -61,12 +61,11 @@ def write_drill_report(estate):
 
 
 def capture_drill(place, browser, directory):
-    """Saves drill.png, which shows the drill's report down to the legend of its grid."""
+    """Saves drill.png, which shows the drill's report down to the end of its first problem."""
     browser.emulate(860)
     browser.open("file://" + write_drill_report(lab.Estate(place, "drill")))
-    legend = ".table + p + dl"
-    browser.value(f"document.querySelectorAll('{legend} ~ *').forEach(element => element.remove())")
-    browser.screenshot(os.path.join(directory, "drill.png"), legend)
+    browser.value("document.querySelectorAll('#problem-1 ~ *').forEach(element => element.remove())")
+    browser.screenshot(os.path.join(directory, "drill.png"), "#problem-1")
 
 
 def capture_status(place, browser, directory, keys):

@@ -41,6 +41,14 @@ class ProgressTest(LabTest):
         """Asserts that 'text' ends by erasing the progress line with at least 'width' spaces."""
         self.assertRegex(text, r"\r {%d,}\r\Z" % width)
 
+    def test_drill_counts_the_trials_of_both_rounds(self):
+        terminal = self.terminal("localhsm", "drill", "--jobs", "3", "--fail-on", "lost", "--output", "text", "--",
+                                 "sh", "-c", "localhsm kms create-key && sleep 2")
+        terminal.expect(r"in \d+ of \d+\s+trials", seconds=240)
+        totals = re.findall(r"Trials\D+\d+\D+(\d+)", terminal.everything.partition("Problem")[0])
+        self.assertEqual(("3", "4"), (totals[0], totals[-1]))
+        self.assertRegex(terminal.everything, r"in 3 of 4\s+trials")
+
     def test_progress_line_counts_seconds_and_is_erased(self):
         for words, line in ((PAIR, "Generating the key pair"), (UP, "Creating the cluster")):
             with self.subTest(line=line):

@@ -4,6 +4,7 @@
  */
 #include "commands/sdk3/key_mgmt_util/app.h"
 
+#include "localhsm/client-trial.h"
 #include "localhsm/client.h"
 
 #include <stdlib.h>
@@ -41,13 +42,14 @@ int kmu_prepare(struct command_context *context, const struct command *command,
 	return rc;
 }
 
-void kmu_finish(struct command_context *context, const struct command *command UNUSED)
+void kmu_finish(struct command_context *context, const struct command *command)
 {
 	const struct kmu_app *app = context->app;
 	bool is_transient = false;
 	char *warning =
 	    app->connection ? connection_take_warning(app->connection, &is_transient) : NULL;
 
+	trial_end_call(&app->base.host.ports, command->path, NULL);
 	if (warning && !is_transient)
 		context_warn(context, warning);
 	free(warning);

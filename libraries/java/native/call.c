@@ -6,6 +6,7 @@
 
 #include "base/hints.h"
 #include "base/reword.h"
+#include "localhsm/client-trial.h"
 #include "localhsm/crypto-context.h"
 
 #include <pthread.h>
@@ -87,6 +88,25 @@ static const struct operation {
 
 static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 
+static void tell_drill(const struct operation *operation, const struct call *call, int rc)
+{
+	/* The Java methods whose requests the drill can't always inject faults into. */
+	static const char *const methods[][2] = {{"random", "SecureRandom.nextBytes"},
+	    {"delete", "Destroyable.destroy"}, {"extract", "Key.getEncoded"},
+	    {"persist", "KeyStore.setEntry"}, {"agree-in-clear", "KeyAgreement.generateSecret"}};
+	/* The JDK routinely calls getEncoded() on keys that can't be extracted. */
+	const bool is_chore = operation->need == NEEDS_CONNECTION || operation->run == run_delete ||
+			      operation->run == run_extract;
+	const char *name = operation->name;
+
+	for (size_t i = 0; i < ARRAY_LENGTH(methods); i++) {
+		if (strcmp(operation->name, methods[i][0]) == 0)
+			name = methods[i][1];
+	}
+	trial_end_call(
+	    &call->application->host.ports, name, rc != 0 && !is_chore ? call->err.text : NULL);
+}
+
 static int run_in_session(const struct operation *operation, struct call *call)
 {
 	struct application *application = session_find(call->session);
@@ -116,6 +136,8 @@ static int run_in_session(const struct operation *operation, struct call *call)
 		reword_refusal(&call->err);
 		application_unlock(application);
 	}
+	if (application->host.ports.trial)
+		tell_drill(operation, call, rc);
 	application_note_result(application, rc);
 	application_leave(application);
 	return rc;

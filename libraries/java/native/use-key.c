@@ -6,30 +6,46 @@
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
+#include "localhsm/client-trial.h"
 
-static int send_request(struct call *call)
+/* The Java code and the drill use these names. */
+static const char *const purposes[] = {[KEY_TO_SIGN] = "sign",
+    [KEY_TO_VERIFY] = "verify",
+    [KEY_TO_ENCRYPT] = "encrypt",
+    [KEY_TO_DECRYPT] = "decrypt"};
+
+static int send_request(struct call *call, enum key_purpose purpose)
 {
+	struct connection *connection;
 	int rc;
 
 	application_lock(call->application);
-	rc = connection_request(call->application->connection, &call->err);
+	connection = call->application->connection;
+	rc = connection_request(connection, &call->err);
+	if (rc == 0)
+		rc = connection_trial_operation(connection, purposes[purpose], &call->err);
 	application_unlock(call->application);
+	return rc;
+}
+
+/* Tells the drill that an operation has completed, unless 'rc' is an error. Returns 'rc'. */
+static int complete(const struct call *call, enum key_purpose purpose, int rc)
+{
+	if (rc == 0)
+		trial_note_completed(&call->application->host.ports, purposes[purpose]);
 	return rc;
 }
 
 static int open_key(struct call *call, struct key_wanted *wanted, struct key_use **use)
 {
-	static const char *const purposes[] = {[KEY_TO_SIGN] = "sign",
-	    [KEY_TO_VERIFY] = "verify",
-	    [KEY_TO_ENCRYPT] = "encrypt",
-	    [KEY_TO_DECRYPT] = "decrypt"};
 	int rc;
 
 	wanted->purpose = CALL_READ_CHOICE(call, purposes);
 	wanted->handle = call_read_number(call);
 	rc = call->request.failed ? call_check(call)
 				  : application_use(call->application, wanted, use, &call->err);
-	return rc == 0 && !bytes_reader_at_end(&call->request) ? send_request(call) : rc;
+	return rc == 0 && !bytes_reader_at_end(&call->request) ? send_request(call, wanted->purpose)
+							       : rc;
 }
 
 /* Reads the data to sign from the request, and appends the signature to the response. */
@@ -88,7 +104,8 @@ int run_signature(struct call *call)
 	wanted.sign.salt_length = call_read_number(call);
 	rc = open_key(call, &wanted, &use);
 	if (rc == 0 && !bytes_reader_at_end(&call->request))
-		rc = wanted.purpose == KEY_TO_SIGN ? sign(call, use) : verify(call, use);
+		rc = complete(call, wanted.purpose,
+		    wanted.purpose == KEY_TO_SIGN ? sign(call, use) : verify(call, use));
 	key_use_free(use);
 	return rc;
 }
@@ -141,7 +158,7 @@ int run_cipher(struct call *call)
 	int rc = open_key(call, &wanted, &use);
 
 	if (rc == 0 && !bytes_reader_at_end(&call->request))
-		rc = transform(call, use, &parameters);
+		rc = complete(call, wanted.purpose, transform(call, use, &parameters));
 	key_use_free(use);
 	return rc;
 }

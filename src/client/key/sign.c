@@ -44,8 +44,10 @@ int key_sign(struct connection *connection, const struct sign_parameters *parame
 	struct selected_key key;
 	struct hsm_link *link;
 	unsigned key_strength = 0;
-	int rc = begin_use_one(connection, filter, &key, &link, err);
+	int rc = connection_trial_operation(connection, "sign", err);
 
+	if (!rc)
+		rc = begin_use_one(connection, filter, &key, &link, err);
 	if (rc)
 		return rc;
 	rc = partition_sign(&link->partition, &link->session, parameters, weak_hash, key.handle,
@@ -55,9 +57,11 @@ int key_sign(struct connection *connection, const struct sign_parameters *parame
 		log_weak_hash(connection, parameters->hash, key_strength);
 	if (!rc)
 		rc = spend(connection, approval, signature, err);
-	if (!rc)
-		*reference = key.handle;
-	return rc;
+	if (rc)
+		return rc;
+	*reference = key.handle;
+	trial_note_completed(connection->client->ports, "sign");
+	return 0;
 }
 
 int key_verify(struct connection *connection, const struct sign_parameters *parameters,
@@ -66,13 +70,17 @@ int key_verify(struct connection *connection, const struct sign_parameters *para
 {
 	struct selected_key key;
 	struct hsm_link *link;
-	int rc = begin_use_one(connection, filter, &key, &link, err);
+	int rc = connection_trial_operation(connection, "verify", err);
 
+	if (!rc)
+		rc = begin_use_one(connection, filter, &key, &link, err);
 	if (rc)
 		return rc;
 	rc = partition_verify(&link->partition, &link->session, parameters, key.handle, data,
 	    data_len, signature, signature_len, err);
 	connection_end_read(connection);
+	if (!rc || rc == ERR_SIGNATURE)
+		trial_note_completed(connection->client->ports, "verify");
 	return rc;
 }
 

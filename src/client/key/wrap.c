@@ -172,7 +172,7 @@ int key_wrap(struct connection *connection, const struct wrap_parameters *parame
 	    .approvals = approvals ? approvals : &none,
 	    .wrapped = WRAPPED_KEY_INIT};
 	const struct trial_port *trial = connection->client->ports->trial;
-	int rc = connection_trial_read(connection, "key-wrap", err);
+	int rc = connection_trial_operation(connection, "key-wrap", err);
 
 	if (rc == 0)
 		rc = keeper ? wrap_for_keeper(connection, &context, keeper, err)
@@ -183,6 +183,7 @@ int key_wrap(struct connection *connection, const struct wrap_parameters *parame
 	}
 	wrapped_key_done(wrapped);
 	*wrapped = context.wrapped;
+	trial_note_completed(connection->client->ports, "key-wrap");
 	if (trial && trial->wrapped)
 		trial->wrapped(wrapped->payload_reference, wrapped->data.data, wrapped->data.len);
 	return 0;

@@ -25,8 +25,7 @@ static int64_t wall_time(const struct setup *setup)
 static int run_next(struct setup *setup, struct drill_trial *run, struct error *err)
 {
 	*run = (struct drill_trial){.guess = -1};
-	return drill_run_workers(
-	    setup, run, 1, setup->n_baseline_runs++, "Baseline runs", DRILL_VERDICTS, err);
+	return drill_run_workers(setup, run, 1, setup->n_baseline_runs++, DRILL_VERDICTS, err);
 }
 
 /* Returns the last line of output, ignoring JSON brackets and warnings from 'localhsm run'. */
@@ -298,6 +297,8 @@ int baseline_run(
 	drill->limit_seconds = setup->limit_ms / 1000;
 	if (rc == 0)
 		rc = check_baselines_match(setup, drill, explanation, err);
+	if (rc == 0)
+		rc = lapses_learn(setup, drill, err);
 	return rc == 0 ? passwords_learn(setup, err) : rc;
 }
 

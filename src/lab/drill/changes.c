@@ -14,7 +14,18 @@
 #define CHANGES_MAX ((size_t)256 << 20)
 
 /* The tab-separated columns of each line in the request log, TRIAL_CHANGES. */
-enum change_column { KIND, IS_CALL, IS_READ, IS_MADE, HAS_FAULT, ENTRY, PROGRAM, SUBJECT, COLUMNS };
+enum change_column {
+	KIND,
+	IS_CALL,
+	IS_READ,
+	IS_OPERATION,
+	IS_MADE,
+	HAS_FAULT,
+	ENTRY,
+	PROGRAM,
+	SUBJECT,
+	COLUMNS
+};
 
 struct request_log {
 	struct bytes text;
@@ -117,12 +128,15 @@ static void add_change(struct drill *drill, struct request_log *request_log,
     char *const columns[COLUMNS], unsigned ordinal)
 {
 	struct pool *pool = &drill->pool;
+	const struct journal_command *command = find_command(request_log, columns[ENTRY]);
 	const struct drill_change change = {.kind = pool_text(pool, columns[KIND]),
 	    .ordinal = ordinal,
 	    .is_call = columns[IS_CALL][0] == '1',
 	    .subject = pool_text(pool, columns[SUBJECT]),
-	    .command = describe(pool, find_command(request_log, columns[ENTRY]), columns),
-	    .is_read = columns[IS_READ][0] == '1'};
+	    .command = describe(pool, command, columns),
+	    .is_read = columns[IS_READ][0] == '1',
+	    .is_operation = columns[IS_OPERATION][0] == '1',
+	    .is_from_library = !command};
 
 	if (change.is_read)
 		*POOL_ADD(pool, drill->reads, drill->n_reads) = change;

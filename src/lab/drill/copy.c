@@ -302,7 +302,7 @@ int drill_copy_for_trial(const struct setup *setup, size_t number, struct error 
 	static const char *const directories[] = {"", "tmp"};
 	static const char *const trees[] = {TRIAL_ESTATE, TRIAL_FILES};
 	static const char *const files[] = {
-	    TRIAL_CHANGES, TRIAL_COUNTER, TRIAL_MADE, TRIAL_PASSWORDS, TRIAL_WRAPS};
+	    TRIAL_CHANGES, TRIAL_COUNTER, TRIAL_EVENTS, TRIAL_MADE, TRIAL_PASSWORDS, TRIAL_WRAPS};
 	char from[PATH_MAX], to[PATH_MAX];
 	struct copy copy = {
 	    .ports = setup->request->ports, .root = from, .keeps_links = true, .err = err};

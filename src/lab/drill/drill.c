@@ -17,6 +17,14 @@ const char *drill_difference_name(enum drill_difference_kind kind)
 	return names[kind];
 }
 
+const char *drill_reason_name(enum drill_reason reason)
+{
+	static const char *const names[REASONS] = {
+	    [REASON_NO_RECOVERY] = "no-recovery", [REASON_IGNORED_ERROR] = "ignored-error"};
+
+	return names[reason];
+}
+
 bool drill_is_repetition(const struct drill_trial *trial)
 {
 	return trial->change && (trial->guess >= 0 || trial->variant != VARIANT_NONE);
@@ -42,10 +50,10 @@ bool drill_has_timeout(const struct drill_trial *trial)
 
 enum drill_verdict drill_severity(const struct drill_trial *trial)
 {
-	return trial->verdict == DRILL_STUCK &&
-		       (drill_has_damage(trial) || drill_has_timeout(trial))
-		   ? DRILL_SILENT
-		   : trial->verdict;
+	const bool is_severe = drill_has_damage(trial) || drill_has_timeout(trial) ||
+			       trial->lapse.reason == REASON_NO_RECOVERY;
+
+	return trial->verdict == DRILL_STUCK && is_severe ? DRILL_SILENT : trial->verdict;
 }
 
 void drill_done(struct drill *drill)

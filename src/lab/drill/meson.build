@@ -14,6 +14,7 @@ sources = files(
   'input.c',
   'isolation.c',
   'landlock.c',
+  'lapses.c',
   'mirror.c',
   'mounts.c',
   'obstacles.c',

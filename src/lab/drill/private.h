@@ -31,6 +31,19 @@ struct baseline_passwords {
 	struct drill_names untraced_users, locked_clusters;
 };
 
+struct tally {
+	const char *kind;
+	unsigned count;
+};
+/* Summarizes how the command's calls ended in one run. */
+struct work_done {
+	struct tally *completed; /* The number of completed operations and changes of each type. */
+	size_t n_kinds;
+	unsigned n_completed; /* The sum over all types. */
+	/* The highest number of failed calls with which any process ended. */
+	unsigned n_final_failures;
+};
+
 /* Contains the settings that all trials share, and the results of the baseline runs. */
 struct setup {
 	const struct drill_request *request;
@@ -46,6 +59,7 @@ struct setup {
 	/* The guesses that localhsm relied on during the baseline run. */
 	struct guess_set guesses;
 	struct baseline_passwords passwords;
+	struct work_done work[2]; /* The work of the first two baseline runs. */
 	size_t n_baseline_runs;
 	/*
 	 * If true, the command runs with strict mode off, so localhsm accepts some requests that
@@ -134,13 +148,13 @@ MUST_CHECK int drill_run_process(const struct setup *setup, size_t number, const
 
 /*
  * Runs the trials that have no result yet, in parallel worker processes. Each trial uses a numbered
- * directory, starting from the number 'first'. 'what' is the label for the progress display.
+ * directory, starting from the number 'first'.
  *
  * All workers stop if one of them reports an error, or if a test result is at least as severe as
  * 'stop_on'. To never stop because of a result, pass DRILL_VERDICTS.
  */
 MUST_CHECK int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t count,
-    size_t first, const char *what, enum drill_verdict stop_on, struct error *err);
+    size_t first, enum drill_verdict stop_on, struct error *err);
 
 /* baseline.c */
 
@@ -231,6 +245,17 @@ bool outputs_have_numbered_name(const struct setup *setup);
  * is missing or empty.
  */
 MUST_CHECK int outputs_check(
+    const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
+
+/* lapses.c */
+
+/*
+ * Records how much work the command completed in the first two baseline runs, and which of its
+ * requests can't be tested.
+ */
+MUST_CHECK int lapses_learn(struct setup *setup, struct drill *drill, struct error *err);
+/* Sets 'trial->lapse'. Call this right after the run into which the fault was injected. */
+MUST_CHECK int lapses_check(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
 
 /* obstacles.c */

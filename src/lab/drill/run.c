@@ -42,8 +42,35 @@ static _Noreturn void work(
 	_exit(0);
 }
 
+/*
+ * Returns true for a "+rerun" trial that turned out to test nothing. Such a trial injects its fault
+ * into a second run of the command, and that run doesn't always send the request.
+ */
+static bool is_void(const struct drill_request *request, const struct drill_trial *trial)
+{
+	return trial->n_runs > 0 && trial->change && trial->variant == VARIANT_RERUN &&
+	       !trial->was_injected && !request->only;
+}
+
+/* Counts the same trials as the report will. */
+static void show_progress(
+    const struct drill_request *request, const struct drill_trial *trials, size_t count)
+{
+	size_t n_ended = 0, n_void = 0;
+
+	if (count > 0 && !trials[0].change && trials[0].guess < 0) {
+		ports_progress(request->ports, "Running the command without faults", 0, 0);
+		return;
+	}
+	for (size_t i = 0; i < count; i++) {
+		n_ended += trials[i].n_runs > 0;
+		n_void += is_void(request, &trials[i]);
+	}
+	ports_progress(request->ports, "Trials", n_ended - n_void, count - n_void);
+}
+
 int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t count, size_t first,
-    const char *what, enum drill_verdict stop_on, struct error *err)
+    enum drill_verdict stop_on, struct error *err)
 {
 	const struct ports *ports = setup->request->ports;
 	pid_t *workers = calloc(count + 1, sizeof(*workers));
@@ -77,7 +104,7 @@ int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t co
 				rc = error_raisef(
 				    err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
 		} else if (rc == 0 && pid <= 0) {
-			ports_progress(ports, what, ended, count);
+			show_progress(setup->request, trials, count);
 			if (!ports_sleep(ports, POLL_MS))
 				rc = error_raise(err, ERR_INTERRUPTED);
 		}
@@ -89,6 +116,7 @@ int drill_run_workers(struct setup *setup, struct drill_trial *trials, size_t co
 			continue;
 	}
 	free(workers);
+	show_progress(setup->request, trials, count);
 	return rc;
 }
 
@@ -144,8 +172,7 @@ static void reset_differing_trials(struct drill *drill, size_t from)
  * name contains a timestamp. To rule that out, we may add another baseline run. If that run changes
  * the expected results, the trials that appeared to fail are repeated.
  */
-static int run_round(
-    struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
+static int run_round(struct setup *setup, struct drill *drill, size_t from, struct error *err)
 {
 	const struct drill_request *request = setup->request;
 	bool needs_run = from < drill->n_trials;
@@ -153,8 +180,7 @@ static int run_round(
 
 	while (rc == 0 && needs_run) {
 		needs_run = false;
-		rc = drill_run_workers(setup, drill->trials + from, drill->n_trials - from,
-		    BASELINE_RUNS_MAX + from, what,
+		rc = drill_run_workers(setup, drill->trials, drill->n_trials, BASELINE_RUNS_MAX,
 		    request->fails_fast ? request->fail_on : DRILL_VERDICTS, err);
 		if (rc == 0 && has_differences(drill, from))
 			rc = baseline_run_again(setup, drill, &needs_run, err);
@@ -175,20 +201,16 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 	int rc = 0;
 
 	if (drill_wants_rerun(setup, drill))
-		rc = drill_run_workers(setup, &twice, 1, BASELINE_RUNS_MAX + from, "Baseline runs",
-		    DRILL_VERDICTS, err);
+		rc = drill_run_workers(
+		    setup, &twice, 1, BASELINE_RUNS_MAX + from, DRILL_VERDICTS, err);
 	if (rc != 0)
 		return rc;
 	drill_choose_repetitions(setup, drill,
 	    twice.n_runs > 0 && twice.differences.count == 0 && !drill_has_timeout(&twice));
-	return run_round(setup, drill, from, "Repeated trials", err);
+	return run_round(setup, drill, from, err);
 }
 
-/*
- * Removes the trials that never ran. Also removes each "+rerun" trial whose fault was never
- * injected. A "+rerun" trial runs the tested command twice, and injects the fault into a request of
- * the second run. That run doesn't always send the request.
- */
+/* Removes the trials that never ran or that tested nothing. */
 static void drop_unused_trials(const struct drill_request *request, struct drill *drill)
 {
 	size_t kept = 0;
@@ -196,8 +218,7 @@ static void drop_unused_trials(const struct drill_request *request, struct drill
 	for (size_t i = 0; i < drill->n_trials; i++) {
 		const struct drill_trial *trial = &drill->trials[i];
 
-		if (trial->n_runs > 0 &&
-		    (request->only || trial->was_injected || trial->variant != VARIANT_RERUN))
+		if (trial->n_runs > 0 && !is_void(request, trial))
 			drill->trials[kept++] = *trial;
 	}
 	drill->n_trials = kept;
@@ -221,7 +242,7 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	if (rc == 0)
 		rc = drill_choose_trials(&setup, drill, err);
 	if (rc == 0)
-		rc = run_round(&setup, drill, 0, "Trials", err);
+		rc = run_round(&setup, drill, 0, err);
 	if (rc == 0 && !request->only && !drill->has_stopped)
 		rc = repeat_trials(&setup, drill, err);
 	drop_unused_trials(request, drill);

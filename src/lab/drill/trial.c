@@ -195,9 +195,9 @@ static enum drill_verdict verdict_of(const struct drill_trial *trial)
 
 	if (differences->count > 0 && differences->items[0].kind == DIFF_LOST)
 		return DRILL_LOST;
-	if (has_failed(trial))
+	if (has_failed(trial) || trial->lapse.reason == REASON_NO_RECOVERY)
 		return DRILL_STUCK;
-	if (differences->count > 0)
+	if (differences->count > 0 || trial->lapse.reason == REASON_IGNORED_ERROR)
 		return DRILL_SILENT;
 	if (drill_has_timeout(trial))
 		return DRILL_STUCK;
@@ -263,7 +263,11 @@ static int execute_trial(
 	if (rc == 0)
 		rc = run_once(&execution, err);
 	execution.fault_run_end = file_size(&execution, TRIAL_CHANGES);
-	if (rc == 0 && trial->name && has_failed(trial))
+	if (rc == 0)
+		rc = lapses_check(setup, number, trial, err);
+	/* Don't rerun an application that never recovered, because a restart hides that bug. */
+	if (rc == 0 && trial->name && has_failed(trial) &&
+	    trial->lapse.reason != REASON_NO_RECOVERY)
 		rc = run_again(&execution, err);
 	/*
 	 * Advance the simulated clock to the same time in every trial. Otherwise, a resource could
@@ -278,12 +282,24 @@ static int execute_trial(
 
 /* Serializes a trial's result for the parent process, which parses it with read_result(). */
 
+static void write_lapse(const struct drill_lapse *lapse, struct bytes *out)
+{
+	bytes_append_u32(out, lapse->reason);
+	bytes_append_text_blob(out, lapse->program ? lapse->program : "");
+	bytes_append_text_blob(out, lapse->error ? lapse->error : "");
+	bytes_append_u32(out, lapse->n_failed);
+	bytes_append_u32(out, lapse->lacks_login);
+	bytes_append_u32(out, lapse->n_completed);
+	bytes_append_u32(out, lapse->n_expected);
+}
+
 static void write_result(const struct drill_trial *trial, struct bytes *out)
 {
 	bytes_append_u32(out, trial->verdict);
 	bytes_append_u32(out, trial->was_injected);
 	bytes_append_u32(out, trial->continued_after_fault);
 	bytes_append_u32(out, trial->had_pending_work);
+	write_lapse(&trial->lapse, out);
 	bytes_append_blob(out, &trial->guesses, sizeof(trial->guesses));
 	bytes_append_text_blob(out, trial->command ? trial->command : "");
 	bytes_append_u32(out, (uint32_t)trial->n_runs);
@@ -342,6 +358,17 @@ static const char *read_text(struct pool *pool, struct bytes_reader *reader)
 	return pool_copy(pool, text, len);
 }
 
+static void read_lapse(struct pool *pool, struct bytes_reader *reader, struct drill_lapse *lapse)
+{
+	lapse->reason = (enum drill_reason)(bytes_read_u32(reader) % REASONS);
+	lapse->program = read_text(pool, reader);
+	lapse->error = read_text(pool, reader);
+	lapse->n_failed = bytes_read_u32(reader);
+	lapse->lacks_login = bytes_read_u32(reader) != 0;
+	lapse->n_completed = bytes_read_u32(reader);
+	lapse->n_expected = bytes_read_u32(reader);
+}
+
 static bool read_result(struct pool *pool, struct bytes_reader *reader, struct drill_trial *trial)
 {
 	struct drill_differences *differences = &trial->differences;
@@ -351,6 +378,7 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 	trial->was_injected = bytes_read_u32(reader) != 0;
 	trial->continued_after_fault = bytes_read_u32(reader) != 0;
 	trial->had_pending_work = bytes_read_u32(reader) != 0;
+	read_lapse(pool, reader, &trial->lapse);
 	bytes_read_exactly(reader, &trial->guesses, sizeof(trial->guesses));
 	trial->command = read_text(pool, reader);
 	if (!trial->change)

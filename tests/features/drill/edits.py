@@ -29,6 +29,8 @@ SIGNER_GUARD = """hsm key list\nhas '"signer-' ||"""
 KEY = "key = find() or create()"
 ALIAS = """if not kms.list_aliases(KeyId=key)["Aliases"]:\n    kms.create_alias"""
 TOKEN_KEY = "if not find():\n    generate()"
+RECOVERY = "        log_in()\n        key = generate()\n        response = encrypt()\n"
+GIVING_UP = "        response = b'error'\n"
 
 EDITS = {
     "root-key.sh": {
@@ -128,5 +130,11 @@ EDITS = {
         "a failure is only logged": Edit(TOKEN_KEY, "if not find():\n    try:\n        generate()\n"
                                          "    except ck.Refused as error:\n        print(error)",
                                          "throttled C_GenerateKey"),
+    },
+    "service.py": {
+        "no new login": Edit(RECOVERY, GIVING_UP, "outage C_Encrypt()"),
+        "the old session key": Edit(RECOVERY, "        log_in()\n" + GIVING_UP, "outage C_Encrypt()"),
+        "an ignored return code": Edit('session.call("C_Encrypt", ', 'session.ask("C_Encrypt", ',
+                                       "throttled C_Encrypt()"),
     },
 }

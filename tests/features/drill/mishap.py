@@ -17,11 +17,11 @@ import sys
 
 STATE = pathlib.Path(os.environ["MISHAP_STATE"])
 KIND, _, STEP = os.environ.get("MISHAP", "").partition(" ")
-STEPS_MAX = 30
+STEPS_MAX = 40
 ONE_HSM = ["--hsm-id", os.environ["MISHAP_HSM"]]
 # Maps each fault to its 'localhsm fault set' options. Throttle four requests, because the client then stops retrying.
 FAULTS = {"throttled": ["--requests", "4"], "lost-answer": ["--requests", "1"], "lost-write": ONE_HSM,
-          "unreachable": ONE_HSM, "refuses": ONE_HSM}
+          "unreachable": ONE_HSM, "refuses": ONE_HSM, "outage": []}
 
 
 def is_due(step):
@@ -48,7 +48,7 @@ def fault(*words):
 def at_hsms(step):
     happens = is_due(step)
     if happens and KIND != "killed":
-        fault("set", "--kind", KIND, *FAULTS[KIND])
+        fault("set", "--kind", "unreachable" if KIND == "outage" else KIND, *FAULTS[KIND])
     try:
         yield
     finally:
@@ -112,7 +112,7 @@ def python(script):
             operation, botocore.exceptions.ClientError({"Error": {"Code": "ThrottlingException"}}, operation)))
     else:
         import cryptoki
-        intercept(cryptoki.Module, "ask", at_hsms)
+        intercept(cryptoki.Module, "ask", lambda function: at_hsms(function + "()"))
     runpy.run_path(script)
 
 

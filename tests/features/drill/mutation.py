@@ -31,6 +31,7 @@ IN_CI = {
     "user-password.sh": ("safe",),
     "retire.sh": ("a failed wrap is only logged",),
     "token-key.py": ("a failed search finds nothing",),
+    "service.py": ("safe", "no new login", "an ignored return code"),
 }
 DONE, UNFINISHED, HARMED = "done", "unfinished", "harmed"
 
@@ -123,6 +124,11 @@ def state_of_kms(estate):
     return by_count(count) if works or count > 1 else UNFINISHED
 
 
+def state_of_service(estate):
+    responses = [pathlib.Path(path).read_bytes() for path in glob.glob(estate.path("response-*"))]
+    return by_count(sum(len(response) == 16 and any(response) for response in responses), 6)
+
+
 STATES = {
     "root-key.sh": lambda estate: by_count(labels_of(estate).count("root")),
     "token-key.py": lambda estate: by_count(labels_of(estate).count("root")),
@@ -135,6 +141,7 @@ STATES = {
     "quorum.sh": state_of_quorum,
     "hsms.sh": lambda estate: by_count(len(hsms_of(estate)), 4),
     "kms-key.py": state_of_kms,
+    "service.py": state_of_service,
 }
 
 

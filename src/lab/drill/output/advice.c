@@ -24,6 +24,40 @@
 #define IS_ON_ALL_HSMS "grep -q '\"full\"' list && ! grep -q inconsistent list"
 #define RETRY "for try in 1 2 3; do step && break\n[ $try != 3 ] || exit 1; sleep 1; done\n"
 
+/* These examples are for applications. The manual has complete programs in Python and Java. */
+#define RECONNECT                                                                                  \
+	"def sign(data):\n"                                                                        \
+	"    global session, key\n"                                                                \
+	"    for attempt in range(4):\n"                                                           \
+	"        try:\n"                                                                           \
+	"            if attempt > 0:\n"                                                            \
+	"                time.sleep(0.1 * 2 ** attempt)\n"                                         \
+	"                library.closeAllSessions(slot)\n"                                         \
+	"                session = library.openSession(slot, CKF_RW_SESSION)\n"                    \
+	"                session.login(pin)\n"                                                     \
+	"                key = find_key(session)\n"                                                \
+	"            return session.sign(key, data, mechanism)\n"                                  \
+	"        except PyKCS11Error:\n"                                                           \
+	"            if attempt == 3:\n"                                                           \
+	"                raise\n"
+#define RETRY_IN_JAVA                                                                              \
+	"for (int attempt = 0; ; attempt++) {\n"                                                   \
+	"    try {\n"                                                                              \
+	"        if (attempt > 0) {\n"                                                             \
+	"            Thread.sleep(100L << attempt);\n"                                             \
+	"            key = findOrCreateKey();\n"                                                   \
+	"        }\n"                                                                              \
+	"        return sign(key, data);\n"                                                        \
+	"    } catch (Exception e) {\n"                                                            \
+	"        if (attempt == 3) throw e;\n"                                                     \
+	"    }\n"                                                                                  \
+	"}\n"
+#define SEE_GUIDE "The manual's page services.md has complete programs in Python and Java."
+
+#define IGNORED_ERROR "ignored-error", "The command reports success after an operation failed"
+#define ALLOW_FAILED_REQUESTS                                                                      \
+	"If the command tests a service that reports a failed request to its caller, add "         \
+	"--allow-failed-requests. "
 #define FAILED_READ                                                                                \
 	"failed-read", "The command treats a failed query as an empty result",                     \
 	    "Stop the script if a login or a list command fails. A failed query doesn't mean "     \
@@ -65,6 +99,34 @@ static const struct row {
 	    "fresh copy of that directory for each trial.",
 	    "state=./state\n"
 	    "mkdir -p \"$state\"\n"}},
+    {PROBLEM_NO_LOGIN, RESOURCE_OTHER,
+	{"no-login", "The application doesn't log in again after a lost connection",
+	    "After an error, close the sessions, log in again, find your keys again, and "
+	    "retry. " SEE_GUIDE,
+	    RECONNECT}},
+    {PROBLEM_NO_RECOVERY, RESOURCE_OTHER,
+	{"no-recovery", "The application doesn't recover from a temporary failure",
+	    "After an error, don't reuse anything that you obtained before it. Find your token "
+	    "keys "
+	    "again, and create your session keys again, because an outage destroys them. In PKCS "
+	    "#11, open a new session and log in first. " SEE_GUIDE,
+	    RECONNECT, RETRY_IN_JAVA}},
+    {PROBLEM_IGNORED_CALL, RESOURCE_OTHER,
+	{IGNORED_ERROR,
+	    ALLOW_FAILED_REQUESTS
+	    "Otherwise, check the result of every call. Retry a failed operation, and exit with a "
+	    "nonzero status if it keeps failing. " SEE_GUIDE,
+	    RECONNECT, RETRY_IN_JAVA}},
+    {PROBLEM_IGNORED_COMMAND, RESOURCE_OTHER,
+	{IGNORED_ERROR,
+	    ALLOW_FAILED_REQUESTS
+	    "Otherwise, check each response, and stop as soon as a step fails.",
+	    CHECK_RESPONSE}},
+    {PROBLEM_NO_CALL_RETRY, RESOURCE_OTHER,
+	{"no-retry", "The application has to be restarted after a temporary failure",
+	    "Retry the failed call in the application. Before you create a token key again, check "
+	    "whether it already exists. " SEE_GUIDE,
+	    RECONNECT, RETRY_IN_JAVA}},
     {PROBLEM_TIMEOUT, RESOURCE_OTHER,
 	{"endless", "The command doesn't finish",
 	    "Limit the number of attempts in every retry loop. If the script just needs more time "
@@ -207,4 +269,13 @@ const struct drill_advice *drill_advice(const struct drill_trial *trial)
 		   (rows[i].resource != RESOURCE_OTHER && rows[i].resource != resource)))
 		i++;
 	return &rows[i].advice;
+}
+
+const char *drill_example(const struct drill_trial *trial)
+{
+	const struct drill_advice *advice = drill_advice(trial);
+
+	return advice->java_example && trial->command && starts_with(trial->command, "java:")
+		   ? advice->java_example
+		   : advice->example;
 }

@@ -4,8 +4,10 @@
  */
 #include "lab/drill/output/private.h"
 
+#include "base/array.h"
 #include "base/guess.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static enum problem_kind cause_of_guess(int guess)
@@ -67,6 +69,17 @@ static enum problem_kind cause_of_difference(const struct drill_trial *trial)
 								: PROBLEM_SKIPPED;
 }
 
+static enum problem_kind cause_with_right_state(const struct drill_trial *trial)
+{
+	const bool is_call = trial->change && trial->change->is_from_library;
+
+	if (trial->lapse.reason == REASON_IGNORED_ERROR)
+		return is_call ? PROBLEM_IGNORED_CALL : PROBLEM_IGNORED_COMMAND;
+	if (trial->verdict == DRILL_STUCK)
+		return PROBLEM_SECOND_RUN;
+	return is_call ? PROBLEM_NO_CALL_RETRY : PROBLEM_NO_RETRY;
+}
+
 static enum problem_kind cause_of(const struct drill_trial *trial)
 {
 	const struct drill_difference *worst =
@@ -81,6 +94,8 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 		return cause_of_guess(trial->guess);
 	if (!trial->was_injected)
 		return PROBLEM_NOT_INJECTED;
+	if (trial->lapse.reason == REASON_NO_RECOVERY && trial->verdict != DRILL_LOST)
+		return trial->lapse.lacks_login ? PROBLEM_NO_LOGIN : PROBLEM_NO_RECOVERY;
 	if (drill_has_timeout(trial))
 		return PROBLEM_TIMEOUT;
 	if (worst && worst->kind == DIFF_LOCKED_OUT)
@@ -90,7 +105,7 @@ static enum problem_kind cause_of(const struct drill_trial *trial)
 	if (worst && worst->resource == RESOURCE_FILE)
 		return PROBLEM_OUTPUT;
 	if (!worst)
-		return trial->verdict == DRILL_STUCK ? PROBLEM_SECOND_RUN : PROBLEM_NO_RETRY;
+		return cause_with_right_state(trial);
 	if (trial->change->is_read && (trial->continued_after_fault || trial->n_runs == 1))
 		return strcmp(trial->change->kind, DRILL_WRAP) == 0 ? PROBLEM_IGNORED
 								    : PROBLEM_READ;
@@ -142,20 +157,47 @@ bool drill_is_in_finding(
 	return a.cause == b.cause && a.resource == b.resource && a.guess == b.guess;
 }
 
-bool drill_represents_finding(const struct drill_view *view, const struct drill_trial *trial)
+int drill_named_guess(const struct drill_trial *lead)
 {
-	const struct drill *drill = view->drill;
-	const enum drill_verdict severity = drill_severity(trial);
+	return cause_of(lead) == PROBLEM_NO_LOGIN ? GUESS_PKCS11_LOGIN_AFTER_OUTAGE : lead->guess;
+}
 
-	if (!is_finding(view, trial))
-		return false;
-	for (const struct drill_trial *other = drill->trials;
-	     other < drill->trials + drill->n_trials; other++) {
-		const enum drill_verdict other_severity = drill_severity(other);
-
-		if ((other_severity > severity || (other_severity == severity && other < trial)) &&
-		    drill_is_in_finding(view, trial, other))
-			return false;
+size_t drill_problem_number(const struct problems *problems, const struct drill_trial *trial)
+{
+	for (size_t i = 0; i < problems->count; i++) {
+		if (drill_is_in_finding(problems->view, problems->leads[i], trial))
+			return i + 1;
 	}
-	return true;
+	return 0;
+}
+
+static int compare_leads(const void *left, const void *right, void *context)
+{
+	const struct drill_view *view = ((const struct problems *)context)->view;
+	const struct drill_trial *a = *(const struct drill_trial *const *)left;
+	const struct drill_trial *b = *(const struct drill_trial *const *)right;
+	int order = COMPARE(drill_depends_on_guess(view, a), drill_depends_on_guess(view, b));
+
+	if (order == 0)
+		order = COMPARE(drill_severity(b), drill_severity(a));
+	return order != 0 ? order : COMPARE(a, b);
+}
+
+struct problems drill_find_problems(const struct drill_view *view)
+{
+	struct problems problems = {.view = view};
+
+	for (size_t i = 0; i < view->drill->n_trials; i++) {
+		const struct drill_trial *trial = &view->drill->trials[i];
+		const size_t number = drill_problem_number(&problems, trial);
+
+		if (number == 0 && is_finding(view, trial) && problems.count < PROBLEMS_MAX)
+			problems.leads[problems.count++] = trial;
+		else if (number > 0 &&
+			 drill_severity(trial) > drill_severity(problems.leads[number - 1]))
+			problems.leads[number - 1] = trial;
+	}
+	qsort_r((void *)problems.leads, problems.count, sizeof(const struct drill_trial *),
+	    compare_leads, &problems);
+	return problems;
 }

@@ -7,6 +7,7 @@
 #include "base/guess.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 /*
@@ -28,6 +29,11 @@ static void say_fault(struct page *page, const struct drill_trial *trial)
 		    kind);
 	else if (trial->fault == TRIAL_UNREACHABLE && change->is_read && change->is_call)
 		page_say(page, "The AWS endpoint was unreachable during the '%s' request.", kind);
+	else if (trial->fault == TRIAL_UNREACHABLE && change->is_operation)
+		page_say(page,
+		    "The whole cluster was unreachable during the '%s' request, which ended the "
+		    "login and destroyed the session keys.",
+		    kind);
 	else if (trial->fault == TRIAL_UNREACHABLE && change->is_read)
 		page_say(page, "The whole cluster was unreachable during the '%s' request.", kind);
 	else if (trial->fault == TRIAL_UNREACHABLE)
@@ -143,9 +149,29 @@ static void say_status(
 		    trial->runs[run].status);
 }
 
+static void say_lapse(struct page *page, const struct drill_trial *trial)
+{
+	const struct drill_lapse *lapse = &trial->lapse;
+
+	if (lapse->reason == REASON_NO_RECOVERY) {
+		page_say(page, "The fault ended, but the process ");
+		page_quote(page, lapse->program);
+		page_say(page,
+		    " never worked again. Its last %u calls failed, and the last error was ",
+		    lapse->n_failed);
+		page_quote(page, lapse->error);
+		page_say(page, ". ");
+	} else if (lapse->reason == REASON_IGNORED_ERROR) {
+		page_say(page, "The command completed only %u of the baseline's %u '%s' %s. ",
+		    lapse->n_completed, lapse->n_expected, trial->change->kind,
+		    plural(lapse->n_expected, "operation", "operations"));
+	}
+}
+
 static void put_status(
     struct page *page, const struct drill *drill, const struct drill_trial *trial)
 {
+	say_lapse(page, trial);
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		page_say(page, "%s", i > 0 ? " " : "");
 		say_status(page, drill, trial, i);
@@ -192,7 +218,11 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 {
 	if (trial->verdict != DRILL_STUCK)
 		return;
-	if (drill_has_damage(trial))
+	if (trial->lapse.reason == REASON_NO_RECOVERY)
+		page_say(page,
+		    "In production, the application would be down until someone restarts it. "
+		    "The drill didn't rerun the command, because a restart hides this bug.");
+	else if (drill_has_damage(trial))
 		page_say(page, "The command caused damage: a resource was duplicated, deleted, or "
 			       "made inaccessible. Rerunning the command didn't undo the damage.");
 	else if (trial->differences.count > 0)
@@ -204,6 +234,15 @@ static void put_impact(struct page *page, const struct drill_trial *trial)
 	page_fact(page, "Impact");
 }
 
+static void put_login_guess(struct page *page)
+{
+	page_say(page, "This result relies on the guess %s. ",
+	    guess_name(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
+	page_say_visible(page, guess_text(GUESS_PKCS11_LOGIN_AFTER_OUTAGE));
+	page_say(page, " To turn this finding off, add --allow-no-recovery.");
+	page_fact(page, "Guess");
+}
+
 static void put_facts(
     struct page *page, const struct drill *drill, const struct drill_trial *trial, size_t max)
 {
@@ -211,6 +250,8 @@ static void put_facts(
 	put_status(page, drill, trial);
 	put_differences(page, &trial->differences, max);
 	put_impact(page, trial);
+	if (trial->lapse.lacks_login)
+		put_login_guess(page);
 }
 
 static void put_advice(struct page *page, const struct drill_trial *trial)
@@ -219,7 +260,7 @@ static void put_advice(struct page *page, const struct drill_trial *trial)
 
 	page_say(page, "%s For example:", advice->sentence);
 	page_fact(page, "Fix");
-	page_put_lines(page, advice->shell);
+	page_put_lines(page, drill_example(trial));
 }
 
 static void put_reproduction_command(
@@ -323,12 +364,16 @@ static void put_next_steps(
 		put_output(page, trial, last, false);
 }
 
-void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
+void drill_append_finding(const struct problems *problems, const struct drill_trial *trial,
     struct bytes *cause, struct bytes *facts)
 {
+	const struct drill_view *view = problems->view;
+	const size_t number = drill_problem_number(problems, trial);
 	struct page page;
 
 	page_begin_plain(&page, cause);
+	if (number > 0)
+		page_say(&page, "Problem %zu of %zu: ", number, problems->count);
 	page_say(&page, "%s (%s)", title_of(trial), drill_result_name(trial));
 	page_end_plain(&page);
 	page_begin_plain(&page, facts);
@@ -337,73 +382,75 @@ void drill_append_finding(const struct drill_view *view, const struct drill_tria
 	page_end_plain(&page);
 }
 
-/* Numbers the problems consecutively across both sections of the report. */
-struct numbering {
-	size_t last, total;
+struct heading {
+	char text[200];
 };
 
-static size_t count_findings(const struct drill_view *view, bool depends_on_guess)
+static struct heading heading_of(const struct problems *problems, size_t number)
 {
-	size_t count = 0;
-
-	for (size_t i = 0; i < view->drill->n_trials; i++) {
-		const struct drill_trial *trial = &view->drill->trials[i];
-
-		count += drill_represents_finding(view, trial) &&
-			 drill_depends_on_guess(view, trial) == depends_on_guess;
-	}
-	return count;
-}
-
-static void put_finding(struct page *page, const struct drill_view *view,
-    const struct drill_trial *lead, struct numbering *numbering)
-{
+	const struct drill *drill = problems->view->drill;
+	const struct drill_trial *lead = problems->leads[number - 1];
+	struct heading heading;
 	size_t n_trials = 0;
 
-	for (size_t i = 0; i < view->drill->n_trials; i++)
-		n_trials += drill_is_in_finding(view, lead, &view->drill->trials[i]);
-	page_put(page, PAGE_HEADING, "Problem %zu of %zu: %s (%zu %s)", ++numbering->last,
-	    numbering->total, drill_advice(lead)->title, COUNTED(n_trials, "trial"));
+	for (size_t i = 0; i < drill->n_trials; i++)
+		n_trials += drill_is_in_finding(problems->view, lead, &drill->trials[i]);
+	(void)snprintf(heading.text, sizeof(heading.text), "Problem %zu of %zu: %s (%zu %s)",
+	    number, problems->count, drill_advice(lead)->title, COUNTED(n_trials, "trial"));
+	return heading;
+}
+
+/* Markdown has no syntax for anchors, but GitHub and GitLab derive one from each heading. */
+static void append_markdown_anchor(struct bytes *out, const char *heading)
+{
+	for (const char *at = heading; *at != '\0'; at++) {
+		if (isalnum((unsigned char)*at))
+			bytes_append_char(out, (char)tolower((unsigned char)*at));
+		else if (*at == ' ' || *at == '-')
+			bytes_append_char(out, '-');
+	}
+}
+
+void drill_say_link(struct page *page, const struct problems *problems, size_t number)
+{
+	if (page->form == PAGE_HTML) {
+		bytes_append_format(
+		    &page->block, " <a href=\"#problem-%zu\">#%zu</a>", number, number);
+		return;
+	}
+	bytes_append_format(&page->block, " [#%zu](#", number);
+	append_markdown_anchor(&page->block, heading_of(problems, number).text);
+	bytes_append_char(&page->block, ')');
+}
+
+static void put_finding(struct page *page, const struct problems *problems, size_t number)
+{
+	const struct drill_view *view = problems->view;
+	const struct drill_trial *lead = problems->leads[number - 1];
+	char id[32];
+
+	(void)snprintf(id, sizeof(id), "problem-%zu", number);
+	page_section(page, id);
+	page_put(page, PAGE_HEADING, "%s", heading_of(problems, number).text);
 	put_facts(page, view->drill, lead, DIFFERENCES_MAX);
 	put_other_trials(page, view, lead);
 	put_next_steps(page, view, lead);
+	page_end_section(page);
 }
 
-/*
- * Prints one section of the report's list of problems. If 'depends_on_guess' is true, prints the
- * problems that would occur only if AWS behaved differently from localhsm. Otherwise, prints all
- * other problems. On a terminal, the worst problem comes last, because earlier lines scroll out of
- * view.
- */
-static void put_section(struct page *page, const struct drill_view *view, bool depends_on_guess,
-    struct numbering *numbering)
+void drill_put_findings(struct page *page, const struct problems *problems)
 {
-	const size_t count = count_findings(view, depends_on_guess);
+	size_t n_certain = 0;
 
-	if (count > 0 && depends_on_guess)
-		page_put(page, PAGE_HEADING,
-		    "Problems that could occur if AWS behaves differently from localhsm");
-	else if (count > 0 && count < numbering->total)
-		page_put(
-		    page, PAGE_HEADING, "Problems found with localhsm's default simulation of AWS");
-	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
-		const unsigned severity = page->is_screen ? rank : DRILL_LOST - rank;
-
-		for (size_t i = 0; i < view->drill->n_trials; i++) {
-			const struct drill_trial *trial = &view->drill->trials[i];
-
-			if (drill_severity(trial) == severity &&
-			    drill_represents_finding(view, trial) &&
-			    drill_depends_on_guess(view, trial) == depends_on_guess)
-				put_finding(page, view, trial, numbering);
-		}
+	for (size_t i = 0; i < problems->count; i++)
+		n_certain += !drill_depends_on_guess(problems->view, problems->leads[i]);
+	for (size_t i = 0; i < problems->count; i++) {
+		if (i == n_certain)
+			page_put(page, PAGE_HEADING,
+			    "Problems that could occur if AWS behaves differently from localhsm");
+		else if (i == 0 && n_certain < problems->count)
+			page_put(page, PAGE_HEADING,
+			    "Problems found with localhsm's default simulation of AWS");
+		put_finding(page, problems, i + 1);
 	}
-}
-
-void drill_put_findings(struct page *page, const struct drill_view *view)
-{
-	struct numbering numbering = {0, count_findings(view, false) + count_findings(view, true)};
-
-	put_section(page, view, page->is_screen, &numbering);
-	put_section(page, view, !page->is_screen, &numbering);
 }

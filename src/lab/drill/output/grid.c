@@ -15,12 +15,13 @@
  * These widths keep the text grid within 80 columns. A name that would be cut to fewer than
  * SUBJECT_WIDTH_MIN characters is omitted.
  */
-#define LABEL_WIDTH_MAX 27
+#define GRID_WIDTH 80
+#define INDENT 2
 #define SUBJECT_WIDTH_MIN 6
 #define CELL_WIDTH 6
 #define ELLIPSIS "..."
 
-enum { MARK_DAMAGE = DRILL_VERDICTS, MARK_HANG, MARK_MISSED, MARK_NONE, MARKS };
+enum { MARK_DAMAGE = DRILL_VERDICTS, MARK_HANG, MARK_DOWN, MARK_MISSED, MARK_NONE, MARKS };
 
 static const struct mark {
 	const char *word;
@@ -44,6 +45,8 @@ static const struct mark {
 	"The command and its rerun both failed. A resource was duplicated, deleted, or made "
 	"inaccessible."},
     [MARK_HANG] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
+    [MARK_DOWN] = {"stuck", "STUCK", PAGE_BAD,
+	"A process kept running, but never worked again. The command wasn't rerun."},
     [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
 	"No fault was injected, because the command never sent the request that was supposed to "
 	"fail."},
@@ -53,7 +56,8 @@ static const struct mark {
 
 static const char *const fault_meanings[TRIAL_FAULTS] = {
     [TRIAL_UNREACHABLE] = ("This fault makes one HSM unreachable during a change, or all HSMs "
-			   "unreachable during a read-only request."),
+			   "unreachable during a read-only request. During a cryptographic "
+			   "operation, it also ends the login and destroys the session keys."),
     [TRIAL_REFUSES] = "One HSM rejects the change.",
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
@@ -64,8 +68,15 @@ static const char *const fault_meanings[TRIAL_FAULTS] = {
 
 struct grid {
 	struct page *page;
-	size_t label_width;
+	const struct problems *problems;
+	size_t label_max; /* The space that the cells leave for the row labels. */
+	size_t label_width, widths[TRIAL_FAULTS];
 	int gap; /* The number of spaces between columns. */
+};
+
+/* The text of a cell in plain text output, such as "SILENT#2" for a trial in problem 2. */
+struct cell {
+	char text[32];
 };
 
 static const struct mark *mark_of(const struct drill_trial *trial)
@@ -74,6 +85,8 @@ static const struct mark *mark_of(const struct drill_trial *trial)
 
 	if (mark == DRILL_SAME && trial->change && !trial->was_injected)
 		mark = MARK_MISSED;
+	else if (mark == DRILL_STUCK && trial->lapse.reason == REASON_NO_RECOVERY)
+		mark = MARK_DOWN;
 	else if (mark == DRILL_STUCK && drill_severity(trial) > DRILL_STUCK)
 		mark = drill_has_damage(trial) ? MARK_DAMAGE : MARK_HANG;
 	return &marks[mark];
@@ -90,12 +103,34 @@ static bool is_in_grid(const struct drill *drill, size_t index)
 	       !drill_is_repetition(&drill->trials[index]);
 }
 
-static void say_mark(struct page *page, const struct mark *mark)
+static struct cell cell_of(const struct grid *grid, const struct drill_trial *trial)
 {
-	if (page->form == PAGE_TEXT)
-		page_say(page, "%s", mark->narrow);
+	const size_t number = trial ? drill_problem_number(grid->problems, trial) : 0;
+	struct cell cell;
+
+	if (number > 0)
+		(void)snprintf(
+		    cell.text, sizeof(cell.text), "%s#%zu", mark_of(trial)->narrow, number);
 	else
-		page_say_toned(page, mark->tone, mark->word);
+		(void)snprintf(cell.text, sizeof(cell.text), "%s", mark_of(trial)->narrow);
+	return cell;
+}
+
+/* Writes a trial's result as a cell of plain text. 'trial' is NULL if the trial doesn't exist. */
+static void append_cell(const struct grid *grid, const struct drill_trial *trial)
+{
+	page_append_colored(grid->page, mark_of(trial)->tone, cell_of(grid, trial).text);
+}
+
+/* Works like append_cell(), but for Markdown and HTML. */
+static void put_cell(const struct grid *grid, const struct drill_trial *trial)
+{
+	const size_t number = trial ? drill_problem_number(grid->problems, trial) : 0;
+
+	page_say_toned(grid->page, mark_of(trial)->tone, mark_of(trial)->word);
+	if (number > 0)
+		drill_say_link(grid->page, grid->problems, number);
+	page_end_block(grid->page, PAGE_CELL);
 }
 
 /*
@@ -113,7 +148,8 @@ static size_t width_of(const struct bytes *text)
  * Builds a row label such as "user-create:2 alice". The resource name may be truncated. The request
  * type and number are always shown in full, because users pass them to --only.
  */
-static void make_label(const struct drill_change *change, struct bytes *label)
+static void make_label(
+    const struct grid *grid, const struct drill_change *change, struct bytes *label)
 {
 	struct bytes subject = BYTES_INIT;
 	size_t room, len = 0;
@@ -121,7 +157,7 @@ static void make_label(const struct drill_change *change, struct bytes *label)
 	visible_append_line(label, change->kind);
 	bytes_append_format(label, ":%u", change->ordinal);
 	visible_append_line(&subject, change->subject);
-	room = label->len < LABEL_WIDTH_MAX ? LABEL_WIDTH_MAX - label->len - 1 : 0;
+	room = label->len < grid->label_max ? grid->label_max - label->len - 1 : 0;
 	if (subject.len > 0 && width_of(&subject) <= room) {
 		bytes_append_format(label, " %s", bytes_text(&subject));
 	} else if (subject.len > 0 && room >= SUBJECT_WIDTH_MIN) {
@@ -133,15 +169,15 @@ static void make_label(const struct drill_change *change, struct bytes *label)
 	bytes_done(&subject);
 }
 
-static size_t measure_labels(const struct drill *drill)
+static size_t measure_labels(const struct grid *grid, const struct drill *drill)
 {
 	size_t widest = strlen("Request");
 
 	for (size_t i = 0; is_in_grid(drill, i); i++) {
 		struct bytes label = BYTES_INIT;
 
-		make_label(drill->trials[i].change, &label);
-		if (width_of(&label) > widest && width_of(&label) <= LABEL_WIDTH_MAX)
+		make_label(grid, drill->trials[i].change, &label);
+		if (width_of(&label) > widest && width_of(&label) <= grid->label_max)
 			widest = width_of(&label);
 		bytes_done(&label);
 	}
@@ -165,15 +201,32 @@ static const char *second_heading_line(enum trial_fault fault)
  */
 static int padding(const struct grid *grid, enum trial_fault fault, size_t len)
 {
-	size_t head = strlen(second_heading_line(fault));
+	return (int)(grid->widths[fault] - len) + grid->gap;
+}
 
-	return (int)((head > CELL_WIDTH ? head : CELL_WIDTH) - len) + grid->gap;
+static void measure(struct grid *grid, const struct drill *drill)
+{
+	grid->label_max = GRID_WIDTH - INDENT;
+	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
+		const size_t head = strlen(second_heading_line(fault));
+		size_t width = head > CELL_WIDTH ? head : CELL_WIDTH;
+
+		for (size_t i = 0; is_in_grid(drill, i); i++) {
+			if (drill->trials[i].fault == fault &&
+			    strlen(cell_of(grid, &drill->trials[i]).text) > width)
+				width = strlen(cell_of(grid, &drill->trials[i]).text);
+		}
+		grid->widths[fault] = width;
+		grid->label_max -= 1 + width;
+	}
+	grid->label_width = measure_labels(grid, drill);
+	grid->gap = grid->label_width + TRIAL_FAULTS <= grid->label_max ? 2 : 1;
 }
 
 static void put_text_head(const struct grid *grid)
 {
 	struct bytes *out = page_raw(grid->page);
-	int blanks = 2 + (int)grid->label_width + grid->gap;
+	int blanks = INDENT + (int)grid->label_width + grid->gap;
 
 	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
 		const char *name = trial_fault_name(fault);
@@ -193,23 +246,23 @@ static void put_text_head(const struct grid *grid)
 	}
 }
 
-static void put_text_row(
-    const struct grid *grid, const struct drill_change *change, const struct mark *const *cells)
+static void put_text_row(const struct grid *grid, const struct drill_change *change,
+    const struct drill_trial *const *cells)
 {
 	struct bytes *out = grid->page->out, label = BYTES_INIT;
 	int blanks;
 
-	make_label(change, &label);
+	make_label(grid, change, &label);
 	bytes_append_format(out, "\n  %s", bytes_text(&label));
 	blanks = (int)grid->label_width + grid->gap - (int)width_of(&label);
 	if (blanks < 1) {
 		bytes_append_char(out, '\n');
-		blanks = 2 + (int)grid->label_width + grid->gap;
+		blanks = INDENT + (int)grid->label_width + grid->gap;
 	}
 	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
 		bytes_append_format(out, "%*s", blanks, "");
-		page_append_colored(grid->page, cells[fault]->tone, cells[fault]->narrow);
-		blanks = padding(grid, fault, strlen(cells[fault]->narrow));
+		append_cell(grid, cells[fault]);
+		blanks = padding(grid, fault, strlen(cell_of(grid, cells[fault]).text));
 	}
 	out->failed = out->failed || bytes_failed(&label);
 	bytes_done(&label);
@@ -226,15 +279,15 @@ static void put_table_head(struct page *page)
 	page_table(page, heads, ARRAY_LENGTH(heads));
 }
 
-static void put_table_row(
-    struct page *page, const struct drill_change *change, const struct mark *const *cells)
+static void put_table_row(const struct grid *grid, const struct drill_change *change,
+    const struct drill_trial *const *cells)
 {
+	struct page *page = grid->page;
+
 	page_say(page, "%s:%u%s", change->kind, change->ordinal, *change->subject ? " " : "");
 	page_put_quoted(page, change->subject);
-	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
-		say_mark(page, cells[fault]);
-		page_end_block(page, PAGE_CELL);
-	}
+	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++)
+		put_cell(grid, cells[fault]);
 }
 
 /*
@@ -252,19 +305,19 @@ static size_t put_faults(const struct grid *grid, const struct drill *drill)
 		put_table_head(grid->page);
 	while (is_in_grid(drill, at)) {
 		const struct drill_change *change = drill->trials[at].change;
-		const struct mark *cells[TRIAL_FAULTS];
+		const struct drill_trial *cells[TRIAL_FAULTS];
 
 		for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
 			bool was_tried = is_in_grid(drill, at) &&
 					 drill->trials[at].change == change &&
 					 drill->trials[at].fault == fault;
 
-			cells[fault] = mark_of(was_tried ? &drill->trials[at++] : NULL);
+			cells[fault] = was_tried ? &drill->trials[at++] : NULL;
 		}
 		if (is_text)
 			put_text_row(grid, change, cells);
 		else
-			put_table_row(grid->page, change, cells);
+			put_table_row(grid, change, cells);
 	}
 	if (!is_text)
 		page_end_table(grid->page);
@@ -283,8 +336,7 @@ static void put_guesses(const struct grid *grid, const struct drill_trial *trial
 		page_table(page, heads, ARRAY_LENGTH(heads));
 		for (size_t i = 0; i < count; i++) {
 			page_put_quoted(page, trials[i].name);
-			say_mark(page, mark_of(&trials[i]));
-			page_end_block(page, PAGE_CELL);
+			put_cell(grid, &trials[i]);
 			page_put(page, PAGE_CELL, "%s",
 			    guess_alternative((enum guess_id)trials[i].guess));
 		}
@@ -296,10 +348,8 @@ static void put_guesses(const struct grid *grid, const struct drill_trial *trial
 		    (int)strlen(trials[i].name) > widest ? (int)strlen(trials[i].name) : widest;
 	bytes_append_format(page_raw(page), "  %-*s  %s", widest, heads[0], heads[1]);
 	for (size_t i = 0; i < count; i++) {
-		const struct mark *mark = mark_of(&trials[i]);
-
 		bytes_append_format(page->out, "\n  %-*s  ", widest, trials[i].name);
-		page_append_colored(page, mark->tone, mark->narrow);
+		append_cell(grid, &trials[i]);
 	}
 }
 
@@ -375,17 +425,15 @@ static void put_repetitions(const struct grid *grid, const struct drill_trial *t
 		page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0, n_with_suffix; i < count; i++) {
 		const struct drill_trial *worst = find_worst(trials, count, i, &n_with_suffix);
-		const struct mark *mark = worst ? mark_of(worst) : NULL;
 
-		if (mark && page->form == PAGE_TEXT) {
+		if (worst && page->form == PAGE_TEXT) {
 			bytes_append_format(
 			    page->out, "\n  %-*s  %6zu  ", widest, suffix_of(worst), n_with_suffix);
-			page_append_colored(page, mark->tone, mark->narrow);
-		} else if (mark) {
+			append_cell(grid, worst);
+		} else if (worst) {
 			page_put_quoted(page, suffix_of(worst));
 			page_put(page, PAGE_CELL, "%zu", n_with_suffix);
-			say_mark(page, mark);
-			page_end_block(page, PAGE_CELL);
+			put_cell(grid, worst);
 		}
 	}
 	if (page->form != PAGE_TEXT)
@@ -409,11 +457,15 @@ static void explain_faults(struct page *page, const struct drill *drill, size_t 
 	}
 }
 
-void drill_put_legend(struct page *page, const struct drill *drill)
+static void explain_results(struct page *page, const struct problems *problems)
 {
+	const struct drill *drill = problems->view->drill;
 	static const size_t worst_first[] = {DRILL_LOST, DRILL_SILENT, MARK_DAMAGE, MARK_HANG,
-	    DRILL_STUCK, DRILL_RECOVERED, DRILL_SAME, MARK_MISSED};
+	    MARK_DOWN, DRILL_STUCK, DRILL_RECOVERED, DRILL_SAME, MARK_MISSED};
 
+	page_put(page, PAGE_PARAGRAPH, "The trials had the following results.%s",
+	    problems->count > 0 ? " A number after a result refers to one of the problems above."
+				: "");
 	for (size_t i = 0; i < ARRAY_LENGTH(worst_first); i++) {
 		const struct mark *mark = &marks[worst_first[i]];
 		size_t count = 0;
@@ -429,12 +481,13 @@ void drill_put_legend(struct page *page, const struct drill *drill)
 	}
 }
 
-void drill_put_grid(struct page *page, const struct drill *drill)
+void drill_put_grid(struct page *page, const struct problems *problems)
 {
-	struct grid grid = {.page = page, .label_width = measure_labels(drill)};
+	const struct drill *drill = problems->view->drill;
+	struct grid grid = {.page = page, .problems = problems};
 	size_t n_faults = 0, n_first;
 
-	grid.gap = grid.label_width + TRIAL_FAULTS <= LABEL_WIDTH_MAX ? 2 : 1;
+	measure(&grid, drill);
 	if (is_in_grid(drill, 0)) {
 		n_faults = put_faults(&grid, drill);
 		explain_faults(page, drill, n_faults);
@@ -445,4 +498,5 @@ void drill_put_grid(struct page *page, const struct drill *drill)
 		put_guesses(&grid, drill->trials + n_faults, n_first - n_faults);
 	if (n_first < drill->n_trials)
 		put_repetitions(&grid, drill->trials + n_first, drill->n_trials - n_first);
+	explain_results(page, problems);
 }

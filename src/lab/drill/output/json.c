@@ -26,6 +26,8 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 #define TRIAL_COLUMNS(X, IF)                                                                       \
 	X(TEXT, "trial", trial->name)                                                              \
 	X(TEXT, "verdict", drill_verdict_name(trial->verdict))                                     \
+	IF(trial->lapse.reason != REASON_NONE, TEXT, "reason",                                     \
+	    drill_reason_name(trial->lapse.reason))                                                \
 	IF(trial->verdict == DRILL_STUCK, BOOL, "harmed", drill_has_damage(trial))                 \
 	IF(trial->guess >= 0, TEXT, "guess", guess_name((enum guess_id)trial->guess))              \
 	IF(trial->guess >= 0, TEXT, "guess-text", guess_text((enum guess_id)trial->guess))         \
@@ -42,20 +44,24 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 JSON_ROW(put_trial, TRIAL_COLUMNS, const struct drill_view *view, const struct drill_trial *trial)
 
 #define FINDING_COLUMNS(X, IF)                                                                     \
+	X(NUMBER, "number", number)                                                                \
 	X(TEXT, "cause", drill_advice(lead)->cause)                                                \
 	X(TEXT, "verdict", drill_verdict_name(lead->verdict))                                      \
+	IF(lead->lapse.reason != REASON_NONE, TEXT, "reason",                                      \
+	    drill_reason_name(lead->lapse.reason))                                                 \
 	X(BOOL, "fails", drill_severity(lead) >= view->fail_on)                                    \
-	IF(lead->guess >= 0, TEXT, "guess", guess_name((enum guess_id)lead->guess))                \
+	IF(drill_named_guess(lead) >= 0, TEXT, "guess",                                            \
+	    guess_name((enum guess_id)drill_named_guess(lead)))                                    \
 	X(BOOL, "depends-on-guess", drill_depends_on_guess(view, lead))                            \
 	X(TEXT, "title", drill_advice(lead)->title)                                                \
 	X(TEXT, "advice", drill_advice(lead)->sentence)                                            \
-	X(TEXT, "example", drill_advice(lead)->shell)                                              \
+	X(TEXT, "example", drill_example(lead))                                                    \
 	X(TEXTS, "trials",                                                                         \
 	    EACH_IF(                                                                               \
 		view->drill->n_trials, drill_is_in_finding(view, lead, &view->drill->trials[i])),  \
 	    view->drill->trials[i].name)
-JSON_ROW(
-    put_finding, FINDING_COLUMNS, const struct drill_view *view, const struct drill_trial *lead)
+JSON_ROW(put_finding, FINDING_COLUMNS, const struct drill_view *view,
+    const struct drill_trial *lead, size_t number)
 
 #define COUNT_COLUMNS(X, IF)                                                                       \
 	X(NUMBER, "same", drill_count(drill, DRILL_SAME))                                          \
@@ -79,15 +85,15 @@ JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 	X(NUMBER, "reads-without-trial", view->drill->n_skipped_reads)                             \
 	X(TEXTS, "varying-names", EACH(view->drill->n_varying), view->drill->varying[i])           \
 	X(LIST, "limits", EACH(drill_count_caveats(view->drill)), put_limit, view->drill, i)       \
+	X(TEXTS, "untested-requests", EACH(view->drill->untested.count),                           \
+	    view->drill->untested.items[i])                                                        \
 	X(TEXT, "not-compared", DRILL_NOT_COMPARED)                                                \
 	X(NUMBER, "limit-seconds", view->drill->limit_seconds)                                     \
 	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
 	X(TEXT, "protection-text", drill_protection(view->drill))                                  \
 	X(TEXT, "not-protected", DRILL_SHARED)                                                     \
 	X(BOOL, "input-read", view->drill->has_input)                                              \
-	X(LIST, "findings",                                                                        \
-	    EACH_IF(                                                                               \
-		view->drill->n_trials, drill_represents_finding(view, &view->drill->trials[i])),   \
-	    put_finding, view, &view->drill->trials[i])                                            \
+	X(LIST, "findings", EACH(drill_find_problems(view).count), put_finding, view,              \
+	    drill_find_problems(view).leads[i], i + 1)                                             \
 	X(LIST, "trials", EACH(view->drill->n_trials), put_trial, view, &view->drill->trials[i])
 JSON_ANSWER(drill_reply, drill_write_json, DRILL_COLUMNS, const struct drill_view *view)

@@ -6,13 +6,14 @@
 #include <string.h>
 
 static void add_trial(
-    struct junit *junit, const struct drill_view *view, const struct drill_trial *trial)
+    struct junit *junit, const struct problems *problems, const struct drill_trial *trial)
 {
+	const struct drill_view *view = problems->view;
 	const bool is_missed = trial->change && !trial->was_injected;
 
 	bytes_append_text(&junit->name, trial->name);
 	if (trial->verdict != DRILL_SAME || is_missed)
-		drill_append_finding(view, trial, &junit->message, &junit->detail);
+		drill_append_finding(problems, trial, &junit->message, &junit->detail);
 	if (drill_severity(trial) >= view->fail_on)
 		junit_add(junit, JUNIT_FAILED);
 	else
@@ -29,6 +30,7 @@ static const char *suite_of(const struct drill_trial *trial)
 void drill_write_junit(const struct drill_view *view, struct bytes *out)
 {
 	const struct drill *drill = view->drill;
+	const struct problems problems = drill_find_problems(view);
 	struct bytes summary = BYTES_INIT;
 	struct junit junit;
 
@@ -38,9 +40,13 @@ void drill_write_junit(const struct drill_view *view, struct bytes *out)
 
 		if (i == 0 || strcmp(suite_of(trial), suite_of(trial - 1)) != 0)
 			junit_suite(&junit, suite_of(trial));
-		add_trial(&junit, view, trial);
+		add_trial(&junit, &problems, trial);
 	}
 	drill_append_summary(view, &summary);
+	if (drill_passes(view) && drill->n_trials > 0) {
+		bytes_append_char(&summary, ' ');
+		drill_append_untested(drill, &summary);
+	}
 	junit_end(&junit, drill_passes(view), bytes_text(&summary), out);
 	out->failed = out->failed || summary.failed;
 	bytes_done(&summary);

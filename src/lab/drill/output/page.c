@@ -104,12 +104,29 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
  */
 static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
+	struct bytes text = BYTES_INIT;
+
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "In the trials that are marked 'stuck', the command and its rerun both failed, "
 		    "but caused no damage. To make the drill fail in such cases, add '--fail-on "
 		    "stuck'.");
+	drill_append_untested(view->drill, &text);
+	page_say_visible(page, bytes_text(&text));
+	page_end_block(page, PAGE_PARAGRAPH);
+	page->out->failed = page->out->failed || bytes_failed(&text);
+	bytes_done(&text);
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
+}
+
+/* On a terminal, the problems have scrolled out of view by the time that the banner appears. */
+static void put_problem_titles(struct page *page, const struct drill_view *view)
+{
+	const struct problems problems = drill_find_problems(view);
+
+	for (size_t i = 0; i < problems.count; i++)
+		page_put(page, PAGE_PARAGRAPH, "Problem %zu: %s.", i + 1,
+		    drill_advice(problems.leads[i])->title);
 }
 
 static void put_banner(struct page *page, const struct drill_view *view)
@@ -137,11 +154,25 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
 	page_end_block(page, PAGE_PARAGRAPH);
+	if (page->is_screen && !view->shows_output)
+		put_problem_titles(page, view);
 	put_guess_count(page, view);
 	put_limits(page, view, n_missed);
 	if (drill_passes(view) && drill->n_trials > 0)
 		put_remaining_risk(page, view);
 	page_end_banner(page);
+}
+
+static void put_results(struct page *page, const struct drill_view *view)
+{
+	const struct problems problems = drill_find_problems(view);
+
+	drill_put_findings(page, &problems);
+	page_put(page, PAGE_HEADING, "All trials");
+	page_put(page, PAGE_PARAGRAPH,
+	    "Each trial injects one fault and reruns the command if it fails. The drill "
+	    "then compares the users, keys, and clusters with those from the baseline.");
+	drill_put_grid(page, &problems);
 }
 
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out)
@@ -152,18 +183,11 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
 	if (!page.is_screen)
 		put_banner(&page, view);
-	if (view->drill->n_trials > 0)
-		page_put(&page, PAGE_PARAGRAPH,
-		    "Each trial injects one fault and reruns the command if it fails. The drill "
-		    "then compares the users, keys, and clusters with those from the baseline "
-		    "run.");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);
-	} else {
-		drill_put_legend(&page, view->drill);
-		drill_put_grid(&page, view->drill);
-		drill_put_findings(&page, view);
+	} else if (view->drill->n_trials > 0) {
+		put_results(&page, view);
 	}
 	page_put(&page, PAGE_PARAGRAPH, DRILL_PRIVATE " " DRILL_SHARED);
 	page_put(&page, PAGE_PARAGRAPH, "%s", drill_protection(view->drill));

@@ -48,6 +48,9 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 /* Returns a sentence that says how the user's original files were protected. */
 const char *drill_protection(const struct drill *drill);
 
+/* Appends a sentence that lists the types of request that weren't tested. */
+void drill_append_untested(const struct drill *drill, struct bytes *out);
+
 /* causes.c */
 enum problem_kind {
 	PROBLEM_EXIT_STATUS,
@@ -56,6 +59,8 @@ enum problem_kind {
 	/* The tested command relies on a guess that has no more specific problem type. */
 	PROBLEM_GUESS,
 	PROBLEM_NOT_INJECTED,
+	PROBLEM_NO_LOGIN, /* A process never recovered, because it didn't log in again. */
+	PROBLEM_NO_RECOVERY,
 	PROBLEM_TIMEOUT,
 	PROBLEM_PASSWORD,
 	PROBLEM_OUTPUT,
@@ -71,6 +76,11 @@ enum problem_kind {
 	PROBLEM_GAP,
 	PROBLEM_SECOND_RUN,
 	PROBLEM_NO_RETRY,
+	/* The equivalent of PROBLEM_NO_RETRY for a library call. */
+	PROBLEM_NO_CALL_RETRY,
+	/* The trial's reason is REASON_IGNORED_ERROR, for a command or for a library call. */
+	PROBLEM_IGNORED_COMMAND,
+	PROBLEM_IGNORED_CALL,
 };
 /* Identifies the cause of a failure. Trials with the same cause are reported as one problem. */
 struct cause_key {
@@ -82,40 +92,56 @@ struct cause_key {
 struct cause_key drill_cause(const struct drill_trial *trial);
 /* Returns true if the trial reversed a guess, and had a worse result because of that. */
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
-/*
- * Returns true if the report uses this trial as its example of a problem. When several trials fail
- * for the same reason, the example is the one with the worst result. In a tie, it is the earliest
- * one.
- */
-bool drill_represents_finding(const struct drill_view *view, const struct drill_trial *trial);
+/* Returns the guess that a problem's report names, or -1 if there is none. */
+int drill_named_guess(const struct drill_trial *lead);
 /* Returns true if the trials 'trial' and 'lead' are reported as the same problem. */
 bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial);
+
+/* More than the number of distinct values of struct cause_key. */
+#define PROBLEMS_MAX 512
+/*
+ * The problems that a drill found, in the order in which every format numbers them. Problems that
+ * depend on a guess come last. Otherwise, worse problems come first. Each problem is represented by
+ * its worst trial, or by the earliest one in a tie.
+ */
+struct problems {
+	const struct drill_view *view;
+	const struct drill_trial *leads[PROBLEMS_MAX];
+	size_t count;
+};
+struct problems drill_find_problems(const struct drill_view *view);
+/* Returns the number of the trial's problem, counting from 1, or 0 if the trial has no problem. */
+size_t drill_problem_number(const struct problems *problems, const struct drill_trial *trial);
 
 /* advice.c */
 struct drill_advice {
 	const char *cause; /* The name of the failure's cause in JSON output. */
 	const char *title;
-	const char *sentence, *shell; /* The recommended fix, and an example in shell syntax. */
+	const char *sentence, *example; /* The recommended fix, and an example of it. */
+	const char *java_example;       /* The example for a Java application, or NULL. */
 };
 /* Returns the static description of why a trial failed, and of the recommended fix. */
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
+/* Returns the example of the recommended fix that suits the tested command. */
+const char *drill_example(const struct drill_trial *trial);
 
 /* grid.c */
 /* Returns the word that the report shows as a trial's result, such as "recovered" or "hang". */
 const char *drill_result_name(const struct drill_trial *trial);
-/* Prints a legend that explains each type of result and says how many trials had it. */
-void drill_put_legend(struct page *page, const struct drill *drill);
-void drill_put_grid(struct page *page, const struct drill *drill);
+/* Prints the result of every trial, followed by the legends. */
+void drill_put_grid(struct page *page, const struct problems *problems);
 
 /* findings.c */
 /*
  * Describes a trial in plain text. Appends a one-line summary to 'cause', and the details to
  * 'facts'.
  */
-void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
+void drill_append_finding(const struct problems *problems, const struct drill_trial *trial,
     struct bytes *cause, struct bytes *facts);
-void drill_put_findings(struct page *page, const struct drill_view *view);
+void drill_put_findings(struct page *page, const struct problems *problems);
+/* In Markdown or HTML, adds a link to the problem with this number. */
+void drill_say_link(struct page *page, const struct problems *problems, size_t number);
 /*
  * Describes a trial, whether it passed or failed, and includes all of the command's output that was
  * saved.

@@ -94,10 +94,12 @@ static void describe_trials(
 {
 	const size_t count = count_at_least(drill, severity);
 	const bool are_all_severe = count == count_at_least(drill, DRILL_SILENT);
-	size_t n_hung = 0;
+	size_t n_hung = 0, n_down = 0;
 
-	for (size_t i = 0; i < drill->n_trials; i++)
+	for (size_t i = 0; i < drill->n_trials; i++) {
 		n_hung += drill_has_timeout(&drill->trials[i]);
+		n_down += drill->trials[i].lapse.reason == REASON_NO_RECOVERY;
+	}
 	if (severity == DRILL_LOST)
 		bytes_append_format(out, "Drill %s: the command lost key material in %zu of %zu %s",
 		    result, count, COUNTED(drill->n_trials, "trial"));
@@ -109,6 +111,15 @@ static void describe_trials(
 		bytes_append_format(out,
 		    "Drill %s: the command produced a wrong result or failed again when rerun in "
 		    "%zu of %zu %s",
+		    result, count, COUNTED(drill->n_trials, "trial"));
+	else if (n_down == count)
+		bytes_append_format(out,
+		    "Drill %s: the application didn't recover in %zu of %zu %s", result, count,
+		    COUNTED(drill->n_trials, "trial"));
+	else if (n_down > 0)
+		bytes_append_format(out,
+		    "Drill %s: the command produced a wrong result or didn't recover in %zu of %zu "
+		    "%s",
 		    result, count, COUNTED(drill->n_trials, "trial"));
 	else if (n_hung == count)
 		bytes_append_format(out, "Drill %s: the command timed out in %zu of %zu %s", result,
@@ -191,6 +202,18 @@ void drill_append_repeat(
 	bytes_append_format(out, "%s --only ", view->before_only);
 	quoted_append_word(out, trial->name);
 	bytes_append_format(out, " %s", view->after_only);
+}
+
+void drill_append_untested(const struct drill *drill, struct bytes *out)
+{
+	if (drill->untested.count > 0)
+		bytes_append_text(out, "These types of request weren't tested, because the drill "
+				       "can't inject faults into them: ");
+	for (size_t i = 0; i < drill->untested.count; i++)
+		bytes_append_format(out, "%s%s", drill->untested.items[i],
+		    i + 1 < drill->untested.count ? ", " : ". ");
+	bytes_append_text(out, "The drill never tests connecting, logging out, or requests to "
+			       "CloudHSM Classic appliances.");
 }
 
 const char *drill_protection(const struct drill *drill)

@@ -113,19 +113,19 @@ START_TEST(grid_fits_80_columns_and_needs_no_color)
 	add_each_verdict();
 	find(page(PAGE_TEXT),
 	    "\n"
-	    "                                                  lost-  lost-\n"
-	    "  Request                     unreachable refuses write  answer throttled killed\n"
-	    "  user-create:1 alice         STUCK       -       SILENT -      -         recov.\n"
-	    "  user-create:2 <b>|`\\u{1b... -           same    SILENT -      -         -\n"
-	    "  CreateHsm:1                 -           -       -      LOST   -         -\n"
+	    "                                                lost-    lost-\n"
+	    "  Request                   unreachable refuses write    answer throttled killed\n"
+	    "  user-create:1 alice       STUCK#3     -       SILENT#2 -      -         recov.\n"
+	    "  user-create:2 <b>|`\\u{... -           same    SILENT#2 -      -         -\n"
+	    "  CreateHsm:1               -           -       -        LOST#1 -         -\n"
 	    "  AnOperationWithAVeryLongName:1\n"
-	    "                              -           -       -      -      -         same\n"
+	    "                            -           -       -        -      -         same\n"
 	    "\n"
 	    "Each row is a request");
 	ck_assert_ptr_null(strchr(page(PAGE_TEXT), '\033'));
 	ck_assert_ptr_null(strchr(page(PAGE_MARKDOWN), '\033'));
 	drill_write_page(&view, (struct page_medium){PAGE_TEXT, SCREEN_COLUMNS}, &out);
-	find(bytes_text(&out), "\033[1;31mSILENT\033[m");
+	find(bytes_text(&out), "\033[1;31mSILENT#2\033[m");
 }
 END_TEST
 
@@ -135,8 +135,6 @@ START_TEST(problems_are_grouped_by_cause_and_sorted_by_severity)
 
 	add_each_verdict();
 	text = find(page(PAGE_TEXT), "Drill failed: the command produced a wrong result in 3 of 7");
-	text = find(
-	    find(text, "Each trial injects one fault"), "  2 silent      The command reported");
 	text = find(find(text, "Problem 1 of 3: "), "CreateHsm:1:lost-answer (lost)\n");
 	text = find(text,
 	    "Problem 2 of 3: The command's change isn't applied to every HSM (2 trials)\n\n"
@@ -149,7 +147,41 @@ START_TEST(problems_are_grouped_by_cause_and_sorted_by_severity)
 			  "'my script.sh'\n"
 			  "  Fix           ");
 	text = find(find(text, "Problem 3 of 3: "), "user-create:1:unreachable (stuck)\n");
-	find(text, "The second run printed:\n\n  | second");
+	text = find(text, "The second run printed:\n\n  | second");
+	find(find(text, "Each trial injects one fault"), "  2 silent      The command reported");
+}
+END_TEST
+
+START_TEST(every_format_numbers_the_problems_alike_and_links_to_them)
+{
+	static const char *const last = "Problem 3 of 3: The command can't resume after a failure";
+	struct json_writer writer;
+	struct json *data;
+	const struct json *third;
+
+	add_each_verdict();
+	find(page(PAGE_TEXT), last);
+	bytes_clear(&out);
+	drill_write_page(&view, (struct page_medium){PAGE_TEXT, SCREEN_COLUMNS}, &out);
+	find(find(bytes_text(&out), last), "Problem 3: The command can't resume");
+	find(find(page(PAGE_MARKDOWN), last),
+	    "stuck [#3](#problem-3-of-3-the-command-cant-resume-after-a-failure-1-trial)");
+	find(find(page(PAGE_HTML), "<section id=\"problem-3\">\n<h2>Problem 3 of 3"),
+	    "stuck</mark> <a href=\"#problem-3\">#3</a>");
+	bytes_clear(&out);
+	view.fail_on = DRILL_STUCK;
+	drill_write_junit(&view, &out);
+	find(
+	    find(bytes_text(&out), "user-create:1:unreachable"), "Problem 3 of 3: The command can");
+	json_writer_init_tree(&writer);
+	json_write_object(&writer, NULL);
+	drill_write_json(&writer, &view);
+	json_write_end(&writer);
+	data = json_writer_take(&writer);
+	third = json_at(json_member(data, "findings"), 2);
+	ck_assert_int_eq((int)json_number(json_member(third, "number")), 3);
+	ck_assert_str_eq(json_text(third, "cause"), "second-run");
+	json_free(data);
 }
 END_TEST
 
@@ -179,7 +211,7 @@ START_TEST(guess_is_blamed_only_if_it_makes_a_trial_worse)
 	    GUESS_CLI_EXIT_STATUS;
 	trials[1].original_severity = trials[2].original_severity = DRILL_STUCK;
 	find(page(PAGE_TEXT),
-	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
+	    "  +REFUSAL_TEXTS         1  STUCK#1\n  +CLI_EXIT_STATUS       2  LOST#2\n");
 	text = find(page(PAGE_TEXT), "These failures occurred only when");
 	text = find(text, "Other trials  user-create:1:killed+REFUSAL_TEXTS\n");
 	text = find(find(text, "\nProblems that could occur if"), "Problem 2 of 2: ");
@@ -200,11 +232,11 @@ START_TEST(stuck_trial_fails_the_drill_only_on_damage_or_a_hang)
 	    "The drill didn't check");
 	trial->runs[0].timed_out = true;
 	ck_assert(!drill_passes(&view));
-	find(find(page(PAGE_TEXT), " HANG\n"), "user-create:1:killed (hang)");
+	find(find(page(PAGE_TEXT), "user-create:1:killed (hang)"), " HANG#1\n");
 	trial->runs[0].timed_out = false;
 	trial->differences = (struct drill_differences){&second_key, 1};
 	ck_assert(!drill_passes(&view));
-	find(find(page(PAGE_TEXT), " DAMAGE\n"), "user-create:1:killed (damage)");
+	find(find(page(PAGE_TEXT), "user-create:1:killed (damage)"), " DAMAGE#1\n");
 }
 END_TEST
 
@@ -245,7 +277,7 @@ START_TEST(problem_names_its_guess_and_the_probe_script)
 {
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME);
 	add_guess(DRILL_STUCK);
-	find(page(PAGE_TEXT), "guess:TRUSTED_RSA  STUCK\n");
+	find(page(PAGE_TEXT), "guess:TRUSTED_RSA  STUCK#1\n");
 	find(page(PAGE_HTML), guess_alternative(GUESS_TRUSTED_RSA));
 	find(page(PAGE_HTML), guess_text(GUESS_TRUSTED_RSA));
 	find(page(PAGE_MARKDOWN), "share/localhsm/probe");
@@ -277,7 +309,7 @@ START_TEST(user_text_is_escaped_in_every_format)
 	trials[0].runs[1].output = "```\n</pre><b>\033[2J\n";
 	ck_assert_ptr_null(strstr(page(PAGE_HTML), "<b>"));
 	ck_assert_ptr_null(strstr(page(PAGE_HTML), "<alice>"));
-	find(page(PAGE_HTML), "<td><mark class=\"bad\">silent</mark></td>");
+	find(page(PAGE_HTML), "<td><mark class=\"bad\">silent</mark> ");
 	find(page(PAGE_MARKDOWN), "| user-create:2 `` <b>\\|`\\u{1b}[2J");
 	find(page(PAGE_MARKDOWN), "The user `<alice>`");
 	find(page(PAGE_MARKDOWN), "``````text\n```\n</pre><b>\\u{1b}[2J\n``````");
@@ -326,6 +358,7 @@ int main(void)
 	tcase_add_checked_fixture(tests, setup, teardown);
 	tcase_add_test(tests, grid_fits_80_columns_and_needs_no_color);
 	tcase_add_test(tests, problems_are_grouped_by_cause_and_sorted_by_severity);
+	tcase_add_test(tests, every_format_numbers_the_problems_alike_and_links_to_them);
 	tcase_add_test(tests, faults_that_duplicate_the_same_key_are_one_problem);
 	tcase_add_test(tests, guess_is_blamed_only_if_it_makes_a_trial_worse);
 	tcase_add_test(tests, stuck_trial_fails_the_drill_only_on_damage_or_a_hang);

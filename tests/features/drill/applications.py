@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""Tests the drill's faults in cryptographic operations, and the findings 'no-recovery' and 'ignored-error'."""
+
+import os
+import sys
+import textwrap
+
+import lab
+from drill_case import DrillCase
+from lab import ALICE
+
+PRELUDE = """
+import ctypes, os, sys, threading
+import cryptoki as ck
+module = ck.Module(os.environ["PKCS11_MODULE"])
+module.call("C_Initialize", None)
+session = module.open()
+
+def connect():
+    session.ask("C_Logout")
+    session.login(os.environ["CLOUDHSM_PIN"])
+    return session.generate(0x1080, {ck.VALUE_LEN: 32, ck.ENCRYPT: True})
+
+def works(key, session=session):
+    return (session.ask("C_EncryptInit", ctypes.byref(ck.Mechanism(0x1081)), key) or session.ask(
+        "C_Encrypt", ck.buffer(bytes(16)), 16, ck.buffer(bytes(16)), ctypes.byref(ck.ULONG(16)))) == 0
+
+key = connect()
+"""
+NEVER_RECOVERS = "results = [works(key) for _ in range(10)]"
+RECOVERS = "for _ in range(10):\n    key = key if works(key) else connect()"
+OUTAGE, THROTTLING = "encrypt:1:unreachable", "encrypt:1:throttled"
+
+
+class ApplicationTest(DrillCase):
+    def run_application(self, code, *options):
+        self.estate.write("application.py", PRELUDE + textwrap.dedent(code))
+        return self.estate.run("localhsm", "drill", *options, "--", sys.executable, "application.py", env={
+            **ALICE, "PKCS11_MODULE": os.environ["LOCALHSM_TEST_PKCS11"],
+            "PYTHONPATH": os.path.dirname(lab.__file__), "PYTHONDONTWRITEBYTECODE": "1"})
+
+    def outcomes(self, code, trials, *options):
+        """Returns the exit status, and the result, reason, and number of runs of each trial."""
+        result = self.run_application(code, "--only", ",".join(trials), *options)
+        self.assertEqual(0, result.answer["error_code"], result)
+        self.findings = result.data["findings"]
+        return result.status, *((each["verdict"], each.get("reason"), len(each["runs"]))
+                                for each in result.data["trials"])
+
+    def test_process_that_never_logs_in_again_fails_and_names_the_guess(self):
+        self.assertEqual((1, ("stuck", "no-recovery", 1), ("silent", "ignored-error", 1)),
+                         self.outcomes(NEVER_RECOVERS, [OUTAGE, THROTTLING]))
+        self.assertEqual([(1, "no-login", "PKCS11_LOGIN_AFTER_OUTAGE"), (2, "ignored-error", None)],
+                         [(each["number"], each["cause"], each.get("guess")) for each in self.findings])
+
+    def test_each_finding_has_its_own_option(self):
+        self.assertEqual((1, ("stuck", "no-recovery", 1), ("same", None, 1)),
+                         self.outcomes(NEVER_RECOVERS, [OUTAGE, THROTTLING], "--allow-failed-requests"))
+        self.assertEqual((1, ("same", None, 1), ("silent", "ignored-error", 1)),
+                         self.outcomes(NEVER_RECOVERS, [OUTAGE, THROTTLING], "--allow-no-recovery"))
+
+    def test_failed_command_is_rerun_only_if_its_process_gave_up(self):
+        self.assertEqual((1, ("stuck", "no-recovery", 1)),
+                         self.outcomes(NEVER_RECOVERS + "; sys.exit(not all(results))", [OUTAGE]))
+        self.assertEqual((0, ("recovered", None, 2)),
+                         self.outcomes("sys.exit(not all(works(key) for _ in range(10)))", [OUTAGE]))
+
+    def test_threads_that_fail_once_each_while_the_process_exits_are_not_a_finding(self):
+        self.assertEqual((0, ("recovered", None, 2)), self.outcomes("""
+            results, barrier = [works(key)], threading.Barrier(5)
+            def work(own):
+                barrier.wait()
+                results.append(works(key, own))
+                barrier.wait()
+            threads = [threading.Thread(target=work, args=[module.open()]) for _ in range(5)]
+            for step in threading.Thread.start, threading.Thread.join:
+                list(map(step, threads))
+            sys.exit(not all(results))""", [OUTAGE]))
+
+    def test_calls_that_also_fail_in_the_baseline_are_not_counted(self):
+        self.assertEqual((0, ("recovered", None, 2)), self.outcomes(
+            "result = works(key); [works(12345) for _ in range(5)]; sys.exit(not result)", [THROTTLING]))
+
+    def test_lost_session_key_does_not_depend_on_a_guess(self):
+        self.outcomes("works(key) or connect(); " + NEVER_RECOVERS, [OUTAGE])
+        self.assertEqual([("no-recovery", None)], [(each["cause"], each.get("guess")) for each in self.findings])
+
+    def test_varying_number_of_operations_is_not_an_ignored_error(self):
+        counter = self.shared_file("counter")
+        self.assertEqual((0, ("same", None, 1)), self.outcomes(f"""
+            with open({counter!r}, "a") as runs:
+                runs.write(".")
+                [works(key) for _ in range(10 - runs.tell())]""", [THROTTLING]))
+
+    def test_passing_service_is_sampled_and_lists_the_untested_requests(self):
+        result = self.run_application(
+            RECOVERS.replace("10", "1000") + "\nsession.get(key, ck.LABEL); session.call('C_DestroyObject', key)",
+            "--allow-failed-requests")
+        self.assertEqual((0, ["C_DestroyObject", "C_GetAttributeValue"]),
+                         (result.status, result.data["untested-requests"]), result)
+        self.assertEqual({"login:1", "session-key-generate:1", "encrypt:1", "encrypt:501", "encrypt:1000"},
+                         {each["trial"].rpartition(":")[0] for each in result.data["trials"] if "change" in each})
+
+    def test_script_that_ignores_a_failed_signature_fails(self):
+        self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", "public",
+                        "--private-label", "signer", "--private-attributes", "sign=true", as_user=ALICE)
+        sign = "alice crypto sign ecdsa --key-filter attr.label=signer --hash-function sha256 --data eA=="
+        self.assertEqual("ignored-error", self.trial(sign + " | tee log", "sign:1:throttled", status=1)["reason"])
+        self.assertEqual("same", self.trial(f"{sign} || {sign}", "sign:1:throttled")["verdict"])
+
+    def test_report_names_the_process_and_repeats_the_options(self):
+        text = " ".join(self.run_application(NEVER_RECOVERS, "--only", OUTAGE, "--output", "text").stdout.split())
+        self.assertRegex(text, r"python3\S* never worked again\. Its last 9 calls failed, and the last error was "
+                               r"CKR_USER_NOT_LOGGED_IN.*the guess PKCS11_LOGIN_AFTER_OUTAGE")
+        result = self.run_application(RECOVERS, "--only", OUTAGE, "--allow-failed-requests")
+        self.assertIn(f"drill --allow-failed-requests --only {OUTAGE} --", result.data["trials"][0]["repeat"])
+
+
+if __name__ == "__main__":
+    lab.main()
