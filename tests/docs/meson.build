@@ -35,7 +35,8 @@ foreach page, not_run : {
     depends: tested, env: test_env, suite: ['runbooks', name in ['concepts', 'tour'] ? [] : 'thorough'], timeout: 120)
 endforeach
 
-unsanitized += [[foreign_host, ['docs/readme', 'docs/chain/applications', 'docs/chain/java', 'docs/chain/softhsm']]]
+unsanitized += [[foreign_host, ['docs/readme', 'docs/chain/applications', 'docs/chain/java', 'docs/chain/services',
+  'docs/chain/softhsm']]]
 # These pages load our libraries into programs that aren't instrumented, so they can't run under a sanitizer.
 if not is_sanitized
   test('docs/readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
@@ -50,6 +51,9 @@ endif
 if tests_java and not is_sanitized
   test('docs/chain/java', python, args: [files('chain.py'), 'bash', 'docs/java' + '.md', '4'],
     depends: [programs, jce], env: java_env, suite: ['runbooks', 'thorough'], timeout: 120)
+  test('docs/chain/services', python, args: [files('chain.py'), 'sh', 'docs/services' + '.md', '0'],
+    depends: [programs, jce, pkcs11_module], env: java_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
+    suite: ['runbooks', 'thorough'], timeout: 240)
 endif
 
 # Run the pages that use the AWS CLI without network access, so that they can't reach AWS.
