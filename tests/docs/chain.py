@@ -18,8 +18,10 @@ import run
 
 README = "README.md"
 CREDENTIALS = "CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:Passw0rd!'"
+# The variables of 'localhsm env' are left out, because localhsm's programs don't read them.
 REMEMBER = """readers_state() {
-  env | grep -Ev '^(_|PATH|PWD|OLDPWD|CLOUDHSM_ROLE|CLOUDHSM_PIN)=' | sort
+  env | grep -Ev '^(_|PATH|PWD|OLDPWD|CLOUDHSM_ROLE|CLOUDHSM_PIN)=' |
+    grep -Ev '^LOCALHSM_(CLUSTER_.*|PKCS11_MODULE|JCE_JAR|OPENSSL_ENGINE|OPENSSL_PROVIDER)=' | sort
   alias
   umask
   for program_name in aws cloudhsm-cli configure-cli localhsm openssl; do command -v $program_name || :; done
