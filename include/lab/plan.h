@@ -158,6 +158,7 @@ struct plan_decision {
 	const char *guess;
 	size_t n_keys;
 	bool is_exclusion; /* True if --leave-key excludes these keys from the migration. */
+	bool is_leftover;  /* True if these keys are transport keys of an earlier migration. */
 };
 
 /* What the migration will do with a key of the source cluster. */
@@ -168,6 +169,8 @@ enum key_outcome {
 	OUTCOME_UNDECIDED,
 	/* The inventory has too little data to tell whether the key can be migrated. */
 	OUTCOME_UNKNOWN,
+	/* The key is a transport key of an earlier migration. It must be deleted, not migrated. */
+	OUTCOME_LEFTOVER,
 	OUTCOMES
 };
 
@@ -377,7 +380,9 @@ struct plan {
 	 * real cluster's key isn't counted if too little is known about the key to simulate it.
 	 */
 	size_t total_keys;
+	/* 'n_excluded' counts the keys that --leave-key excludes, and leftover transport keys. */
 	size_t by_route[ROUTES], n_moving, n_excluded;
+	size_t n_transport_keys; /* Number of leftover transport keys on both clusters. */
 	/*
 	 * 'by_outcome' counts the keys with each migration outcome. 'n_source_only' counts the keys
 	 * that will exist only on the source cluster after the migration. Both counts include keys
@@ -447,11 +452,13 @@ bool plan_moves_all(const struct plan *plan);
  * - The source cluster must be repaired before the migration.
  * - No key matches --filter, which probably means that the filter has a typo.
  * - No migration method could be chosen yet for one of the HSM users.
+ * - An earlier migration left a transport key on one of the clusters.
  */
 bool plan_needs_warning(const struct plan *plan);
 /*
- * Returns true if plan_moves_all() is true and --filter, if specified, matches at least one key.
- * This determines whether 'localhsm plan --check' succeeds.
+ * Returns true if plan_moves_all() is true, neither cluster has a leftover transport key, and
+ * --filter, if specified, matches at least one key. This determines whether 'localhsm plan --check'
+ * succeeds.
  */
 bool plan_passes(const struct plan *plan);
 
@@ -459,9 +466,9 @@ bool plan_passes(const struct plan *plan);
  * Creates a plan from a consistent view of the estate. The caller must call plan_done(), even on
  * failure.
  *
- * Returns ERR_PLAN if the destination can't be created, or if an excluded key or user doesn't
- * exist. Returns ERR_LAB if the Region is unknown, or if a cluster doesn't exist, is not ACTIVE, or
- * has no HSMs.
+ * Returns ERR_PLAN if the destination can't be created or is in another AWS partition, or if an
+ * excluded key or user doesn't exist. Returns ERR_LAB if the Region is unknown, or if a cluster
+ * doesn't exist, is not ACTIVE, or has no HSMs.
  */
 MUST_CHECK int plan_make(struct estate *estate, const struct plan_request *request,
     struct plan *plan, struct error *err);

@@ -84,12 +84,13 @@ bool plan_moves_all(const struct plan *plan)
 bool plan_needs_warning(const struct plan *plan)
 {
 	return plan->gaps > 0 || plan->needs_repair || plan_filter_matches_nothing(plan) ||
-	       plan_count_users(plan, ROUTE_UNDECIDED) > 0;
+	       plan_count_users(plan, ROUTE_UNDECIDED) > 0 || plan->n_transport_keys > 0;
 }
 
 bool plan_passes(const struct plan *plan)
 {
-	return plan_moves_all(plan) && !plan_filter_matches_nothing(plan);
+	return plan_moves_all(plan) && plan->n_transport_keys == 0 &&
+	       !plan_filter_matches_nothing(plan);
 }
 
 bool plan_changes_region(const struct plan *plan)
@@ -161,10 +162,12 @@ static void count_routes(struct plan *plan)
 		struct plan_decision *decision = &plan->decisions[plan->keys[i].decision];
 
 		decision->n_keys++;
-		decision->is_exclusion = plan->keys[i].waiver == WAIVER_USER;
+		decision->is_leftover = plan_is_transport_key(plan->keys[i].record);
+		decision->is_exclusion =
+		    plan->keys[i].waiver == WAIVER_USER && !decision->is_leftover;
 		plan->by_route[decision->route]++;
 		plan->n_moving += route_moves(decision->route);
-		plan->n_excluded += plan->keys[i].waiver == WAIVER_USER;
+		plan->n_excluded += decision->is_exclusion || decision->is_leftover;
 	}
 }
 

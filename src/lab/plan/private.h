@@ -170,8 +170,9 @@ MUST_CHECK int plan_internal_error(int rc, const struct error *refusal, struct e
 bool plan_is_unrelated(const struct plan *plan);
 
 /*
- * Looks up the Regions and quotas, and checks whether an in-place migration is allowed. Call this
- * function before starting the read transaction, because it starts its own transactions.
+ * Looks up the Regions and quotas, and checks whether an in-place migration is allowed. Returns
+ * ERR_PLAN if the Regions are in different AWS partitions. Call this function before starting the
+ * read transaction, because it starts its own transactions.
  */
 MUST_CHECK int plan_locate(struct planner *planner, struct error *err);
 /* Reads the source and destination clusters, and determines the type of destination. */
@@ -244,6 +245,8 @@ struct candidate {
 	struct plan_key *row;
 	bool is_selected, is_decided;
 	enum copy_state copy;
+	/* The key's copy or possible copy on the destination, or NULL. */
+	const struct key_record *counterpart;
 	/*
 	 * The reason that localhsm can't compare the key material of the key and its copy, or NULL.
 	 */
@@ -300,6 +303,8 @@ void plan_pair_keys(struct planner *planner);
  * 'candidate'. Call plan_pair_keys() first.
  */
 void plan_find_copy(struct candidate *candidate);
+/* These steps leave a key undecided if the runbook would reject the key's existing copy. */
+plan_step_fn plan_step_copy_is_consistent, plan_step_copy_matches;
 /* Lists the destination's keys that are not confirmed copies of source keys. */
 void plan_list_destination_keys(struct planner *planner);
 

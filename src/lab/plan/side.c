@@ -4,15 +4,46 @@
  */
 #include "lab/plan/private.h"
 
+#include "base/region.h"
 #include "localhsm/config.h"
 
 #include <stdio.h>
 #include <string.h>
 
+/* Leaves the Region empty if the destination is a cluster that doesn't exist. */
+static int locate_destination(struct planner *planner, struct error *err)
+{
+	const struct plan_request *request = planner->request;
+	struct plan *plan = planner->plan;
+	int rc;
+
+	if (request->destination_id)
+		return estate_region_of(
+		    planner->estate, request->destination_id, plan->destination.region, err);
+	rc = estate_in_region(planner->estate,
+	    request->region ? request->region : plan->source.region, &planner->estate, err);
+	if (rc == 0)
+		SET_TEXT(plan->destination.region, estate_chosen_region(planner->estate));
+	return rc;
+}
+
+static int check_aws_partition(const struct plan *plan, struct error *err)
+{
+	const char *from = plan->source.region, *to = plan->destination.region;
+
+	if (*to == '\0' || region_same_partition(from, to))
+		return 0;
+	return error_raisef(err, ERR_PLAN,
+	    "Can't migrate from Region %s to Region %s, which is in another AWS partition. The "
+	    "runbook uses the same AWS credentials for both Regions, but credentials are valid in "
+	    "only one partition. Choose a destination in the '%s' partition",
+	    from, to, region_partition(from));
+}
+
 int plan_locate(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;
-	struct plan_endpoint *source = &planner->plan->source, *to = &planner->plan->destination;
+	struct plan_endpoint *source = &planner->plan->source;
 	struct estate *at_source = NULL;
 	int rc = estate_settle(planner->estate, err);
 
@@ -24,15 +55,11 @@ int plan_locate(struct planner *planner, struct error *err)
 	 */
 	if (rc != 0 || source->region[0] == '\0')
 		return rc;
-	if (request->destination_id)
-		return estate_region_of(planner->estate, request->destination_id, to->region, err);
-	rc = estate_in_region(planner->estate, request->region ? request->region : source->region,
-	    &planner->estate, err);
-	if (rc != 0)
+	rc = locate_destination(planner, err);
+	if (rc == 0)
+		rc = check_aws_partition(planner->plan, err);
+	if (rc != 0 || request->destination_id || request->to_kms)
 		return rc;
-	(void)snprintf(to->region, sizeof(to->region), "%s", estate_chosen_region(planner->estate));
-	if (request->to_kms)
-		return 0;
 	rc = estate_quotas(planner->estate, &planner->quotas, err);
 	if (rc == 0)
 		rc = estate_in_region(planner->estate, source->region, &at_source, err);
@@ -212,7 +239,7 @@ static int can_restore(const struct planner *planner, bool *can, struct error *e
 {
 	const struct plan_endpoint *to = &planner->plan->destination;
 	struct error refusal = ERROR_INIT;
-	int rc = estate_check_backup_copy(planner->plan->source.region, to->region, &refusal);
+	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < planner->source.cluster.n_partitions; i++)
 		rc = estate_check_restore(planner->estate,

@@ -29,6 +29,8 @@ enum key_outcome plan_key_outcome(const struct plan *plan, size_t index)
 	const struct plan_key *key = plan_source_key(plan, index);
 	const enum route route = plan->decisions[key->decision].route;
 
+	if (plan_is_transport_key(key->record))
+		return OUTCOME_LEFTOVER;
 	if (index < plan->n_keys && key->waiver == WAIVER_NONE) {
 		if (route == ROUTE_UNDECIDED)
 			return OUTCOME_UNDECIDED;
@@ -41,8 +43,10 @@ enum key_outcome plan_key_outcome(const struct plan *plan, size_t index)
 
 bool plan_key_is_source_only(const struct plan *plan, size_t index)
 {
+	const enum key_outcome outcome = plan_key_outcome(plan, index);
+
 	return plan->kind != DESTINATION_IN_PLACE && plan_source_key(plan, index)->copy == 0 &&
-	       plan_key_outcome(plan, index) != OUTCOME_MIGRATED;
+	       outcome != OUTCOME_MIGRATED && outcome != OUTCOME_LEFTOVER;
 }
 
 void plan_count_outcomes(struct plan *plan)
@@ -51,15 +55,21 @@ void plan_count_outcomes(struct plan *plan)
 		plan->by_outcome[plan_key_outcome(plan, i)]++;
 		plan->n_source_only += plan_key_is_source_only(plan, i);
 	}
+	plan->n_transport_keys = plan->by_outcome[OUTCOME_LEFTOVER];
+	for (size_t i = 0; i < plan->destination_keys.count; i++)
+		plan->n_transport_keys +=
+		    plan_is_transport_key(plan->destination_keys.rows[i].record);
 }
 
 static const char *headline(struct plan *plan)
 {
-	const size_t total = plan_count_source_keys(plan);
+	const size_t total = plan_count_source_keys(plan) - plan->by_outcome[OUTCOME_LEFTOVER];
 	const size_t migrated = plan->by_outcome[OUTCOME_MIGRATED];
 
 	if (plan_filter_matches_nothing(plan))
 		return "The filter doesn't match any key on the source";
+	if (total == 0 && plan->by_outcome[OUTCOME_LEFTOVER] > 0)
+		return "The source has no keys to migrate";
 	if (total == 0)
 		return plan->gaps > 0 ? "The inventory shows no keys on the source"
 				      : "The source has no keys";
@@ -84,6 +94,10 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 	if (plan->needs_repair)
 		bytes_append_text(
 		    out, " You must repair the source first, because its HSMs are inconsistent.");
+	if (plan->n_transport_keys > 0)
+		bytes_append_format(out,
+		    " An earlier migration left %zu transport %s behind, which must be deleted.",
+		    COUNTED(plan->n_transport_keys, "key"));
 	if (plan_filter_matches_nothing(plan) && plan_carries_all_keys(plan))
 		bytes_append_text(out,
 		    " This migration method includes every key, regardless of the filter. "

@@ -167,11 +167,15 @@ class Warnings(ChangeCase):
 
     def test_warnings_depend_on_the_migration_method(self):
         self.start("--hsm-type", "hsm1.medium")
-        self.make(self.source, f"{AES} k")
+        self.make(self.source, f"{AES} k", f"{PAIR} --public-label public --private-label idle",
+                  f"{PAIR} --public-label verifier --private-label signer --private-attributes sign=true")
         plans = {"in place": self.to("cluster"), "clone": self.to("cluster", "--region", "eu-west-1"),
                  "unrelated": self.to("cluster", "--mode", "NON_FIPS"), "kms": self.to("kms")}
         for part, words, expected in (
                 ("first", "source's CA certificate", ["clone"]),
+                ("first", "creates a CA.*unencrypted in ca-real/customerCA.key.*--ca-cert and --ca-key", ["unrelated"]),
+                ("first", "default KMS key policy.*Any IAM user or role.*--key-policy", ["kms"]),
+                ("method", 'signs a test message.*1 key: "signer"', ["unrelated"]),
                 ("cut-over", "Keep the source's CA certificate", ["clone"]),
                 ("cut-over", "the destination's CA certificate", ["unrelated"]),
                 ("first", "security group", ["clone", "unrelated"]),

@@ -172,19 +172,13 @@ class Routes(PlanCase):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}), hsm_type="hsm2m.medium")
         for words, advice in ((["--to", "cluster", "--mode", "NON_FIPS"], "omit --mode from"),
                               (["--to", "cluster", "--mode", "FIPS", "--unrelated"], "omit --unrelated from"),
-                              (["--to", "cluster", "--hsm-type", "hsm1.medium", "--region", "us-gov-west-1"],
-                               "omit --hsm-type and --region from"),
+                              (["--to", "cluster", "--hsm-type", "hsm1.medium", "--unrelated"],
+                               "omit --hsm-type and --unrelated from"),
                               (["--destination-cluster-id", estate.up("other")["cluster-id"]],
                                "instead of --destination-cluster-id.")):
             self.assertIn(advice, said(self.plan(estate, *words), "split"))
         excluded = self.plan(estate, "--to", "cluster", "--unrelated", "--leave-key", "sealed")
         self.assertEqual(said(excluded, "split"), "")
-
-    def test_keys_are_wrapped_for_another_aws_partition(self):
-        estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed")}))
-        plan = self.plan(estate, "--to", "cluster", "--region", "us-gov-west-1")
-        self.assertEqual(routes(plan), {"aes": "wrap", "sealed": "rotate"})
-        self.assertIn("another AWS partition", said(plan, "method"))
 
     def test_quorum_settings_missing_on_the_destination_are_reported(self):
         estate = self.lab.estate("quorum")

@@ -283,6 +283,49 @@ class ExistingDestination(ListsCase):
         self.check(self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id",
                                            OTHER).data)
 
+    def test_a_possible_copy_must_have_the_attributes_of_the_original(self):
+        source = cluster_files([hmac(1, "k", sign=True)])
+        for attributes, route, reason in (({"sign": False}, "undecided", "Otherwise, change its label"),
+                                          ({"sign": True, "extractable": False}, "wrap", "only if an earlier run")):
+            row, = self.plan({**source, **cluster_files([hmac(2, "k", **attributes)], OTHER)},
+                             "--destination-cluster-id", OTHER)["keys"]
+            self.assertEqual(row["route"], route)
+            self.assertIn(reason, row["reason"])
+
+    def test_a_copy_must_be_the_same_on_every_hsm(self):
+        source = cluster_files([key(1, "k")])
+        certificates = source[f"{CLUSTER}/clusters.json"]["Clusters"][0]["Certificates"]
+        for description in {}, {"Certificates": certificates}:
+            destination = cluster_files([key(1, "k", derive="inconsistent")], OTHER, **description)
+            row, = self.plan({**source, **destination}, "--destination-cluster-id", OTHER)["keys"]
+            self.assertEqual(row["route"], "undecided", description)
+            self.assertIn("inconsistent across the destination's HSMs", row["reason"])
+
+    def test_a_destination_in_another_aws_partition_is_rejected(self):
+        source = cluster_files([key(1, "k")])
+        other = json.loads(json.dumps(cluster_files([], OTHER)).replace("eu-west-1", "us-gov-west-1"))
+        for files, words in ((source, ["--to", "kms", "--region", "us-gov-west-1"]),
+                             (source, ["--to", "cluster", "--region", "cn-north-1"]),
+                             ({**source, **other}, ["--destination-cluster-id", OTHER])):
+            result = self.run_plan(files, *words, "--runbook", "book")
+            self.assertEqual((result.status, os.path.exists(self.estate.path("book/plan.json"))), (1, False), words)
+            self.assertIn("another AWS partition", str(result))
+
+    def test_leftover_transport_keys_are_not_migrated_and_fail_the_check(self):
+        kept, leftover = key(1, "localhsm-migrate-alice"), key(2, "localhsm-migrate-alice", id="0x" + "ab" * 24)
+        source = cluster_files([kept, leftover])
+        for words in (["--to", "kms"], ["--to", "cluster"], ["--to", "cluster", "--unrelated"],
+                      ["--to", "kms", "--leave-key", "0x2"], ["--to", "kms", "--filter", "key-reference=0x1"]):
+            result = self.run_plan(source, *words, "--check")
+            plan = result.data
+            self.assertEqual((result.status, plan["all-keys-move"], plan["verdict"]["moving-keys"]), (1, True, 1))
+            self.assertRegex(plan["verdict"]["summary"], r"^1 of 1 key can be migrated\. [^.]* 1 transport key [^.]*.$")
+            self.assertRegex(said(plan, "first"), "1 leftover transport key from the source cluster.*: 0x0+2\\.")
+        result = self.run_plan({**cluster_files([kept]), **cluster_files([leftover], OTHER)},
+                               "--destination-cluster-id", OTHER, "--check")
+        self.assertEqual(result.status, 1)
+        self.assertIn("1 leftover transport key from the destination cluster", said(result.data, "first"))
+
     def test_twin_from_an_earlier_version_has_unknown_key_attributes(self):
         files = {**cluster_files([key(1, "k")]), **cluster_files([key(2, "k")], OTHER)}
         self.estate.lab_command("twin", self.save(files), "--password", PASSWORD)

@@ -23,31 +23,43 @@ static const struct key_round possible_rounds[] = {
 };
 
 /*
- * Returns a bit mask of the attributes that migrate.sh could still change on a copied key. The
- * runbook sets these attributes last, so an interrupted migration may have left them with their
- * initial values.
+ * Returns the copy as it will be after the runbook has finished it. The runbook sets 'trusted',
+ * 'destroyable', and 'modifiable' last, so an interrupted migration may have left them with their
+ * initial values. Keep this function in sync with with_final_attributes() in the runbook.
  */
-static uint64_t unfinished_flags(const struct key_record *copy)
+static struct key_record with_final_attributes(
+    const struct key_record *key, const struct key_record *copy)
 {
-	if (!key_flag(copy, ATTR_MODIFIABLE))
-		return 0;
-	return FACT(ATTR_MODIFIABLE) | (copy->flags & FACT(ATTR_DESTROYABLE)) |
-	       (~copy->flags & FACT(ATTR_TRUSTED));
+	struct key_record finished = *copy;
+
+	if (key_flag(copy, ATTR_MODIFIABLE)) {
+		finished.flags |= key->flags & ~key->presumed & FACT(ATTR_TRUSTED);
+		finished.flags &=
+		    key->flags | key->presumed | ~(FACT(ATTR_DESTROYABLE) | FACT(ATTR_MODIFIABLE));
+	}
+	return finished;
 }
 
 /*
  * Compares the attributes of a key and its copy. Ignores attributes whose real values are unknown,
  * and attributes that are more restrictive on the copy.
  */
-static enum copy_state compare_settings(const struct key_record *key, const struct key_record *copy)
+static bool has_other_settings(const struct key_record *key, const struct key_record *copy)
 {
 	const uint64_t flags = (copy->flags ^ key->flags) & ~(copy->presumed | key->presumed);
-	const uint64_t differing = (flags & SETTING_FACTS & ~key_stricter_facts(key, copy)) |
-				   key_differences(key, copy, SETTING_FACTS & ~FLAG_FACTS);
 
-	if ((differing & ~unfinished_flags(copy)) != 0)
+	return (flags & SETTING_FACTS & ~key_stricter_facts(key, copy)) != 0 ||
+	       key_differences(key, copy, SETTING_FACTS & ~FLAG_FACTS) != 0;
+}
+
+static enum copy_state compare_settings(const struct key_record *key, const struct key_record *copy)
+{
+	/* The operations that a copy may lose depend on its final attributes. */
+	const struct key_record finished = with_final_attributes(key, copy);
+
+	if (has_other_settings(key, &finished))
 		return COPY_DIFFERENT;
-	return differing != 0 ? COPY_UNFINISHED : COPY_EQUAL;
+	return has_other_settings(key, copy) ? COPY_UNFINISHED : COPY_EQUAL;
 }
 
 static enum copy_state compare_copy(const struct planner *planner, const struct key_record *key,
@@ -59,6 +71,8 @@ static enum copy_state compare_copy(const struct planner *planner, const struct 
 	    planner->plan->kind == DESTINATION_CLONE && copy->reference == key->reference;
 	enum key_match match;
 
+	if (plan_is_transport_key(key))
+		return COPY_NONE;
 	if (is_replica && inventory_key_is_shared(&planner->source.cluster,
 			      (size_t)(key - planner->source.cluster.keys)))
 		return COPY_EQUAL;
@@ -136,10 +150,41 @@ void plan_find_copy(struct candidate *candidate)
 
 	if (!copy)
 		return;
+	candidate->counterpart = copy->key;
 	candidate->copy =
 	    compare_copy(candidate->planner, row->record, copy->key, &candidate->doubt);
 	*(candidate->copy == COPY_POSSIBLE ? &row->possible_copy : &row->copy) =
 	    copy->key->reference;
+}
+
+int plan_step_copy_is_consistent(struct candidate *candidate, struct error *err UNUSED)
+{
+	if (!candidate->counterpart || !candidate->counterpart->is_inconsistent)
+		return 0;
+	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+	    "The matching key on the destination is inconsistent across the destination's HSMs. "
+	    "Run 'localhsm check' to see how to fix the inconsistency, and then create a new "
+	    "plan.");
+}
+
+int plan_step_copy_matches(struct candidate *candidate, struct error *err UNUSED)
+{
+	const struct key_record *copy = candidate->counterpart;
+
+	if (candidate->copy == COPY_DIFFERENT)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The destination has a copy of the key, but the copy's attributes, sharing "
+		    "settings, or quorum values differ from the original's. Change the copy to "
+		    "match the original. If you prefer to leave the copy unchanged, skip this key "
+		    "with --leave-key.");
+	/* The runbook would find either a changed copy or a duplicate label, and fail. */
+	if (candidate->copy == COPY_POSSIBLE && key_is_described(copy) &&
+	    compare_settings(candidate->row->record, copy) == COPY_DIFFERENT)
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "A possible copy on the destination has different attributes, sharing "
+		    "settings, or quorum values. If that key is a copy, change it to match the "
+		    "original. Otherwise, change its label.");
+	return 0;
 }
 
 void plan_list_destination_keys(struct planner *planner)

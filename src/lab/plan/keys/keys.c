@@ -19,6 +19,15 @@ int plan_run_steps(struct candidate *candidate, plan_step_fn *const *steps, stru
 	return rc;
 }
 
+static int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
+{
+	if (!plan_is_transport_key(candidate->row->record))
+		return 0;
+	return DECIDE(candidate, ROUTE_STAYS, NULL,
+	    "The key is a transport key that an earlier migration left behind. It must be deleted "
+	    "instead of migrated.");
+}
+
 static int step_excluded(struct candidate *candidate, struct error *err UNUSED)
 {
 	if (candidate->row->waiver != WAIVER_USER)
@@ -198,8 +207,8 @@ static void check_label(struct candidate *candidate)
 static int decide_key(struct candidate *candidate, struct error *err)
 {
 	const bool to_kms = candidate->planner->plan->kind == DESTINATION_KMS;
-	plan_step_fn *const steps[] = {
-	    step_excluded, step_consistent, to_kms ? plan_to_kms : plan_to_cluster, NULL};
+	plan_step_fn *const steps[] = {step_transport_key, step_excluded, step_consistent,
+	    to_kms ? plan_to_kms : plan_to_cluster, NULL};
 	int rc = plan_run_steps(candidate, steps, err);
 
 	if (rc != 0)

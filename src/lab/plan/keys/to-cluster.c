@@ -167,19 +167,29 @@ static int reserve_capacity(struct candidate *candidate, const struct key_counts
 
 static int step_capacity(struct candidate *candidate, struct error *err UNUSED)
 {
-	if (candidate->copy == COPY_DIFFERENT)
-		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The destination has a copy of the key, but the copy's attributes, sharing "
-		    "settings, or quorum values differ from the original's. Change the copy to "
-		    "match the original. If you prefer to leave the copy unchanged, skip this key "
-		    "with --leave-key.");
 	candidate->is_present = candidate->copy > COPY_DIFFERENT;
 	return candidate->is_present ? 0 : reserve_capacity(candidate, &transport_keys);
 }
 
+/* Returns the sentences that describe an existing copy. Each is preceded by a space. */
+static const char *describe_copy(const struct candidate *candidate)
+{
+	const struct key_record *copy = candidate->counterpart;
+
+	if (candidate->copy == COPY_UNFINISHED)
+		return " The destination already has the key, but migrate.sh must still set the "
+		       "copy's 'trusted', 'destroyable', or 'modifiable' attribute. If an earlier "
+		       "run finished this key, name it in the --repair option of migrate.sh.";
+	if (copy && candidate->key->view.type == KEY_GENERIC_SECRET &&
+	    key_knows(copy, FACT(ATTR_EXTRACTABLE)) && !key_flag(copy, ATTR_EXTRACTABLE))
+		return " The matching key on the destination isn't extractable, so migrate.sh "
+		       "accepts it only if an earlier run in the same directory verified it.";
+	return candidate->is_present ? " The destination already has the key." : "";
+}
+
 static int step_recreate(struct candidate *candidate, struct error *err UNUSED)
 {
-	const char *present = candidate->is_present ? " The destination already has the key." : "";
+	const char *present = describe_copy(candidate);
 
 	if (is_public(candidate))
 		return DECIDE(candidate, ROUTE_PEM, NULL,
@@ -211,7 +221,8 @@ static int recreate(struct candidate *candidate, struct error *err)
 	static plan_step_fn *const steps[] = {plan_step_owner_logs_in, step_key_store,
 	    step_exportable, step_destination_accepts, step_users_migrated,
 	    step_owner_unlocked_on_destination, step_can_be_wrapped_now, plan_step_client_works,
-	    step_capacity, step_recreate, NULL};
+	    plan_step_copy_is_consistent, plan_step_copy_matches, step_capacity, step_recreate,
+	    NULL};
 
 	return plan_run_steps(candidate, steps, err);
 }
@@ -301,6 +312,11 @@ static int step_replica(struct candidate *candidate, struct error *err)
 		    "how to make them match.");
 	if (rc != 0)
 		return recreate(candidate, err);
+	/* Replication adds a key to the HSMs that lack it, but doesn't resolve conflicts. */
+	if (replica && replica->disputed != 0)
+		rc = plan_step_copy_is_consistent(candidate, err);
+	if (candidate->is_decided)
+		return rc;
 	candidate->is_present = there != NULL;
 	if (there && there->holders == clone->n_partitions &&
 	    (there->differs || !replica->is_inconsistent))

@@ -27,7 +27,7 @@ static bool has_unmigrated_keys(const struct plan_decision *decision)
 
 static unsigned rank(const struct plan_decision *decision)
 {
-	if (decision->is_exclusion)
+	if (decision->is_exclusion || decision->is_leftover)
 		return 2;
 	return decision->route == ROUTE_UNDECIDED ? 1 : 0;
 }
@@ -101,6 +101,7 @@ static void put_reason(
     struct page *page, const struct plan *plan, const struct plan_decision *group)
 {
 	const char *result = group->is_exclusion               ? "Excluded"
+			     : group->is_leftover              ? "Left over"
 			     : group->route == ROUTE_UNDECIDED ? "Undecided"
 							       : "Can't be migrated";
 

@@ -55,6 +55,32 @@ static void note_keys(struct planner *planner)
 		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
+/* The keys are named by reference, because all transport keys of a user have the same label. */
+static void note_transport_keys(struct planner *planner, const struct plan_side *side)
+{
+	const struct inventory *cluster = &side->cluster;
+	struct name_list keys = NAME_LIST_INIT;
+	char reference[KEY_REFERENCE_SIZE];
+
+	for (size_t i = 0; i < cluster->n_keys + cluster->n_omitted; i++) {
+		if (plan_is_transport_key(&cluster->keys[i]))
+			name_list_add(
+			    &keys, key_reference_text(cluster->keys[i].reference, reference));
+	}
+	if (keys.count > 0)
+		plan_note(planner, NOTE_PREREQUISITE,
+		    "Delete %zu leftover transport %s from the %s cluster, unless another "
+		    "migration "
+		    "is still running: %s. For the commands, run 'localhsm check'. You can skip "
+		    "this step if you resume the migration that created the transport keys, "
+		    "because migrate.sh deletes its own.%s",
+		    COUNTED(keys.count, "key"), plan_side_name(planner, side),
+		    name_list_text(planner, &keys),
+		    planner->plan->kind == DESTINATION_NEW_CLONE
+			? " The runbook won't create a clone that would inherit a transport key."
+			: "");
+}
+
 static bool is_undecided(const struct planner *planner, const struct plan_user *user)
 {
 	return plan_user_route(planner->plan, user) == ROUTE_UNDECIDED;
@@ -343,6 +369,14 @@ static void note_new_cluster(struct planner *planner)
 		    "simulator. To plan for a supported HSM type, run 'localhsm plan' again "
 		    "without --hsm-type.",
 		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
+	if (plan->kind == DESTINATION_NEW_CLUSTER)
+		plan_note(planner, NOTE_PREREQUISITE,
+		    "Decide which certificate authority (CA) signs the new cluster's certificate. "
+		    "By default, migrate.sh creates a CA, and stores the CA's private key "
+		    "unencrypted in ca-real/customerCA.key, in the directory that contains "
+		    "migrate.sh. Anyone who has that key can issue certificates that the cluster's "
+		    "clients trust, so move the key to secure offline storage after the migration. "
+		    "To use your own CA instead, pass --ca-cert and --ca-key to migrate.sh.");
 	if (plan->kind == DESTINATION_NEW_CLONE) {
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Make sure that you have the cloudhsm:DeleteHsm permission. The example policy "
@@ -364,6 +398,15 @@ static void note_new_cluster(struct planner *planner)
 		    "Be ready to attach the new cluster's security group to the host that runs "
 		    "migrate.sh. The runbook can't reach the new HSMs until you attach the "
 		    "security group.");
+}
+
+static void note_key_policy(struct planner *planner)
+{
+	plan_note(planner, NOTE_PREREQUISITE,
+	    "Decide who may use the new KMS keys. By default, each key gets the default KMS key "
+	    "policy, which gives the AWS account full access to the key. Any IAM user or role in "
+	    "the account can then use, administer, or delete the key if its IAM policies allow "
+	    "that. To restrict access, pass your own key policy to migrate.sh with --key-policy.");
 }
 
 /*
@@ -396,6 +439,8 @@ void plan_note_prerequisites(struct planner *planner)
 	note_gaps(planner);
 	note_users(planner);
 	note_keys(planner);
+	note_transport_keys(planner, &planner->source);
+	note_transport_keys(planner, &planner->destination);
 	note_clashes(planner);
 	note_inexact_labels(planner);
 	note_client(planner, &planner->source);
@@ -404,6 +449,8 @@ void plan_note_prerequisites(struct planner *planner)
 		note_in_place(planner);
 	if (plan_creates_cluster(plan))
 		note_new_cluster(planner);
+	if (plan->kind == DESTINATION_KMS && plan->n_moving > 0)
+		note_key_policy(planner);
 	plan_note(planner, NOTE_PREREQUISITE,
 	    "Make sure that the host that runs migrate.sh has Python 3.7 or later, and AWS "
 	    "credentials with the required IAM permissions.");

@@ -10,11 +10,6 @@
 /* The time that an in-place migration takes for each HSM, according to the AWS documentation. */
 #define MINUTES_PER_HSM 30
 
-static bool changes_aws_partition(const struct plan *plan)
-{
-	return estate_check_backup_copy(plan->source.region, plan->destination.region, NULL) != 0;
-}
-
 static bool has_older_type(const struct plan *plan)
 {
 	return !hsm_type_takes_backup(plan->destination.type, plan->source.type);
@@ -33,10 +28,6 @@ static void note_why_not_clone(struct planner *planner)
 		plan_note(planner, NOTE_METHOD,
 		    "The destination can't be a clone, because a restored backup always keeps the "
 		    "source's cluster mode (FIPS or non-FIPS).");
-	} else if (changes_aws_partition(plan)) {
-		plan_note(planner, NOTE_METHOD,
-		    "The destination can't be a clone, because a backup can't be copied to another "
-		    "AWS partition.");
 	} else if (has_older_type(plan)) {
 		plan_note(planner, NOTE_METHOD,
 		    "The destination can't be a clone, because a backup can't be restored to an "
@@ -70,6 +61,36 @@ static void note_backup(struct planner *planner)
 		    planner->in_place_refusal.text);
 }
 
+/* Returns true if the runbook tests the key's copy with a signature (see its signatures.py). */
+static bool signs_test_message(const struct plan *plan, const struct plan_key *key)
+{
+	const struct key_record *record = key->record;
+	const enum route route = plan->decisions[key->decision].route;
+
+	return (route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP) &&
+	       record->class == KEY_CLASS_PRIVATE &&
+	       (key_flag(record, ATTR_SIGN) || !key_knows(record, FACT(ATTR_SIGN))) &&
+	       record->use_quorum == 0 &&
+	       !(record->spec.type == KEY_EC && record->spec.curve == CURVE_ED25519);
+}
+
+static void note_test_signatures(struct planner *planner)
+{
+	struct name_list keys = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		if (signs_test_message(plan, &plan->keys[i]))
+			name_list_add_key(&keys, &plan->keys[i]);
+	}
+	if (keys.count > 0)
+		plan_note(planner, NOTE_METHOD,
+		    "Each copied signing key signs a test message on the destination, so that "
+		    "migrate.sh can verify the signature with the original's public key. This "
+		    "affects %zu %s: %s.",
+		    COUNTED(keys.count, "key"), name_list_text(planner, &keys));
+}
+
 static void note_method(struct planner *planner)
 {
 	static const char *const methods[] = {
@@ -99,6 +120,7 @@ static void note_method(struct planner *planner)
 		note_backup(planner);
 	if (plan->kind == DESTINATION_NEW_CLUSTER)
 		note_why_not_clone(planner);
+	note_test_signatures(planner);
 	if (plan_carries_all_keys(plan) && plan->n_keys < plan->total_keys)
 		plan_note(planner, NOTE_METHOD,
 		    "This migration method always includes every key, so it also migrates the %zu "
@@ -200,8 +222,6 @@ static void advise_clone(struct planner *planner, size_t gained)
 			name_list_add(&options, "--mode");
 		if (has_older_type(plan))
 			name_list_add(&options, "--hsm-type");
-		if (changes_aws_partition(plan))
-			name_list_add(&options, "--region");
 		if (planner->request->is_unrelated)
 			name_list_add(&options, "--unrelated");
 		if (options.count == 0)
