@@ -272,6 +272,13 @@ struct input_file {
 	int64_t date;              /* The date recorded inside the file, or 0 if unknown. */
 };
 
+/* The runbook's record of a clone that it created. */
+struct created_clone {
+	const char *id;     /* NULL if there is no record. */
+	const char **users; /* The names of the users that the clone got from the backup. */
+	size_t n_users;
+};
+
 struct verification {
 	struct verify_request request;
 	/* If the user specified the destination cluster by name, this stores the cluster's ID. */
@@ -288,6 +295,7 @@ struct verification {
 	struct verify_side source, destination;
 	struct runbook_result *runbook_results; /* Sorted by key reference. */
 	size_t n_runbook_results;
+	struct created_clone created_clone;
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
@@ -399,8 +407,8 @@ MUST_CHECK int verify_read_lists(struct verification *verification, struct error
  */
 void verify_find_source(struct verification *verification);
 /*
- * Reads the results file from migrate.sh. Sets *new_cluster to the ID of the cluster that the
- * runbook created, or to NULL.
+ * Reads the results file from migrate.sh, and its record of a clone. Sets *new_cluster to the ID of
+ * the cluster that the runbook created, or to NULL.
  */
 MUST_CHECK int verify_read_results(
     struct verification *verification, const char **new_cluster, struct error *err);

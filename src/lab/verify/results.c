@@ -1,16 +1,19 @@
 /*
- * Reads the files that migrate.sh saves in the plan's directory: the results CSV, and the new
- * cluster's ID.
+ * Reads the files that migrate.sh saves in the plan's directory: the results CSV, the new
+ * cluster's ID, and the users that a new clone inherited.
  */
 #include "lab/verify/private.h"
 
 #include "base/encoding.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "base/text.h"
 
 #include <string.h>
 
 #define ID_FILE_MAX 4096
+#define CLONE_FILE_MAX ((size_t)1 << 20)
+#define WHITESPACE " \t\r\n"
 
 enum column { OLD_REFERENCE, NEW_REFERENCE, RESULT, PROOF, DETAIL, COLUMNS };
 
@@ -158,6 +161,42 @@ static const char *read_new_cluster(struct verification *verification, const cha
 }
 
 /*
+ * Reads the file that the runbook saves if it creates a clone. The first line is the clone's ID,
+ * and each further line names a user. Ignoring a damaged file could turn a failure into a pass.
+ */
+static int read_created_clone(
+    struct verification *verification, const char *mode, struct error *err)
+{
+	const char *path = path_in_plan_directory(verification, "clone", mode, "txt"), *at;
+	struct created_clone *clone = &verification->created_clone;
+	struct bytes text = BYTES_INIT;
+	int rc;
+
+	if (!file_exists(path))
+		return 0;
+	rc = file_read_regular(path, CLONE_FILE_MAX, &text, err);
+	for (at = bytes_text(&text); rc == 0 && *at != '\0'; at += strspn(at, WHITESPACE)) {
+		const size_t len = strcspn(at, WHITESPACE);
+		const char *word = pool_format(&verification->pool, "%.*s", (int)len, at);
+
+		if (clone->id)
+			*POOL_ADD(&verification->pool, clone->users, clone->n_users) = word;
+		else
+			clone->id = word;
+		at += len;
+	}
+	bytes_done(&text);
+	if (rc == 0)
+		rc = pool_check(&verification->pool, err);
+	if (rc == 0 && !starts_with(or_empty(clone->id), "cluster-"))
+		rc = error_raisef(err, ERR_VERIFY,
+		    "The file %s is damaged, because its first line isn't a cluster ID. Copy the "
+		    "file again from the host that ran migrate.sh",
+		    path);
+	return rc;
+}
+
+/*
  * Returns true if the path ends with 'name', optionally followed by a number. migrate.sh numbers
  * its output directories when it is run again, as in "lists-real-2".
  */
@@ -199,7 +238,10 @@ int verify_read_results(
 	const char *mode = choose_mode(verification);
 	const char *path = path_in_plan_directory(verification, "result", mode, "csv");
 	struct error failure = ERROR_INIT;
+	const int rc = read_created_clone(verification, mode, err);
 
+	if (rc != 0)
+		return rc;
 	*new_cluster = read_new_cluster(verification, mode);
 	if (verification->request.results)
 		return read_table(verification, verification->request.results, err);

@@ -66,6 +66,7 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 	    [TOPIC_CLUSTER] = "The destination cluster doesn't meet the plan's requirements.",
 	    [TOPIC_TRANSPORT_KEY] = "Some transport keys weren't deleted.",
 	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
+	    [TOPIC_USERS] = "The clone still has users who were deleted from the source.",
 	    [TOPIC_QUORUM] = "A quorum value on the destination is either lower than on the source "
 			     "or higher than the number of approvers.",
 	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",

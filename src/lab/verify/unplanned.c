@@ -49,7 +49,9 @@ static void add_transport_keys(struct verification *verification, const struct v
 		    "The transport key %s of user %s still exists on the %s cluster%s. %s",
 		    reference, row.owner, side->name, key->is_inconsistent ? " (on some HSMs)" : "",
 		    is_certain
-			? "Run migrate.sh again to remove the transport key, or delete it yourself."
+			? "Unless a migration is still running, delete the key with 'key delete'. "
+			  "Alternatively, run migrate.sh again from the directory whose run "
+			  "created the key."
 			: "This key has a label that the runbook uses for transport keys. However, "
 			  "the key's 'id' attribute suggests that the runbook didn't create it. If "
 			  "you created this key for another purpose, change its label.");

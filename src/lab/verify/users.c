@@ -5,6 +5,10 @@
  *
  * Backups and replication preserve MFA and signing keys, so losing either is a failure. A
  * re-created user starts without them, which causes only a warning.
+ *
+ * A user who was deleted from the source can still log in to a clone of an earlier backup. That is
+ * a failure if the runbook created the clone. On any other destination, someone may have meant to
+ * keep the user, so it causes only a warning.
  */
 #include "lab/verify/private.h"
 
@@ -115,21 +119,105 @@ static bool was_deleted(const struct verification *verification, const struct pl
 	       !(original && has_role(original, user->role));
 }
 
-static void judge_deleted_user(struct verification *verification, const struct planned_user *user,
-    const struct inventory_user *copy, struct row *row)
+static bool is_excluded(const struct migration_plan *plan, const char *name)
 {
-	const bool remains = copy && has_role(copy, user->role);
+	const struct planned_user *planned = verify_find_user(plan, name);
 
-	row->is_planned = false;
-	row->result = remains ? RESULT_EXTRA : RESULT_MISSING;
-	row->waiver = WAIVER_FINAL;
-	row->state = STATE_NOT_REQUIRED;
-	row->detail = "This user was deleted from the source after the plan was created.";
-	if (remains)
+	for (size_t i = 0; !planned && i < plan->n_preexisting_users; i++) {
+		if (strcmp(plan->preexisting_users[i].name, name) == 0)
+			planned = &plan->preexisting_users[i];
+	}
+	return planned && planned->is_waived;
+}
+
+/* Returns true if a user can log in to the destination in a role that the source doesn't grant. */
+static bool has_extra_access(
+    const struct verification *verification, const struct inventory_user *user)
+{
+	const struct inventory_user *original =
+	    verify_listed_user(&verification->source, user->name);
+
+	if (!verify_shows(&verification->source, SHOWN_USERS) ||
+	    is_excluded(&verification->plan, user->name))
+		return false;
+	if (original)
+		return user->role != ROLE_INCONSISTENT &&
+		       !has_role(original, user_role_name(user->role));
+	return user->role == ROLE_ADMIN || user->role == ROLE_CRYPTO_USER ||
+	       user->role == ROLE_INCONSISTENT;
+}
+
+/*
+ * Returns true if the runbook created the destination as a clone, and the user came from the
+ * source. A user whom someone created on the clone afterward doesn't count.
+ */
+static bool is_inherited(const struct verification *verification, const char *name)
+{
+	const struct created_clone *clone = &verification->created_clone;
+
+	if (!clone->id || strcmp(clone->id, or_empty(verification->destination.id)) != 0)
+		return false;
+	for (size_t i = 0; i < clone->n_users; i++) {
+		if (strcmp(clone->users[i], name) == 0)
+			return true;
+	}
+	return verify_find_user(&verification->plan, name) != NULL;
+}
+
+/* Fails the row of a deleted user whom the clone inherited. report_extra_access() explains why. */
+static void fail_if_inherited(
+    const struct verification *verification, const struct inventory_user *user, struct row *row)
+{
+	if (!has_extra_access(verification, user) || !is_inherited(verification, user->name))
+		return;
+	row->result = RESULT_EXTRA;
+	row->state = STATE_FAILED;
+	row->waiver = WAIVER_NONE;
+	row->has_finding = true;
+	row->detail = "This user was deleted from the source, but still exists on the clone.";
+}
+
+static void report_extra_access(
+    struct verification *verification, const struct inventory_user *user)
+{
+	const struct planned_user *planned = verify_find_user(&verification->plan, user->name);
+
+	if (!has_extra_access(verification, user))
+		return;
+	if (is_inherited(verification, user->name))
+		verify_fail(verification, TOPIC_USERS,
+		    "User %s was deleted from the source, but still has access to the clone that "
+		    "the runbook created. Delete the user from the clone with 'user delete'.%s To "
+		    "keep the user instead, create a new plan with --destination-cluster-id and "
+		    "--leave-user.",
+		    user->name,
+		    user->role == ROLE_ADMIN
+			? ""
+			: " Deleting a crypto user also deletes the user's "
+			  "keys, so first make sure that you don't need them.");
+	else if (planned && has_role(user, planned->role))
 		verify_warn(verification, TOPIC_USERS,
 		    "User %s was deleted from the source, but still exists on the destination. "
 		    "Check whether this user should still have access.",
 		    user->name);
+	else if (is_clone(&verification->plan) && !planned)
+		verify_warn(verification, TOPIC_USERS,
+		    "User %s exists on the clone, but not on the source. The user might have been "
+		    "deleted from the source after the backup was created. Check whether this user "
+		    "should still have access.",
+		    user->name);
+}
+
+static void judge_deleted_user(const struct verification *verification,
+    const struct planned_user *user, const struct inventory_user *copy, struct row *row)
+{
+	row->is_planned = false;
+	row->result = copy && has_role(copy, user->role) ? RESULT_EXTRA : RESULT_MISSING;
+	row->waiver = WAIVER_FINAL;
+	row->state = STATE_NOT_REQUIRED;
+	row->detail = "This user was deleted from the source after the plan was created.";
+	if (copy)
+		fail_if_inherited(verification, copy, row);
 }
 
 static enum waiver find_waiver(const struct planned_user *user)
@@ -277,6 +365,8 @@ static void add_extra_users(struct verification *verification, const struct veri
 			continue;
 		if (side == &verification->source)
 			judge_new_user(verification, user, &row);
+		else
+			fail_if_inherited(verification, user, &row);
 		if (user->is_inconsistent)
 			verify_add_detail(verification, &row,
 			    "This user is inconsistent across the cluster's "
@@ -287,7 +377,11 @@ static void add_extra_users(struct verification *verification, const struct veri
 
 void verify_check_users(struct verification *verification)
 {
+	const struct verify_side *side = &verification->destination;
+
 	check_planned_users(verification);
 	add_extra_users(verification, &verification->source);
-	add_extra_users(verification, &verification->destination);
+	add_extra_users(verification, side);
+	for (size_t i = 0; verify_shows(side, SHOWN_USERS) && i < side->cluster->n_users; i++)
+		report_extra_access(verification, &side->cluster->users[i]);
 }

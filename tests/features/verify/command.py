@@ -557,6 +557,29 @@ class VerifyTest(LabTest):
         self.destination.users.append(lists.user("gone", "admin"))
         self.assertFinding(0, "users", "User gone was deleted from the source")
 
+    def test_a_deleted_user_fails_only_on_a_clone_that_the_runbook_created(self):
+        for role, is_planned in ("admin", True), ("admin", False), ("crypto-user", False):
+            self.migrate("new-clone")
+            gone = {"username": "gone", "role": role}
+            self.plan["users"] += [{**self.plan["users"][0], **gone}] * is_planned
+            self.destination.users.append(lists.user("gone", role))
+            self.assertFinding(0, "users", "User gone")
+            self.files["clone-real.txt"] = "cluster-wxyzabcdefg\ngone\n"
+            self.assertFinding(0, "users", "User gone")
+            # A user that neither the plan nor the backup had was created on the clone afterward.
+            self.files["clone-real.txt"] = f"{OTHER}\nadmin\n"
+            self.assertFinding(int(is_planned), "users", "User gone")
+            self.files["clone-real.txt"] = f"{OTHER}\r\nadmin\r\ngone\r\n"
+            self.assertFinding(1, "users", "User gone was deleted from the source", "--allow-new-keys")
+            self.assertEqual(self.failures(), {"gone": ("extra",)})
+            self.plan["users"] = [user for user in self.plan["users"] if user["username"] != "gone"]
+            self.plan["destination"]["other-users"] = [{**gone, "waiver": "user"}]
+            self.assertEqual(self.verify(0)["findings"], [])
+        self.files["clone-real.txt"] = "\n"
+        result = self.run_verify()
+        self.assertEqual(result.status, 1)
+        self.assertIn("clone-real.txt is damaged", str(result))
+
     def test_a_stricter_destination_gets_a_note(self):
         for target in CLUSTERS:
             self.migrate(target)
