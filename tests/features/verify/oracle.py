@@ -14,7 +14,7 @@ from unittest import mock
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec, utils
+from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
 
 import cryptoki as ck
 import lab
@@ -22,12 +22,14 @@ import people
 
 MESSAGE = b"sixteen bytes..."
 AES_KEY_GEN, AES_ECB, SHA256_HMAC, ECDSA_SHA256, PADDED_WRAP = 0x1080, 0x1081, 0x251, 0x1044, 0x8000210a
-DESTROYABLE = 0x172
+RSA_OAEP, SHA256, MGF1_SHA256, DESTROYABLE = 0x9, 0x250, 2, 0x172
 STORE_PASSWORD = "St0re-pass!"
 
 # Describes what one user can do with one key. 'material' identifies the key's value, such as by a test ciphertext.
 # 'results' contains the outcomes of test operations, and 'can_leave' is True if the key can be exported.
-Use = collections.namedtuple("Use", "label kind type handle material results can_leave can_be_deleted")
+# 'purposes' is the set of the operations "decrypt" and "wrap" that work.
+Use = collections.namedtuple("Use", "label kind type handle material results purposes can_leave can_be_deleted "
+                                    "can_be_changed")
 # Describes a cluster as applications see it: each user's role, whether the user can log in, and the user's keys.
 View = collections.namedtuple("View", "roles logs_in keys")
 # Describes a cluster's protections, and whether people can still work with them. 'clients' contains the CAs whose
@@ -52,8 +54,26 @@ def is_signed_by(point, signature):
     return True
 
 
+def encrypt_for(modulus):
+    public = rsa.RSAPublicNumbers(65537, int.from_bytes(modulus, "big")).public_key()
+    return public.encrypt(MESSAGE, padding.OAEP(padding.MGF1(hashes.SHA256()), hashes.SHA256(), None))
+
+
+def try_rsa_key(session, key, kind, payload):
+    """Returns the key's material, the outcomes of its other operations, and whether it decrypts and wraps."""
+    modulus, oaep = session.get(key, ck.MODULUS), ck.Mechanism(RSA_OAEP, ck.structure(SHA256, MGF1_SHA256, 1, None, 0))
+    if kind == ck.PUBLIC_KEY:
+        encrypts = attempt(session.run, "Encrypt", oaep, key, MESSAGE) is not None
+        return modulus, (encrypts,), False, attempt(session.wrap, oaep, key, payload) is not None
+    ciphertext = encrypt_for(modulus)
+    unwraps = attempt(session.unwrap, oaep, key, ciphertext,
+                      {ck.CLASS: ck.SECRET_KEY, ck.KEY_TYPE: ck.AES, ck.TOKEN: False}) is not None
+    return modulus, (unwraps,), attempt(session.run, "Decrypt", oaep, key, ciphertext) == MESSAGE, False
+
+
 def try_key(session, key, wrapping):
     kind, its_type = (int.from_bytes(session.get(key, name), "little") for name in (ck.CLASS, ck.KEY_TYPE))
+    decrypts = wraps = False
 
     def run(operation, mechanism):
         return attempt(session.run, operation, ck.Mechanism(mechanism), key, MESSAGE)
@@ -63,29 +83,42 @@ def try_key(session, key, wrapping):
         raw = run("Sign", ECDSA_SHA256)
         results = (raw and is_signed_by(material, utils.encode_dss_signature(
             int.from_bytes(raw[:32], "big"), int.from_bytes(raw[32:], "big"))),)
+    elif its_type == ck.RSA:
+        material, results, decrypts, wraps = try_rsa_key(session, key, kind, wrapping)
     elif its_type == ck.AES:
         encrypted, decrypted = run("Encrypt", AES_ECB), run("Decrypt", AES_ECB)
-        wraps = attempt(session.wrap, ck.Mechanism(PADDED_WRAP), key, wrapping) is not None
-        # Allowing both decrypt and wrap is a security risk, so the key counts as usable if it keeps either one.
-        results = encrypted, bool(decrypted) or wraps
-        material = encrypted or decrypted
+        decrypts, wraps = bool(decrypted), attempt(session.wrap, ck.Mechanism(PADDED_WRAP), key, wrapping) is not None
+        material, results = encrypted or decrypted, (encrypted,)
     else:
         results = (run("Sign", SHA256_HMAC),)
         material = results[0]
     return Use(session.get(key, ck.LABEL).decode(), kind, its_type, key, material, results,
+               frozenset(["decrypt"] * decrypts + ["wrap"] * wraps),
                kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(PADDED_WRAP), wrapping, key) is not None,
-               # Read the attribute instead of trying a deletion, because other users' tests still need the key.
-               any(session.get(key, DESTROYABLE)))
+               # Read these attributes instead of trying a change, because other users' tests still need the key.
+               any(session.get(key, DESTROYABLE)), any(session.get(key, ck.MODIFIABLE)))
 
 
 def behavior(use):
     return use.material, use.results
 
 
-def is_like(use, originals):
+def keeps_a_purpose(use, original, view):
+    """Allowing both decrypt and wrap is a security risk, so a copy may lose one of them if it keeps the other.
+
+    An RSA key pair counts as one key. Losing decrypt must be reversible, or existing ciphertexts would be lost.
+    """
+    lost = original.purposes - use.purposes
+    has_other = any(each.purposes and each.material == use.material
+                    for uses in view.keys.values() for each in uses or [])
+    return use.purposes <= original.purposes and (not lost or has_other and (lost == {"wrap"} or use.can_be_changed))
+
+
+def is_like(use, originals, view):
     """A copy may be stricter than its original, but it must not be easier to export or to delete."""
-    return any(behavior(use) == behavior(each) and (each.can_leave or not use.can_leave)
-               and (each.can_be_deleted or not use.can_be_deleted) for each in originals)
+    return any(behavior(use) == behavior(each) and keeps_a_purpose(use, each, view)
+               and (each.can_leave or not use.can_leave) and (each.can_be_deleted or not use.can_be_deleted)
+               for each in originals)
 
 
 class Oracle:
@@ -227,6 +260,10 @@ class Oracle:
             answer = self.ask("kms", "sign", "--key-id", key, "--message", message, "--signing-algorithm",
                               "ECDSA_SHA_256")
             return answer is not None and is_signed_by(use.material, base64.b64decode(answer["Signature"]))
+        if use.type == ck.RSA:
+            answer = self.ask("kms", "decrypt", "--key-id", key, "--encryption-algorithm", "RSAES_OAEP_SHA_256",
+                              "--ciphertext-blob", base64.b64encode(encrypt_for(use.material)).decode())
+            return answer is not None and answer["Plaintext"] == message
         answer = self.ask("kms", "generate-mac", "--key-id", key, "--message", message, "--mac-algorithm",
                           "HMAC_SHA_256")
         return answer is not None and use.material in (None, base64.b64decode(answer["Mac"]))
@@ -291,7 +328,7 @@ def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more
                 harm.append(f"{name} cannot use {search[0]} as before")
             elif name in users and owed and len(found) > len(had) and not may_have_more:
                 harm.append(f"{name} finds another key as {search[0]}")
-            elif any(use.material and use.material == each.material and not is_like(use, had)
+            elif any(use.material and use.material == each.material and not is_like(use, had, after)
                      for use in found for each in wanted):
                 harm.append(f"{name} can do more or less with {search[0]} than before")
     secrets = {use.material for use in wanted if use.material and use.kind != ck.PUBLIC_KEY}

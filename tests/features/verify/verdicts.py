@@ -81,13 +81,7 @@ class VerdictTest(lab.LabTest):
         for route, steps in stories.items():
             world = self.make_world(worlds.Story(route, "guarded", ()))
             world.take_step("plan", "estate")
-            for step, is_harmful in steps:
-                world.take_step(*step)
-                if step != ("run",):
-                    world.take_step("verify")
-                verdict = world.verdicts[-1]
-                self.assertEqual((bool(verdict.harm), faults_of(verdict)), (is_harmful, []),
-                                 f"{step}: {verdict.harm}\n{verdict.output}")
+            self.assertVerdicts(world, *steps)
 
     def test_a_new_plan_accepts_a_stricter_key_on_a_clone(self):
         steps = ("harden_key", "destination", "orders"), ("plan", "estate"), ("run",)
@@ -101,7 +95,7 @@ class VerdictTest(lab.LabTest):
 
         for route, name, harmful in ("cluster", "decrypt", ("dual", "wrap")), ("clone", "wrap", ("orders", "decrypt")):
             world = self.make_world(worlds.Story(route, "plain", ()))
-            world.cli("source", "alice", f"key generate-symmetric {worlds.AES} wrap=true --label dual")
+            world.cli("source", "alice", f"key {worlds.AES} wrap=true --label dual")
             world.take_step("plan", "estate")
             world.take_step("run")
             turn_off("dual", name)
@@ -111,6 +105,23 @@ class VerdictTest(lab.LabTest):
             world.take_step("verify")
             self.assertEqual([(each.complete, bool(each.harm), faults_of(each)) for each in world.verdicts],
                              [(True, False, [])] * 3 + [(False, True, [])], [each.output for each in world.verdicts])
+
+    def assertVerdicts(self, world, *steps):
+        """Each step comes with whether the oracle must find damage afterward. 'localhsm verify' must agree."""
+        for step, is_harmful in steps:
+            world.take_step(*step)
+            if step != ("run",):
+                world.take_step("verify")
+            verdict = world.verdicts[-1]
+            self.assertEqual((bool(verdict.harm), verdict.complete, faults_of(verdict)),
+                             (is_harmful, not is_harmful, []), f"{step}: {verdict.harm}\n{verdict.output}")
+
+    def test_an_rsa_key_pair_may_lose_one_purpose(self):
+        for first, second in ("wrap", "decrypt"), ("decrypt", "modifiable"):
+            world = self.make_world(worlds.Story("clone", "plain", ()))
+            world.take_step("plan", "estate")
+            self.assertVerdicts(world, (("restrict_pair", "destination", first), False),
+                                (("restrict_pair", "destination", second), True))
 
     def test_results_match_the_oracle_in_random_scenarios(self):
         counts = collections.Counter()

@@ -28,12 +28,15 @@ SHIM = pathlib.Path(__file__).resolve().parents[1] / "migration" / "runbook-shim
 COLLECT = str(pathlib.Path(__file__).resolve().parents[3] / "scripts" / "collect")
 ROUTES = ("cluster", "clone", "in-place", "kms", "new-cluster", "new-clone")
 USERS = {"admin": "admin", "officer": "admin", "alice": "crypto-user", "bob": "crypto-user", "carol": "crypto-user"}
-# The options for generating test keys. KEYS maps the label of each key that a disruption can affect to its owner and
-# options. None stands for an EC key pair.
-AES = "aes --key-length-bytes 32 --attributes encrypt=true decrypt=true"
-HMAC = "generic-secret --key-length-bytes 32 --attributes sign=true"
+# The commands that generate test keys. KEYS maps the label of each key that a disruption can affect to its owner and
+# command. Both keys of a pair have the same label.
+AES = "generate-symmetric aes --key-length-bytes 32 --attributes encrypt=true decrypt=true"
+HMAC = "generate-symmetric generic-secret --key-length-bytes 32 --attributes sign=true"
+EC = "generate-asymmetric-pair ec --curve secp256r1 --private-attributes sign=true"
+RSA = ("generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 "
+       "--public-attributes encrypt=true wrap=true --private-attributes decrypt=true unwrap=true")
 KEYS = {"orders": ("alice", AES), "mac": ("alice", HMAC), "root": ("alice", AES), "inconsistent": ("alice", AES),
-        "shared": ("bob", AES), "signer": ("bob", None)}
+        "shared": ("bob", AES), "signer": ("bob", EC), "envelope": ("bob", RSA)}
 STALE = "the source has changed since the plan"
 CHANGES = " (create|delete|modify|import|unwrap|wrap |generate-[as]|replicate)"
 
@@ -76,14 +79,17 @@ def prepare(laboratory, source_type):
                        secret("shared", "bob", **{"shared-with": ["alice"]}),
                        {"key-type": "ec", "curve": "secp256r1", "owner": "bob", "private-label": "signer",
                         "public-label": "signer", "private-attributes": {"sign": True},
-                        "public-attributes": {"verify": True}}]}
+                        "public-attributes": {"verify": True}},
+                       {"key-type": "rsa", "modulus-size-bits": 2048, "owner": "bob", "private-label": "envelope",
+                        "public-label": "envelope", "private-attributes": {"decrypt": True, "unwrap": True},
+                        "public-attributes": {"encrypt": True, "wrap": True}}]}
     kms = {"key-stores": [{"name": "store", "cluster": "source", "password": PASSWORD}],
            "keys": [{"aliases": ["alias/volumes"], "key-store": "store"}]}
     estate.lab_command("set", "password-cost", "fast")
     estate.lab_command("set", "quota-hsms", "--number", "12")
     estate.write("estate.json", json.dumps({"clusters": [source], **({"kms": kms} if has_store else {})}))
     estate.clusters["source"] = estate.lab_command("apply", "estate.json").data["clusters"][0]["cluster-id"]
-    estate.ask("key", "generate-symmetric", *AES.split(), "--label", "spare", as_user=lab.ALICE)
+    estate.ask("key", *AES.split(), "--label", "spare", as_user=lab.ALICE)
     if source_type == "guarded":
         add_guards(estate)
     estate.up("clone", "--hsm-type", "hsm2m.medium", "--source-backup-id", estate.newest_backup())
@@ -112,6 +118,7 @@ class World:
         # self.late has the keys and users created after the plan. self.excuses has reasons why verification may fail.
         self.late, self.excuses = set(), set()
         self.undecided = set()    # The labels of the keys for which the plan found no migration method.
+        self.created_there = set()    # The users that other people created on the destination.
         self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
         self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
 
@@ -177,20 +184,25 @@ class World:
         return f"{word}{self.count}"
 
     def generate(self, side, user, label, like):
-        words = KEYS[like][1]
-        return self.cli(side, user, f"key generate-symmetric {words} --label {label}" if words else
-                        f"key generate-asymmetric-pair ec --curve secp256r1 --public-label {label} "
-                        f"--private-label {label} --private-attributes sign=true")
+        command = KEYS[like][1]
+        labels = f"--public-label {label} --private-label {label}" if command in (EC, RSA) else f"--label {label}"
+        return self.cli(side, user, f"key {command} {labels}")
 
-    def on_key(self, side, label, command):
+    def on_key(self, side, label, command, half="private"):
         # After you repair a key that the plan couldn't decide on, both the run and verify ask for a new plan.
         if label in self.undecided:
             self.excuses.add(STALE)
-        only = "" if KEYS[label][1] else " attr.class=private-key"
+        only = f" attr.class={half}-key" if KEYS[label][1] in (EC, RSA) else ""
         return self.cli(side, KEYS[label][0], f"key {command} --filter attr.label={label}{only}")
 
+    def create_user(self, side, name, role):
+        is_created = self.cli(side, "admin", f"user create --username {name} --role {role} --password {PASSWORD}")
+        if is_created and side == "destination":
+            self.created_there.add(name)
+        return is_created
+
     def add_user(self, side, name, role):
-        if self.cli(side, "admin", f"user create --username {name} --role {role} --password {PASSWORD}"):
+        if self.create_user(side, name, role):
             self.roles[name], self.passwords[name], self.lines[name] = role, PASSWORD, PASSWORD
 
     # The following methods are the disruptions that a scenario can contain.
@@ -204,7 +216,14 @@ class World:
             self.late.add(label)
 
     def disable_key(self, side, label):
-        self.on_key(side, label, f"set-attribute --name {'encrypt' if KEYS[label][1] == AES else 'sign'} --value false")
+        name = {AES: "encrypt", RSA: "unwrap"}.get(KEYS[label][1], "sign")
+        self.on_key(side, label, f"set-attribute --name {name} --value false")
+
+    def restrict_pair(self, side, *names):
+        """Turns off attributes of the RSA key pair. Only 'wrap' belongs to the public key."""
+        for name in names:
+            self.on_key(side, "envelope", f"set-attribute --name {name} --value false",
+                        "public" if name == "wrap" else "private")
 
     def seal_key(self, side, label):
         if self.on_key(side, label, "set-attribute --name extractable --value false") and label == "mac":
@@ -223,7 +242,7 @@ class World:
         self.on_key(side, "shared", "unshare --username alice --role crypto-user")
 
     def make_namesake(self, user, label):
-        self.cli("destination", "admin", f"user create --username {user} --role crypto-user --password {PASSWORD}")
+        self.create_user("destination", user, "crypto-user")
         self.generate("destination", user, label, label)
 
     def make_key(self, side, user):
@@ -251,7 +270,7 @@ class World:
                  f"user change-password --username {user} --role {USERS[user]} --password 0ther-pass")
 
     def take_name(self, user):
-        self.cli("destination", "admin", f"user create --username {user} --role admin --password {PASSWORD}")
+        self.create_user("destination", user, "admin")
 
     def miss_change(self, side, label):
         """Changes a key attribute on all HSMs but one."""
@@ -498,6 +517,9 @@ class World:
                                           takes_all=takes_all, may_have_more=in_place)
             harm += oracle.harm_to_guards(*guards, self.wanted_users(before), keeps_all=takes_all,
                                           wants_vault="--filter" not in self.options)
+            if self.route == "new-clone":
+                harm += [f"the clone inherited {name}, whom the source no longer has" for name in sorted(
+                    after.roles.keys() - before.roles.keys() - self.created_there - set(self.options))]
             if in_place and truth.hsm_type(self.source) != "hsm2m.medium":
                 harm.append("the cluster has the old HSMs")
             if self.store and takes_all and after.roles:
@@ -536,8 +558,10 @@ def choose_mishap(chance, route, side):
     mishaps += [("unshare_key", side), ("make_key", side, chance.choice(["alice", "carol"])), ("lock_user", side, user),
                 ("make_user", side, chance.choice(["admin", "crypto-user"])),
                 ("delete_user", side, chance.choice(["carol", "officer"]))]
+    restriction = chance.choice([["wrap"], ["decrypt"], ["wrap", "decrypt"], ["decrypt", "modifiable"]])
+    mishaps += [("restrict_pair", side, *restriction)] * 3
     if side == "source":
-        return chance.choice(mishaps + [("make_key", side, "bob")])
+        return chance.choice(mishaps + [("make_key", side, "bob"), ("delete_user", side, "officer")])
     return chance.choice(mishaps + [("make_namesake", chance.choice(["alice", "alice", "bob"]), label)] * 3 +
                          [("change_password", user), ("take_name", "carol"), ("remove_hsm",)])
 
