@@ -105,6 +105,9 @@ public abstract class CloudHsmKey implements Key, Destroyable {
 
     private void explainNull(String cause, String fix) {
         Caller caller = new Caller();
+        if (ProviderChoice.isUndecided(session, caller)) {
+            return;
+        }
         Optional<String> user = caller.keyUser();
         if (user.isEmpty()) {
             session.note("Key.getEncoded" + caller.location() + " returned null. " + cause, fix);

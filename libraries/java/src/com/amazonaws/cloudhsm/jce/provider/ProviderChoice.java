@@ -14,12 +14,13 @@ import localhsm.internal.Caller;
 final class ProviderChoice {
     private ProviderChoice() {}
 
+    /** Returns true if the JDK will offer the key to this provider after another provider has rejected it. */
+    static boolean isUndecided(Session session, Caller caller) {
+        return caller.isOfferingKey() && registered(session).isPresent();
+    }
+
     /** Notes that {@code method}, such as "Cipher.wrap", passed an HSM key to a provider that needs the key's value. */
     static void noteOtherProvider(CloudHsmKey key, Caller caller, String method) {
-        // This provider still gets its turn if the other provider rejects the key.
-        if (caller.isOfferingKey() && registered(key.session).isPresent()) {
-            return;
-        }
         key.session.note((caller.isTls() ? "A TLS handshake" : method + caller.location()) + " passed an HSM key to"
                 + " another provider. That provider can't use the key, because getEncoded() returns null.",
                 fix(key, caller, method.substring(0, method.indexOf('.'))));
