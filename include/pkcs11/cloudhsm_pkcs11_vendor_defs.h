@@ -49,6 +49,20 @@
 #define CKP_CLOUDHSM_ML_DSA_44 0x00000001UL
 #define CKP_CLOUDHSM_ML_DSA_65 0x00000002UL
 #define CKP_CLOUDHSM_ML_DSA_87 0x00000003UL
+typedef CK_ULONG CK_CLOUDHSM_ML_DSA_PARAMETER_SET_TYPE;
+
+/*
+ * The parameter of CKM_CLOUDHSM_EDDSA, as in PKCS #11 3.0. Setting phFlag selects Ed25519ph. The
+ * names are macros, because newer standard headers already have a typedef.
+ */
+typedef struct localhsm_eddsa_params {
+	CK_BBOOL phFlag;
+	CK_ULONG ulContextDataLen;
+	CK_BYTE_PTR pContextData;
+} localhsm_eddsa_params, *localhsm_eddsa_params_ptr;
+
+#define CK_EDDSA_PARAMS localhsm_eddsa_params
+#define CK_EDDSA_PARAMS_PTR localhsm_eddsa_params_ptr
 
 /* Parameter types for the CKM_CLOUDHSM_SP800_108_COUNTER_KDF mechanism. */
 

@@ -19,3 +19,19 @@ CK_MECHANISM counter_kdf(CK_SP800_108_KDF_PARAMS *parameters, CK_PRF_DATA_PARAM 
 	*parameters = (CK_SP800_108_KDF_PARAMS){CKM_SHA256_HMAC, 4, fields};
 	return (CK_MECHANISM){CKM_SP800_108_COUNTER_KDF, parameters, sizeof(*parameters)};
 }
+
+CK_MECHANISM ed25519ph(CK_EDDSA_PARAMS *parameters);
+CK_ATTRIBUTE ml_dsa_65(CK_CLOUDHSM_ML_DSA_PARAMETER_SET_TYPE *set);
+
+CK_MECHANISM ed25519ph(CK_EDDSA_PARAMS *parameters)
+{
+	*parameters =
+	    (CK_EDDSA_PARAMS){.phFlag = CK_TRUE, .ulContextDataLen = 0, .pContextData = 0};
+	return (CK_MECHANISM){CKM_CLOUDHSM_EDDSA, parameters, sizeof(*parameters)};
+}
+
+CK_ATTRIBUTE ml_dsa_65(CK_CLOUDHSM_ML_DSA_PARAMETER_SET_TYPE *set)
+{
+	*set = CKP_CLOUDHSM_ML_DSA_65;
+	return (CK_ATTRIBUTE){CKA_CLOUDHSM_PARAMETER_SET, set, sizeof(*set)};
+}
