@@ -7,6 +7,7 @@
 
 #include "base/guess.h"
 #include "libraries/pkcs11/handle.h"
+#include "localhsm/application-risk.h"
 #include "localhsm/config.h"
 
 #include <stdlib.h>
@@ -62,6 +63,8 @@ struct result cache_open_key(const struct session *session, struct operation *op
 {
 	struct error err = ERROR_INIT;
 
+	risk_track_key(
+	    &module.application, session_connection(session), operation->wanted.handle, RISK_USED);
 	*cause = (enum error_code)open_key(session, operation, use, &err);
 	if (*cause == ERR_OK)
 		return RESULT_OK;

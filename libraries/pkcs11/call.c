@@ -2,6 +2,7 @@
 #include "libraries/pkcs11/call.h"
 
 #include "libraries/pkcs11/names.h"
+#include "libraries/pkcs11/watch.h"
 #include "localhsm/client-trial.h"
 
 #include <pthread.h>
@@ -135,6 +136,20 @@ CK_RV call_leave(const char *name, void *before, struct result result)
 		log_return(name, result);
 	if (module.application.host.ports.trial)
 		tell_drill(name, result_code(result));
+	if (risk_is_watched(&module.application))
+		watch_call(name, result_code(result));
 	call_unlock(before);
 	return result_code(result);
+}
+
+CK_RV call_leave_session(const char *name, void *before, CK_SESSION_HANDLE handle,
+    struct session *session, struct result result)
+{
+	const bool should_pause = risk_is_watched(&module.application) &&
+				  watch_session_call(name, handle, session, result_code(result));
+	const CK_RV code = call_leave(name, before, result);
+
+	if (should_pause)
+		watch_pause();
+	return code;
 }

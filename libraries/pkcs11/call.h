@@ -36,6 +36,9 @@ bool call_lock(enum call_kind kind);
  * or if debug logging is on. 'before' must be the value that crypto_context_enter() returned.
  */
 CK_RV call_leave(const char *name, void *before, struct result result);
+/* Works like call_leave() for a function that received a session handle. 'session' may be NULL. */
+CK_RV call_leave_session(const char *name, void *before, CK_SESSION_HANDLE handle,
+    struct session *session, struct result result);
 /* Releases the locks and restores the OpenSSL context, without logging a result. */
 void call_unlock(void *before);
 /*
@@ -90,7 +93,9 @@ struct result call_request(
 		struct result result = call_enter(kind);                                           \
 		if (is_ok(result))                                                                 \
 			result = session_find((handle), &s);                                       \
-		return call_leave(__func__, before, is_ok(result) ? (expression) : result);        \
+		if (is_ok(result))                                                                 \
+			result = (expression);                                                     \
+		return call_leave_session(__func__, before, (handle), s, result);                  \
 	} while (0)
 
 #define EXPORTED_CALL EXPORTED CK_RV

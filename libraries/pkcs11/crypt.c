@@ -2,6 +2,7 @@
 #include "libraries/pkcs11/crypt.h"
 
 #include "base/bytes.h"
+#include "libraries/pkcs11/gcm-advice.h"
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/names.h"
 
@@ -50,8 +51,11 @@ struct result crypt_init(struct session *session, enum key_purpose purpose,
 		return result;
 	operation->mechanism = mechanism;
 	operation->iv = request.iv;
+	operation->has_zero_iv = request.has_zero_iv;
 	operation->refusal = request.refusal;
 	operation->overhead = purpose == KEY_TO_DECRYPT ? request.overhead : 0;
+	if (request.iv && is_ok(request.refusal))
+		gcm_check_binding();
 	if (is_ok(request.refusal))
 		return RESULT_OK;
 	operation->refusal_cause = cause_save();
@@ -94,6 +98,8 @@ static const char *length_advice(enum cipher_mechanism cipher)
 static struct result refuse_data(
     const struct operation *operation, enum key_purpose purpose, const struct error *err)
 {
+	if (err->code == ERR_DECRYPTION && operation->has_zero_iv)
+		return gcm_refuse_zero_iv(err);
 	if (err->code != ERR_DATA_LENGTH)
 		return refuse_error(err);
 	return refuse(length_code(purpose), "%s. The mechanism is %s" FIX "%s", err->text,
@@ -123,7 +129,8 @@ static struct result check_call(
 	} else if (!is_single_part && !cipher_is_multipart(operation->cipher)) {
 		result = operation_refuse_multipart(operation, CKR_MECHANISM_INVALID);
 	} else {
-		result = operation_check_length(operation, len, length_code(purpose));
+		result =
+		    operation_check_length(operation, len, is_single_part, length_code(purpose));
 	}
 	if (!is_ok(result))
 		operation_end(operation);

@@ -5,6 +5,7 @@
 #include "libraries/pkcs11/call.h"
 #include "libraries/pkcs11/mechanism.h"
 #include "libraries/pkcs11/slot-id.h"
+#include "libraries/pkcs11/watch.h"
 
 /*
  * Validates the arguments of C_Initialize. Returns NULL if they are valid. Otherwise, returns an
@@ -45,6 +46,7 @@ static struct result initialize(const CK_C_INITIALIZE_ARGS *args, bool is_initia
 		    "The library is already initialized" FIX
 		    "Call C_Initialize only once in each process. You can also ignore this return "
 		    "code, as most language bindings do");
+	watch_initialize();
 	return module_open();
 }
 
@@ -229,10 +231,12 @@ static struct result close_session(CK_SESSION_HANDLE handle)
 	struct session *session = NULL;
 	struct result result = session_find(handle, &session);
 
-	if (is_ok(result))
+	if (is_ok(result)) {
+		risk_track_session(&module.application, handle, RISK_RELEASED);
 		session_close(session);
-	else if (module.lost_logins != 0 && --module.n_lost == 0)
+	} else if (module.lost_logins != 0 && --module.n_lost == 0) {
 		module.lost_logins = 0;
+	}
 	return result;
 }
 

@@ -78,6 +78,7 @@ struct cipher_request {
 	struct cipher_parameters parameters;
 	/* For GCM encryption, the application's buffer for the HSM-generated IV. May be NULL. */
 	unsigned char *iv;
+	bool has_zero_iv; /* True for a CKM_AES_GCM decryption whose IV is all zeros. */
 	/*
 	 * If the parameters are invalid, C_EncryptInit can save the error here so that C_Encrypt
 	 * returns it later. The value is RESULT_OK if there is no such error.

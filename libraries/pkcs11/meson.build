@@ -10,6 +10,7 @@ sources = files(
   'functions.c',
   'functions-data.c',
   'functions-object.c',
+  'gcm-advice.c',
   'handle.c',
   'kdf-fields.c',
   'list.c',
@@ -29,6 +30,7 @@ sources = files(
   'template.c',
   'template-read.c',
   'usage.c',
+  'watch.c',
   'wrap.c',
 )
 pkcs11_module = shared_module('cloudhsm_pkcs11', sources,

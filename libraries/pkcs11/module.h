@@ -49,6 +49,7 @@ struct operation {
 	bool has_updates;      /* True after the first call to an Update function. */
 	/* The application's buffer for the IV that the HSM generates, or NULL. */
 	unsigned char *iv;
+	bool has_zero_iv; /* True for a CKM_AES_GCM decryption whose IV is all zeros. */
 	/*
 	 * An error that a function such as C_EncryptInit detected but postponed, or RESULT_OK. The
 	 * error is returned by the first call that passes data, such as C_Encrypt.
@@ -88,6 +89,11 @@ struct session {
 	bool is_finding;
 	uint64_t *found;
 	size_t n_found, n_returned;
+	/* The remaining fields are set only under 'localhsm run', by watch.c. */
+	pid_t thread; /* The thread that last started an operation, or 0. */
+	/* True if this session made the slot's most recent login, or the logout that followed. */
+	bool has_logged_in, has_logged_out;
+	bool lost_login; /* True if this session was open when another session logged out. */
 };
 
 /* Caches the most recently read key, because applications often read one attribute at a time. */
@@ -158,10 +164,11 @@ void session_disown(size_t slot, uint64_t handle);
  * Looks up an open session. Returns CKR_SESSION_HANDLE_INVALID if there is none with this handle.
  */
 struct result session_find(CK_SESSION_HANDLE handle, struct session **session);
+CK_SESSION_HANDLE session_handle(const struct session *session);
 struct result session_info(const struct session *session, CK_SESSION_INFO *info);
 /* Implements C_Login. The PIN has the form "username:password". */
 struct result session_login(
-    const struct session *session, CK_USER_TYPE type, const unsigned char *pin, CK_ULONG len);
+    struct session *session, CK_USER_TYPE type, const unsigned char *pin, CK_ULONG len);
 struct result session_logout(const struct session *session);
 struct connection *session_connection(const struct session *session);
 /* Frees an operation's resources and marks the operation as inactive. */
@@ -173,7 +180,8 @@ struct result operation_check_idle(const struct operation *operation);
 /*
  * Returns 'code' if 'len' exceeds the mechanism's limit for one call. The operation must be active.
  */
-struct result operation_check_length(const struct operation *operation, size_t len, CK_RV code);
+struct result operation_check_length(
+    const struct operation *operation, size_t len, bool is_single_part, CK_RV code);
 struct result operation_refuse_inactive(void);
 /* Returns the error for a single-part call that follows an Update call. */
 struct result operation_refuse_single_part(void);

@@ -5,6 +5,7 @@
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/template.h"
 #include "libraries/pkcs11/usage.h"
+#include "libraries/pkcs11/watch.h"
 #include "localhsm/application-report.h"
 #include "localhsm/client.h"
 #include "localhsm/key-absence.h"
@@ -524,6 +525,8 @@ struct result object_find_init(
 		result = search_certificates(session, template, count);
 	if (is_possible && search.is_for_keys && is_ok(result) && session->n_found == 0)
 		explain_absence(session, &search, template, count);
+	if (is_ok(result))
+		watch_search(session, template, count, search.label);
 	session->is_finding = true;
 	if (!is_ok(result))
 		object_find_final(session);

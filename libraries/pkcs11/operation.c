@@ -38,15 +38,33 @@ struct result operation_refuse_multipart(const struct operation *operation, CK_R
 	    mechanism_name(operation->mechanism->type).text);
 }
 
-struct result operation_check_length(const struct operation *operation, size_t len, CK_RV code)
+static const char *length_advice(const struct operation *operation, bool is_single_part)
+{
+	/* AWS might limit the total length of an HMAC's input, so Update calls aren't a safe fix.
+	 */
+	if (operation->mechanism->cipher == CIPHER_HMAC)
+		return "Hash the data first, for example with SHA-256, and compute the HMAC of the "
+		       "hash. The verifier must do the same";
+	if (!is_single_part)
+		return "Pass at most 16,000 bytes in each Update call";
+	if (operation->cipher && cipher_is_multipart(operation->cipher))
+		return "Pass the data in several Update calls of at most 16,000 bytes each, and "
+		       "then "
+		       "call the Final function";
+	return "This mechanism doesn't support Update calls. Split the plaintext into messages of "
+	       "at "
+	       "most 16,000 bytes, and encrypt and decrypt each message separately";
+}
+
+struct result operation_check_length(
+    const struct operation *operation, size_t len, bool is_single_part, CK_RV code)
 {
 	size_t max_len = operation->mechanism->max_len + operation->overhead;
 
 	if (operation->mechanism->max_len == 0 || len <= max_len)
 		return RESULT_OK;
 	return refuse(code,
-	    "%s accepts at most %zu bytes in one call, but the data has %zu bytes" FIX
-	    "Split the data into smaller messages. If the mechanism supports multi-part "
-	    "operations, you can use several Update calls instead",
-	    mechanism_name(operation->mechanism->type).text, max_len, len);
+	    "%s accepts at most %zu bytes in one call, but the data has %zu bytes" FIX "%s",
+	    mechanism_name(operation->mechanism->type).text, max_len, len,
+	    length_advice(operation, is_single_part));
 }

@@ -1,6 +1,7 @@
 /* This file validates and parses the mechanism parameters that applications pass. */
 #include "libraries/pkcs11/mechanism.h"
 
+#include "libraries/pkcs11/gcm-advice.h"
 #include "libraries/pkcs11/names.h"
 
 #include <string.h>
@@ -71,25 +72,18 @@ static struct result read_pss(const struct mechanism *mechanism, const CK_MECHAN
 	return result;
 }
 
-/* This structure matches CK_EDDSA_PARAMS in PKCS #11 3.0. Setting 'ph_flag' selects Ed25519ph. */
-struct eddsa_parameters {
-	CK_BBOOL ph_flag;
-	CK_ULONG context_len;
-	unsigned char *context;
-};
-
 static struct result read_eddsa(const CK_MECHANISM *given, struct sign_parameters *parameters)
 {
-	struct eddsa_parameters eddsa = {0};
+	CK_EDDSA_PARAMS eddsa = {0};
 	struct result result =
 	    given->ulParameterLen == 0
 		? RESULT_OK
 		: parameter_copy(given, &eddsa, sizeof(eddsa), "NULL or to a CK_EDDSA_PARAMS");
 
-	if (is_ok(result) && eddsa.context_len > 0)
+	if (is_ok(result) && eddsa.ulContextDataLen > 0)
 		result = refuse_parameter("CloudHSM does not support a context for Ed25519" FIX
 					  "Set ulContextDataLen to 0");
-	if (eddsa.ph_flag != CK_FALSE)
+	if (eddsa.phFlag != CK_FALSE)
 		parameters->mechanism = SIGN_ED25519PH;
 	return result;
 }
@@ -133,24 +127,21 @@ static struct result read_ctr(const CK_MECHANISM *given, struct cipher_parameter
 	return RESULT_OK;
 }
 
-static bool is_zero(const unsigned char *data, size_t len)
-{
-	for (size_t i = 0; i < len; i++) {
-		if (data[i] != 0)
-			return false;
-	}
-	return true;
-}
-
 /*
  * Validates GCM parameters. CKM_AES_GCM passes the IV in pIv, whereas CKM_CLOUDHSM_AES_GCM prepends
  * the IV to the ciphertext.
  */
 static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 {
-	struct result result = parameter_copy(
-	    given, gcm, sizeof(*gcm), "a CK_GCM_PARAMS that includes the ulIvBits field");
+	struct result result;
 
+	if (given->mechanism == CKM_AES_GCM && (!given->pParameter || given->ulParameterLen == 0))
+		return refuse_parameter(
+		    "CKM_AES_GCM requires a CK_GCM_PARAMS, but the mechanism has no parameter" FIX
+		    "%s",
+		    gcm_encryption_advice());
+	result = parameter_copy(
+	    given, gcm, sizeof(*gcm), "a CK_GCM_PARAMS that includes the ulIvBits field");
 	if (!is_ok(result))
 		return result;
 	if (gcm->ulAADLen > 0 && !gcm->pAAD)
@@ -166,10 +157,8 @@ static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 		    "IV to the ciphertext" FIX "Set ulIvLen to 0");
 	if (given->mechanism == CKM_AES_GCM && (!gcm->pIv || gcm->ulIvLen != WRAP_IV_LEN))
 		return refuse_parameter(
-		    "CKM_AES_GCM requires a %d-byte IV, but the IV has %lu bytes" FIX
-		    "Pass a buffer of the required length in pIv. For encryption, fill the buffer "
-		    "with zeros. The HSM replaces the zeros with the IV that it generates",
-		    WRAP_IV_LEN, gcm->pIv ? gcm->ulIvLen : 0);
+		    "CKM_AES_GCM requires a %d-byte IV, but the IV has %lu bytes" FIX "%s",
+		    WRAP_IV_LEN, gcm->pIv ? gcm->ulIvLen : 0, gcm_encryption_advice());
 	return RESULT_OK;
 }
 
@@ -184,11 +173,11 @@ static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 		return refuse_parameter("ulIvBits is %lu, which is not a supported IV length" FIX
 					"Set it to 0 or %d",
 		    gcm->ulIvBits, WRAP_IV_LEN * 8);
-	if (!is_zero(gcm->pIv, WRAP_IV_LEN))
+	if (!gcm_iv_is_zero(gcm->pIv))
 		return refuse_parameter(
 		    "The application supplied its own IV for CKM_AES_GCM, but on CloudHSM the HSM "
-		    "generates the IV" FIX "Fill pIv with zeros before each message, and read the "
-		    "generated IV from it afterward");
+		    "generates the IV" FIX "%s",
+		    gcm_encryption_advice());
 	return RESULT_OK;
 }
 
@@ -216,6 +205,7 @@ static struct result read_gcm_cipher(
 		request->refusal = check_new_iv(&gcm);
 	} else {
 		memcpy(request->parameters.iv, gcm.pIv, WRAP_IV_LEN);
+		request->has_zero_iv = gcm_iv_is_zero(gcm.pIv);
 	}
 	return RESULT_OK;
 }

@@ -27,6 +27,9 @@
 static _Thread_local struct {
 	struct error cause;
 	bool is_harmless;
+	/* The function that reported the failure, and its return code. NULL after a later call. */
+	const char *call;
+	CK_RV code;
 } latest;
 
 /*
@@ -153,6 +156,7 @@ static void record_cause(const struct error *cause, bool is_harmless)
 {
 	latest.cause = *cause;
 	latest.is_harmless = is_harmless;
+	latest.call = NULL;
 	write_line(cause->text, cause->hint[0] != '\0' ? error_joint(cause) : "", cause->hint);
 }
 
@@ -234,12 +238,17 @@ void log_error(const struct error *err)
 
 /*
  * Returns true for errors that usually result from an earlier failure. For example, if a test fails
- * before it logs out, later tests get CKR_USER_ALREADY_LOGGED_IN.
+ * before it logs out, later tests get CKR_USER_ALREADY_LOGGED_IN. Cleanup code often
+ * fails too, because it runs before the setup has finished.
  */
-static bool is_secondary(CK_RV code)
+static bool is_secondary(const char *name, CK_RV code)
 {
+	if (strcmp(name, "C_Logout") == 0 || strcmp(name, "C_FindObjectsFinal") == 0 ||
+	    (strcmp(name, "C_DestroyObject") == 0 && code == CKR_OBJECT_HANDLE_INVALID))
+		return true;
 	return code == CKR_USER_ALREADY_LOGGED_IN || code == CKR_CRYPTOKI_ALREADY_INITIALIZED ||
-	       code == CKR_SESSION_HANDLE_INVALID || code == CKR_OPERATION_ACTIVE;
+	       code == CKR_SESSION_HANDLE_INVALID || code == CKR_OPERATION_ACTIVE ||
+	       code == CKR_OPERATION_NOT_INITIALIZED;
 }
 
 void log_return(const char *name, struct result result)
@@ -254,10 +263,23 @@ void log_return(const char *name, struct result result)
 	}
 	(void)snprintf(line, sizeof(line), "%s failed, returning 0x%08lx", name, code);
 	write_line(line, "", "");
-	if (!latest.is_harmless)
-		application_report_error(&module.application,
-		    &(struct failed_call){name, return_code_name(code).text, is_secondary(code)},
+	if (latest.is_harmless)
+		return;
+	latest.call = name;
+	latest.code = code;
+	application_report_error(&module.application,
+	    &(struct failed_call){name, return_code_name(code).text, is_secondary(name, code)},
+	    &latest.cause);
+}
+
+void log_success(const char *name)
+{
+	if (latest.call && strcmp(latest.call, name) == 0)
+		application_withdraw_error(&module.application,
+		    &(struct failed_call){
+			.name = name, .result = return_code_name(latest.code).text},
 		    &latest.cause);
+	latest.call = NULL;
 }
 
 struct result refuse_handle(CK_RV code, uint64_t handle)

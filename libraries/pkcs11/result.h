@@ -120,5 +120,10 @@ struct result refuse_if_strict(enum leniency_id leniency, CK_RV code);
  * process too.
  */
 void log_return(const char *name, struct result result);
+/*
+ * Call this function after each successful call under 'localhsm run'. If the call retried this
+ * thread's previous call, 'localhsm run' learns that the earlier failure was harmless.
+ */
+void log_success(const char *name);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/secret.h"
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/slot-id.h"
+#include "libraries/pkcs11/watch.h"
 #include "localhsm/client.h"
 
 #include <stdlib.h>
@@ -31,7 +32,7 @@ void operation_end(struct operation *operation)
 	*operation = (struct operation){.mechanism = NULL};
 }
 
-static CK_SESSION_HANDLE handle_of(const struct session *session)
+CK_SESSION_HANDLE session_handle(const struct session *session)
 {
 	return (CK_SESSION_HANDLE)session->generation << GENERATION_SHIFT |
 	       (CK_SESSION_HANDLE)(session - module.sessions + 1);
@@ -42,7 +43,7 @@ struct result session_find(CK_SESSION_HANDLE handle, struct session **session)
 	CK_SESSION_HANDLE index = (handle & ((1U << GENERATION_SHIFT) - 1)) - 1;
 
 	if (index >= SESSIONS_MAX || !module.sessions[index].is_open ||
-	    handle_of(&module.sessions[index]) != handle)
+	    session_handle(&module.sessions[index]) != handle)
 		return refuse(CKR_SESSION_HANDLE_INVALID,
 		    "No open session has the handle 0x%lx" FIX
 		    "Open a new session with C_OpenSession. Session handles become invalid after "
@@ -82,7 +83,8 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 		    .slot = slot};
 		TAILQ_INIT(&session->owned_keys);
 		hash_table_add(&module.open, &session->link, slot);
-		*handle = handle_of(session);
+		*handle = session_handle(session);
+		watch_new_session(*handle);
 		return RESULT_OK;
 	}
 	return refuse(CKR_SESSION_COUNT,
@@ -104,8 +106,11 @@ void session_disown(size_t slot, uint64_t handle)
 
 	while (link && HASH_ITEM(link, struct owned_key, link)->session->slot != slot)
 		link = hash_table_find_next(link);
-	if (link)
-		disown(HASH_ITEM(link, struct owned_key, link));
+	if (!link)
+		return;
+	risk_track_key(&module.application, module.application.clusters[slot].connection, handle,
+	    RISK_RELEASED);
+	disown(HASH_ITEM(link, struct owned_key, link));
 }
 
 struct result session_own(struct session *session, uint64_t handle)
@@ -123,6 +128,7 @@ struct result session_own(struct session *session, uint64_t handle)
 	key->session = session;
 	hash_table_add(&module.owned_keys, &key->link, handle);
 	TAILQ_INSERT_TAIL(&session->owned_keys, key, in_session);
+	risk_track_key(&module.application, session_connection(session), handle, RISK_CREATED);
 	return RESULT_OK;
 }
 
@@ -139,6 +145,8 @@ static size_t remove_key_batch(struct session *session, uint64_t handles[DELETE_
 		next = TAILQ_NEXT(key, in_session);
 		handles[count++] = key->link.hash;
 		handle_forget(session->slot, key->link.hash);
+		risk_track_key(
+		    &module.application, session_connection(session), key->link.hash, RISK_DROPPED);
 		disown(key);
 	}
 	return count;
@@ -171,6 +179,7 @@ void session_drop(struct session *session)
 {
 	const size_t number = (size_t)(session - module.sessions);
 
+	risk_track_session(&module.application, session_handle(session), RISK_DROPPED);
 	forget_keys(session);
 	operation_end(&session->sign);
 	operation_end(&session->verify);
@@ -198,7 +207,10 @@ void session_close(struct session *session)
 		return;
 	module.application.clusters[session->slot].expects_login = false;
 	connection = session_connection(session);
-	if (connection_role(connection) != ROLE_NONE && client_logout(connection, &ignored) != 0)
+	if (connection_role(connection) == ROLE_NONE)
+		return;
+	risk_count_logout(&module.application, connection);
+	if (client_logout(connection, &ignored) != 0)
 		(void)refuse_error(&ignored);
 }
 
@@ -225,7 +237,7 @@ struct result session_info(const struct session *session, CK_SESSION_INFO *info)
 }
 
 struct result session_login(
-    const struct session *session, CK_USER_TYPE type, const unsigned char *pin, CK_ULONG len)
+    struct session *session, CK_USER_TYPE type, const unsigned char *pin, CK_ULONG len)
 {
 	struct connection *connection = session_connection(session);
 	struct secret text = SECRET_INIT;
@@ -250,8 +262,10 @@ struct result session_login(
 	cache_clear();
 	rc = application_login(connection, secret_text(&text), &err);
 	module.application.clusters[session->slot].expects_login |= rc == 0;
-	if (rc == 0)
+	if (rc == 0) {
 		module.lost_logins &= ~SLOT_BIT(session->slot);
+		watch_login(session);
+	}
 	secret_done(&text);
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
@@ -266,6 +280,7 @@ struct result session_logout(const struct session *session)
 		return refuse(CKR_USER_NOT_LOGGED_IN,
 		    "No user is logged in" FIX
 		    "Call C_Logout only once, because it logs out all sessions of the slot");
+	watch_logout(session);
 	cache_clear();
 	/* Logging out destroys all session keys of the slot, so stop tracking them. */
 	for (size_t i = 0; i < SESSIONS_MAX; i++) {

@@ -110,7 +110,7 @@ static int add_to_cipher(
  */
 static struct result check_part_length(struct operation *operation, size_t len)
 {
-	struct result result = operation_check_length(operation, len, CKR_DATA_LEN_RANGE);
+	struct result result = operation_check_length(operation, len, false, CKR_DATA_LEN_RANGE);
 	size_t max_len = operation->mechanism->max_len, before = operation->total_len;
 
 	operation->total_len += len;
@@ -184,7 +184,7 @@ static struct result finish_message(struct operation *operation, const void **da
 	struct result result;
 
 	if (!operation->mechanism->hashes)
-		return operation_check_length(operation, *len, CKR_DATA_LEN_RANGE);
+		return operation_check_length(operation, *len, is_single_part, CKR_DATA_LEN_RANGE);
 	result = add(operation, *data, is_single_part ? *len : 0);
 	if (!is_ok(result))
 		return result;

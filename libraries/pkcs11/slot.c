@@ -5,6 +5,7 @@
 
 #include "base/guess.h"
 #include "libraries/pkcs11/slot-id.h"
+#include "libraries/pkcs11/watch.h"
 #include "localhsm/client.h"
 #include "localhsm/config.h"
 
@@ -99,6 +100,7 @@ struct result slot_token_info(size_t slot, CK_TOKEN_INFO *info)
 	    .ulFreePrivateMemory = CK_UNAVAILABLE_INFORMATION,
 	};
 	slot_fill_text(info->label, sizeof(info->label), token_label(slot));
+	watch_token_label(token_label(slot));
 	slot_fill_text(info->utcTime, sizeof(info->utcTime), "");
 	if (count > 0)
 		describe(&hsms[0], info);

@@ -1,6 +1,7 @@
 /* This file implements C_WrapKey and C_UnwrapKey. */
 #include "libraries/pkcs11/template.h"
 
+#include "libraries/pkcs11/gcm-advice.h"
 #include "libraries/pkcs11/mechanism.h"
 #include "localhsm/config.h"
 
@@ -110,6 +111,9 @@ static struct result unwrap(struct session *session, const struct wrap_parameter
 	    template->type, template->class, &template->key_template, wrapped, wrapped_len, NULL,
 	    &view, &err);
 
+	if (rc == ERR_UNWRAP_FAILED && parameters->mechanism == WRAP_AES_GCM &&
+	    gcm_iv_is_zero(parameters->iv))
+		return gcm_refuse_zero_iv(&err);
 	switch (rc) {
 	case ERR_KEY_NOT_SINGLE:
 		return refuse_handle(CKR_UNWRAPPING_KEY_HANDLE_INVALID, unwrapping);

@@ -74,7 +74,7 @@ static pid_t process;
 static bool is_reported[RISK_COUNT];
 
 /* Locks the mutex and returns true, unless the application isn't being watched. */
-static bool begin(const struct application *application)
+static bool begin_counting(const struct application *application)
 {
 	const char *name;
 	uint32_t test;
@@ -92,7 +92,7 @@ static bool begin(const struct application *application)
 	return true;
 }
 
-static void end(void)
+static void end_counting(void)
 {
 	pthread_mutex_unlock(&mutex);
 }
@@ -106,11 +106,11 @@ static void report_once(const struct application *application, enum risk risk, c
 
 void risk_count_request(const struct application *application, enum risk_request request)
 {
-	if (!begin(application))
+	if (!begin_counting(application))
 		return;
 	for (size_t i = 0; i <= request; i++)
 		counts.n_requests[i]++;
-	end();
+	end_counting();
 }
 
 static struct repeat *find_repeat(struct repeats *repeats, uint32_t hash)
@@ -126,7 +126,7 @@ void risk_count_search(const struct application *application, uint32_t hash, con
 {
 	struct repeat *repeat;
 
-	if (!begin(application))
+	if (!begin_counting(application))
 		return;
 	repeat = find_repeat(&counts.searches, hash);
 	/* Without other work in between, the application is polling or loading a keystore. */
@@ -136,7 +136,7 @@ void risk_count_search(const struct application *application, uint32_t hash, con
 	}
 	if (repeat->count >= RISK_REPEATS || counts.searches.total >= TOTAL_REPEATS)
 		report_once(application, RISK_REPEATED_SEARCH, label);
-	end();
+	end_counting();
 }
 
 static void forget(struct leaks *leaks, size_t index)
@@ -158,7 +158,7 @@ void risk_count_login(const struct application *application, const struct connec
 {
 	const char *user = connection_username(connection);
 
-	if (!begin(application))
+	if (!begin_counting(application))
 		return;
 	/* If the application never logged out, it is recovering from a lost connection. */
 	if (counts.logged_in != application &&
@@ -169,28 +169,28 @@ void risk_count_login(const struct application *application, const struct connec
 	/* It is correct to find the keys again after a login. */
 	memset(&counts.searches, 0, sizeof(counts.searches));
 	drop_keys(connection);
-	end();
+	end_counting();
 }
 
 void risk_count_logout(const struct application *application, const struct connection *connection)
 {
-	if (!begin(application))
+	if (!begin_counting(application))
 		return;
 	counts.logged_in = NULL;
 	counts.logout_thread = gettid();
 	drop_keys(connection);
-	end();
+	end_counting();
 }
 
 void risk_count_missing_login(const struct application *application, bool is_other_session)
 {
-	if (!begin(application))
+	if (!begin_counting(application))
 		return;
 	if (counts.logout_thread != 0 && (is_other_session || counts.logout_thread != gettid() ||
 					     ++counts.n_harmful_logouts >= OWN_LOGOUTS))
 		report_once(application, RISK_SHARED_LOGIN, "");
 	counts.logout_thread = 0;
-	end();
+	end_counting();
 }
 
 static size_t count_leaked(const struct leaks *leaks)
@@ -266,19 +266,19 @@ static void track(const struct application *application, enum risk risk, struct 
 void risk_track_key(const struct application *application, const struct connection *connection,
     uint64_t reference, enum risk_event event)
 {
-	if (!begin(application))
+	if (!begin_counting(application))
 		return;
 	track(application, RISK_SESSION_KEY_LEAK,
 	    (struct suspect){.connection = connection, .id = reference}, event);
-	end();
+	end_counting();
 }
 
 void risk_track_session(
     const struct application *application, uint64_t handle, enum risk_event event)
 {
-	if (!begin(application))
+	if (!begin_counting(application))
 		return;
 	track(application, RISK_SESSION_LEAK, (struct suspect){.id = handle, .thread = gettid()},
 	    event);
-	end();
+	end_counting();
 }

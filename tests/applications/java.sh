@@ -30,6 +30,42 @@ zip -q a.jar data
 jarsigner "${store[@]}" a.jar jk >jarsigner.log 2>&1 || fail "$(cat jarsigner.log)"
 jarsigner -verify a.jar | grep -q '^jar verified' || fail 'its signature does not verify'
 
+step 'the advice about AES-GCM'
+key generate-symmetric aes --label data --key-length-bytes 32 --attributes encrypt=true decrypt=true
+cat >Advice.java <<'END'
+import java.security.*;
+import java.util.Arrays;
+import javax.crypto.*;
+import javax.crypto.spec.*;
+
+class Advice {
+    public static void main(String[] args) throws Exception {
+        Provider hsm = Security.getProvider("SunPKCS11").configure("java.cfg");
+        KeyStore store = KeyStore.getInstance("PKCS11", hsm);
+        store.load(null, System.getenv("PIN").toCharArray());
+        Key key = store.getKey("data", null);
+        byte[] iv = new SecureRandom().generateSeed(16), text = "text".getBytes();
+
+        Cipher cbc = Cipher.getInstance("AES/CBC/PKCS5Padding", hsm);
+        cbc.init(Cipher.ENCRYPT_MODE, key, new IvParameterSpec(iv));
+        byte[] sealed = cbc.doFinal(text);
+        Mac mac = Mac.getInstance("HmacSHA256", hsm);
+        mac.init(store.getKey("mac", null));
+        mac.update(iv);
+        cbc.init(Cipher.DECRYPT_MODE, key, new IvParameterSpec(iv));
+        System.out.println(mac.doFinal(sealed).length + " " + Arrays.equals(text, cbc.doFinal(sealed)));
+
+        Cipher gcm = Cipher.getInstance("AES/GCM/NoPadding", hsm);
+        gcm.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, iv, 0, 12));
+        gcm.doFinal(text);
+    }
+}
+END
+key generate-symmetric generic-secret --label mac --key-length-bytes 32
+! localhsm run --network -- java Advice.java >result 2>summary || fail 'the HSM accepted an IV'
+same 'the recommended code' '32 true' "$(cat result)"
+grep -A2 '^Error 1 of' summary | grep -q 'Fix: SunPKCS11 .*AES/CBC/PKCS5Padding.*HMAC' || fail "$(cat summary)"
+
 step 'the certificate goes'
 keytool -delete "${store[@]}" -alias jk >/dev/null 2>&1
 ! keytool -list "${store[@]}" 2>/dev/null | grep -q '^jk' || fail 'it is still there'

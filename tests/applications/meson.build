@@ -29,9 +29,8 @@ walk_env = base_env + {
 test('applications/walk', bash, args: files('walk.sh'), depends: [programs, pkcs11_module, walk],
   env: walk_env, suite: 'applications', timeout: 120)
 
-foreach name : ['mechanisms', 'pkcs11-causes', 'pkcs11-faults', 'pkcs11-outages',
-  'pkcs11-handles', 'pkcs11-limits', 'pkcs11-logs',
-  'pkcs11-null', 'pkcs11-strict', 'run-errors', 'sessions']
+foreach name : ['mechanisms', 'pkcs11-advice', 'pkcs11-causes', 'pkcs11-faults', 'pkcs11-handles', 'pkcs11-limits',
+  'pkcs11-logs', 'pkcs11-null', 'pkcs11-outages', 'pkcs11-strict', 'run-errors', 'run-warnings', 'sessions']
   test('applications' / name, python, args: files(name + '.py'), depends: [programs, pkcs11_module],
     env: applications_env, suite: ['applications', name == 'pkcs11-logs' ? 'thorough' : []], timeout: 120)
 endforeach

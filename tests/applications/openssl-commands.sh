@@ -219,6 +219,15 @@ if [ -n "${LOCALHSM_TEST_ENGINE-}" ]; then
 	openssl verify -check_ss_sig -CAfile both.crt both.crt
 fi
 
+step 'the advice about parameters'
+fails_with 'Use the same hash function for the message and for MGF1' \
+	signs second -sha256 -sigopt rsa_padding_mode:pss -sigopt rsa_mgf1_md:sha384
+signs second -sha256 -sigopt rsa_padding_mode:pss -sigopt rsa_mgf1_md:sha256
+fails_with 'Use PKCS #1 v1.5 or PSS padding' signs second -sigopt rsa_padding_mode:x931
+signs second -sigopt rsa_padding_mode:pkcs1
+fails_with 'Use an empty label' decrypts second -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_label:01
+decrypts second -pkeyopt rsa_padding_mode:oaep
+
 step 'cloudhsm-reference-pem'
 key_files second cloudhsm-reference-pem
 signs second

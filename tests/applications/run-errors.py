@@ -4,7 +4,7 @@
 import re
 
 import lab
-from run_case import PIN, RunCase
+from run_case import LOAD, PIN, RunCase
 
 NOT_PRIVATE = "with rejected: aes({ck.PRIVATE: False})\n"
 TEMPORARY = ("--crypto-user", PIN)
@@ -45,6 +45,15 @@ with rejected: module.call("C_Finalize", None)
         self.assertRegex(said, r"(?s)Error 2 of .*CKA_PRIVATE.*Fix the problems above first.\n\n"
                                r"Error 15 of \d+: C_Login returned CKR_USER_ALREADY_LOGGED_IN .*5 times.*earlier test")
         self.assertNotIn("C_Finalize", said)
+
+    def test_a_call_that_was_retried_successfully_is_listed_after_the_notes(self):
+        said = self.summary(NOT_PRIVATE + 'aes({ck.LABEL: b"orders"}); session.find({ck.LABEL: b"Orders"})')
+        self.assertRegex(said, r"(?s)1 error.\n\nNote: No key was found.*above first.\n\nError 1 of 1: .*CKA_PRIVATE")
+
+    def test_a_note_explains_the_label_only_if_no_session_was_opened(self):
+        read = 'module.call("C_GetTokenInfo", module.slots()[0], ck.buffer(bytes(512)))\n'
+        self.assertRegex(self.summary(read, prelude=LOAD), r'Note: .* label, which is "hsm1".*\n  Fix: .*"cavium"')
+        self.assertEqual("", self.summary(read + "module.open()\n" + read, prelude=LOAD))
 
     def test_the_fix_for_a_strict_mode_error_is_to_change_the_application(self):
         said = self.summary("with rejected: session.generate(p.SECRET_GEN, {ck.VALUE_LEN: 32, ck.ENCRYPT: True})",
