@@ -17,7 +17,7 @@ endif
 java_prefix = get_option('client-prefix') != '' ? get_option('client-prefix') : get_option('prefix')
 jni = static_library('jni',
   'native/argument.c', 'native/call.c', 'native/entry.c', 'native/failure.c', 'native/find.c', 'native/make.c',
-  'native/scratch.c', 'native/session.c', 'native/test-estate.c', 'native/use-key.c',
+  'native/scratch.c', 'native/session.c', 'native/test-estate.c', 'native/use-key.c', 'native/watch.c',
   c_args: jni_include_args + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
   dependencies: threads)
 # Link the objects directly instead of using link_whole, because symbols from static libraries are hidden.

@@ -285,6 +285,17 @@ class Tools(JavaTest):
         self.assertRegex(said, r'Note: No key was found.*"DATA".* has the label "data"')
         self.assertNotIn("Wrong-one", said)
 
+    def test_run_warns_about_production_risks(self):
+        self.start("hsm2m")
+        java = ["env", *(f"{name}={value}" for name, value in sanitizers.for_java().items())]
+        faulty, correct = (self.estate.run("localhsm", "run", "--network", "--", *java, *self.words(option, "Risks"),
+                                           check=True, timeout=500).stderr
+                           for option in ("-Dcorrect=false", "-Dcorrect=true"))
+        self.assertEqual(["repeated-search", "session-key-leak", "repeated-login", "shared-login"],
+                         re.findall(r"(?m)^Warning .* \[(.*)\]: java .*\(JCE\)", faulty))
+        self.assertRegex(faulty, r'such as "searched"(?s:.*)Fix: Call destroy\(\)')
+        self.assertNotIn("Warning", correct)
+
     def test_run_and_report_include_argument_checks(self):
         self.start("hsm2m")
         self.estate.lab_command("set", "journal", "on")

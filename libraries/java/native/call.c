@@ -110,6 +110,8 @@ static void tell_drill(const struct operation *operation, const struct call *cal
 static int run_in_session(const struct operation *operation, struct call *call)
 {
 	struct application *application = session_find(call->session);
+	const struct bytes_reader arguments = call->request;
+	const size_t header_len = call->response->len;
 	int rc;
 
 	if (!application)
@@ -138,6 +140,10 @@ static int run_in_session(const struct operation *operation, struct call *call)
 	}
 	if (application->host.ports.trial)
 		tell_drill(operation, call, rc);
+	if (risk_is_watched(application)) {
+		call->request = arguments;
+		watch_call(operation->name, call, call->response->len > header_len, rc);
+	}
 	application_note_result(application, rc);
 	application_leave(application);
 	return rc;

@@ -18,6 +18,7 @@
 #include "base/attributes.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "localhsm/application-risk.h"
 #include "localhsm/application.h"
 #include "localhsm/key-numbers.h"
 
@@ -56,6 +57,14 @@ void failure_advise(struct error *err);
  * access that structure.
  */
 void failure_report(struct application *application, const char *method, const struct error *err);
+
+/*
+ * Counts a finished operation for the production warnings. call->request must be positioned at the
+ * operation's first argument.
+ */
+void watch_call(const char *operation, struct call *call, bool has_results, int rc);
+/* Tracks a session key for the warning about leaked keys. Token keys are ignored. */
+void watch_key(const struct call *call, uint64_t reference, enum risk_event event);
 
 /* Maximum number of strings in a list argument. */
 

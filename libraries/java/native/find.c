@@ -103,6 +103,7 @@ int run_delete(struct call *call)
 {
 	uint64_t handle = call_read_number(call);
 
+	watch_key(call, handle, RISK_RELEASED);
 	use_cache_clear(&call->application->keys);
 	return key_delete(call->application->connection, KEY_HANDLE(handle), &call->err);
 }
@@ -120,6 +121,8 @@ int run_persist(struct call *call)
 		return rc;
 	if (!key_view_flag(&key, ATTR_TOKEN))
 		rc = key_set_attribute(connection, KEY_HANDLE(handle), &token, NULL, &call->err);
+	if (rc == 0)
+		watch_key(call, handle, RISK_RELEASED);
 	key_view_done(&key);
 	return rc;
 }

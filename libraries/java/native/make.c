@@ -55,6 +55,8 @@ static int finish(struct call *call, struct new_key *key, int rc)
 {
 	if (rc == 0)
 		rc = call_write_key(call, key->view.reference);
+	if (rc == 0 && key->template.session)
+		watch_key(call, key->view.reference, RISK_CREATED);
 	key_view_done(&key->view);
 	attribute_list_done(&key->attributes);
 	return rc;

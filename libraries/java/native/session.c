@@ -147,6 +147,7 @@ static int connect_to(struct application *application, const char *directory,
 
 static void session_free(struct session *session)
 {
+	risk_count_logout(&session->application, session->application.connection);
 	application_close(&session->application);
 	free(session);
 }
@@ -250,6 +251,8 @@ int run_login(struct call *call)
 	if (rc == 0)
 		rc = client_login(
 		    call->application->connection, user, ROLE_CRYPTO_USER, &password, &call->err);
+	if (rc == 0)
+		risk_count_login(call->application, call->application->connection);
 	secret_done(&password);
 	return rc;
 }
@@ -259,7 +262,10 @@ int run_logout(struct call *call)
 	struct connection *connection = call->application->connection;
 
 	use_cache_clear(&call->application->keys);
-	return connection_role(connection) == ROLE_NONE ? 0 : client_logout(connection, &call->err);
+	if (connection_role(connection) == ROLE_NONE)
+		return 0;
+	risk_count_logout(call->application, connection);
+	return client_logout(connection, &call->err);
 }
 
 /*

@@ -42,6 +42,7 @@ static int open_key(struct call *call, struct key_wanted *wanted, struct key_use
 
 	wanted->purpose = CALL_READ_CHOICE(call, purposes);
 	wanted->handle = call_read_number(call);
+	watch_key(call, wanted->handle, RISK_USED);
 	rc = call->request.failed ? call_check(call)
 				  : application_use(call->application, wanted, use, &call->err);
 	return rc == 0 && !bytes_reader_at_end(&call->request) ? send_request(call, wanted->purpose)
