@@ -29,9 +29,7 @@ TIMES = re.compile(r"\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d
 COMMENT = re.compile(r"(?m)(?:^|\s)#(?:\s|$)")
 JAR_OF_THE_PAGE = "/opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar"
 HOME_OF_THE_PAGE = "/home/you"
-# Maps the environment variable that locates each built library to the installed path that the pages show.
-LIBRARIES_OF_THE_PAGE = {"LOCALHSM_TEST_PKCS11": "/opt/cloudhsm/lib/libcloudhsm_pkcs11.so",
-                         "LOCALHSM_TEST_PROVIDER": "/opt/cloudhsm/lib/libcloudhsm_openssl_provider.so"}
+LIBRARY_VARIABLES = ("LOCALHSM_TEST_PKCS11", "LOCALHSM_TEST_ENGINE", "LOCALHSM_TEST_PROVIDER")
 # Matches the installed paths of scripts and examples, which the test replaces with paths in the source tree.
 SHARED_FILE = re.compile(r"/usr/share/localhsm/([\w.-]+)")
 
@@ -77,18 +75,16 @@ def run(shell, text):
             os.mkdir(folder)
         for program in lab.built("LOCALHSM_TEST_PROGRAMS", "{}"):
             shutil.copy2(program, programs)
-        if "LOCALHSM_TEST_PKCS11" in os.environ:
-            # `localhsm run` looks for the library next to the programs, as in an installation.
-            os.mkdir(os.path.join(top, "lib"))
-            os.symlink(os.environ["LOCALHSM_TEST_PKCS11"], os.path.join(top, "lib", "libcloudhsm_pkcs11.so"))
+        # `localhsm run` looks for the libraries next to the programs, as in an installation.
+        os.mkdir(os.path.join(top, "lib"))
+        for library in filter(None, map(os.environ.get, LIBRARY_VARIABLES)):
+            os.symlink(library, os.path.join(top, "lib", os.path.basename(library)))
         if "LOCALHSM_TEST_JAR" in os.environ:
             os.symlink(os.path.dirname(os.environ["LOCALHSM_TEST_JAR"]), os.path.join(top, "java"))
         text = text.replace(JAR_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_JAR", JAR_OF_THE_PAGE))
         text = SHARED_FILE.sub(in_the_tree, text)
         typed = os.path.join(top, "typed")
         with open(typed, "w", encoding="utf-8") as file:
-            for variable, library in LIBRARIES_OF_THE_PAGE.items():
-                text = text.replace(library, os.environ.get(variable, library))
             file.write(text)
         environment = sanitizers.inherited()
         environment |= {"PATH": f"{programs}:{os.environ['PATH']}", "LC_ALL": "C.UTF-8"}
