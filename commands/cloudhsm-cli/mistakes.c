@@ -134,6 +134,7 @@ const struct mistake mistakes[MISTAKES] = {
     {"doctor", "localhsm doctor"},
     {"down", "localhsm down"},
     {"drill", "localhsm drill"},
+    {"env", "localhsm env"},
     {"fault", "localhsm fault --help"},
     {"join", "localhsm join"},
     {"kms", "localhsm kms --help"},

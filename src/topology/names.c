@@ -219,8 +219,8 @@ bool cluster_advise_id(struct store *store, const char *word, struct error *err)
 	is_name = ids.len > 0;
 	if (is_name)
 		error_advise(err,
-		    "Specify the cluster's ID, as you would on AWS: %s. To get the IDs as shell "
-		    "variables, see 'localhsm env --help'.",
+		    "Specify the cluster's ID, as you would on AWS: %s. To print the IDs as shell "
+		    "variables, run 'localhsm env'.",
 		    bytes_text(&ids));
 	bytes_done(&ids);
 	cluster_names_done(&names);

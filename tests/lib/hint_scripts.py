@@ -433,6 +433,7 @@ ADVISED = [
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
     ("hsm.c", "Set it with", ("applications/openssl-commands.sh", "Set it with")),
     ("leniency.c", "To turn off strict mode", "QUORUM_OFF in strict mode"),
+    ("names.c", "Specify the cluster's ID", ("features/up/names.py", "reject_a_name_and_give_the_id")),
     ("public.c", "the handle of a public key", "KEY_NOT_SINGLE in exportPubKey"),
     ("quota.c", "To find unfinished", "LAB at a quota"),
     ("replicate.c", "to see the differences", "USER_REPLICATE_FAILED for another user"),

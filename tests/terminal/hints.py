@@ -370,7 +370,7 @@ class HintTest(LabTest):
                     owner, _, rest = offer.partition(" ")
                     typed = (owner, rest) if owner in advice.programs() else (program, offer)
                     self.assertIsNone(advice.fault_of(*typed), words)
-                    self.assertNotRegex(offer, r"\b(for|and|or|of|in)\b|[()/]", words)
+                    self.assertNotRegex(offer, r"(?<!-)\b(for|and|or|of|in)\b|[()/]", words)
 
     def tip(self, line):
         refusal = self.estate.run(*line.split())
@@ -399,7 +399,7 @@ class HintTest(LabTest):
         for word in "version", "-v":
             self.assertEqual(self.estate.lab_command(word).stdout, self.estate.lab_command("--version").stdout)
         for line, offer in (("logs", "audit-log"), ("help logs", "audit-log"), ("backup", "snapshot save"),
-                            ("ps", "status"), ("down blue", "--cluster-id <CLUSTER_ID>"), ("down -y", "--yes")):
+                            ("ps", "status"), ("up blue", "--name <NAME>"), ("down -y", "--yes")):
             self.assertIn(f"use '{offer}'", self.tip(f"localhsm {line}"))
         self.assertEqual(self.tip("localhsm down --nonsense"), "")
 
@@ -557,9 +557,7 @@ class ProcedureTest(LabTest):
             quoted() { jq -r .error.hint | grep -oP " '\K(localhsm|cloudhsm-cli) [^']*"; }
             alice key generate-symmetric aes --label data --key-length-bytes 16 --cluster-id $source
             (replicate_key || :) | quoted >steps
-            localhsm clock advance --by 24h
-            backup=$(eval "$(head -1 steps)" | jq -r '.Backups | max_by(.CreateTimestamp).BackupId')
-            destination=$(eval "$(sed -n "2s/<BACKUP ID>/$backup/p" steps)" | jq -r '.data."cluster-id"')
+            destination=$(eval "$(cat steps)" | jq -r '.data."cluster-id"')
             replicate_key
 
             admin user create --username frank --role crypto-user --password $P --cluster-id $source

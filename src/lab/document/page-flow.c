@@ -6,6 +6,8 @@
 #include "lab/document/page.h"
 
 #include "base/plural.h"
+#include "base/visible.h"
+#include "localhsm/cluster-name.h"
 
 #include <string.h>
 
@@ -38,6 +40,7 @@ struct fan {
 	const struct page_flow_edge *edges;
 	size_t n, n_rows, n_keys;
 	size_t largest; /* The largest key count of any edge in the whole diagram. */
+	const struct cluster_names *names;
 };
 
 static size_t band_height(const struct fan *fan, size_t count)
@@ -82,13 +85,26 @@ static void put_element(const char *element, const char *text, struct bytes *out
 	bytes_append_format(out, "</%s>", element);
 }
 
-static void put_outcome(const struct page_flow_edge *edge, struct bytes *out)
+/* Writes the source or the destination of an edge, with its name if it is a named cluster. */
+static void put_place(const struct fan *fan, const char *place, struct bytes *out)
+{
+	struct bytes named = BYTES_INIT, visible = BYTES_INIT;
+
+	cluster_names_annotate(fan->names, place ? place : "", &named);
+	visible_append_line(&visible, bytes_text(&named));
+	put_element("span", bytes_text(&visible), out);
+	out->failed = out->failed || named.failed || visible.failed;
+	bytes_done(&named);
+	bytes_done(&visible);
+}
+
+static void put_outcome(const struct fan *fan, const struct page_flow_edge *edge, struct bytes *out)
 {
 	bytes_append_format(
 	    out, "<div class=\"%s\"><p><b>%zu</b> ", page_tone_class(edge->tone), edge->count);
 	page_form_say(PAGE_HTML, edge->label, out);
 	bytes_append_text(out, "</p><p>");
-	put_element("span", edge->to, out);
+	put_place(fan, edge->to, out);
 	put_element("small", edge->to_note, out);
 	bytes_append_text(out, "</p></div>\n");
 }
@@ -97,24 +113,26 @@ static void put_fan(const struct fan *fan, struct bytes *out)
 {
 	bytes_append_format(out, "<div class=\"fan\">\n<div class=\"from\"><p><b>%zu</b> %s</p>",
 	    COUNTED(fan->n_keys, "key"));
-	put_element("span", fan->edges->from, out);
+	put_place(fan, fan->edges->from, out);
 	put_element("small", fan->edges->from_note, out);
 	bytes_append_text(out, "</div>\n");
 	put_bands(fan, out);
 	bytes_append_text(out, "<div class=\"to\">\n");
 	for (size_t i = 0; i < fan->n; i++) {
 		if (fan->edges[i].count > 0)
-			put_outcome(&fan->edges[i], out);
+			put_outcome(fan, &fan->edges[i], out);
 	}
 	bytes_append_text(out, "</div>\n</div>\n");
 }
 
 static void put_picture(
-    const struct page_flow_edge *edges, size_t n, size_t largest, struct bytes *out)
+    struct page *page, const struct page_flow_edge *edges, size_t n, size_t largest)
 {
+	struct bytes *out = page_raw(page);
+
 	bytes_append_text(out, "<figure aria-label=\"Flow of keys\">\n");
 	for (size_t i = 0; i < n;) {
-		struct fan fan = {.edges = &edges[i], .largest = largest};
+		struct fan fan = {.edges = &edges[i], .largest = largest, .names = page->names};
 
 		for (; i < n && strcmp(edges[i].from, fan.edges->from) == 0; i++) {
 			fan.n++;
@@ -138,7 +156,7 @@ void page_flow(struct page *page, const struct page_flow_edge *edges, size_t n)
 	if (largest == 0)
 		return;
 	if (page->form == PAGE_HTML)
-		put_picture(edges, n, largest, page_raw(page));
+		put_picture(page, edges, n, largest);
 	else
 		put_table(page, edges, n);
 }

@@ -147,6 +147,17 @@ class NamesTest(LabTest):
         self.rename(green, "_x_ www.example.com")
         self.assertIn("(`_x_ www.example.com`", self.localhsm("plan", "blue", green, "--output", "markdown").stdout)
 
+    def test_migration_report_shows_names_in_its_diagram(self):
+        green = self.clone()
+        self.make_key("late")
+        self.localhsm("set", "journal", "on")
+        self.estate.cli("key", "replicate", "--filter", "attr.label=late", "--source-cluster-id", self.blue,
+                        "--destination-cluster-id", green, check=True,
+                        env={**ALICE, **{f"DESTINATION_{name}": value for name, value in ALICE.items()}})
+        figure = re.search(r"(?s)<figure.*</figure>", self.localhsm("report", "--output", "html").stdout)[0]
+        self.assertIn(f"<span>{self.blue} (blue)</span>", figure)
+        self.assertIn(f"<span>{green} (green)</span>", figure)
+
     def test_aws_commands_reject_a_name_and_give_the_id(self):
         self.clone()
         for words in (["cloudhsm-cli", "user", "list"], ["configure-cli", "add-cluster"],
