@@ -6,7 +6,6 @@ import shlex
 import unittest
 from pathlib import Path
 
-import sanitizers
 from jce import JAR, JDK, JVM, USER, JavaTest
 from lab import ALICE, PASSWORD
 
@@ -26,7 +25,7 @@ class Advice(JavaTest):
     def under_run(self, script, *run_options):
         """Runs a script in strict mode in a temporary estate, and returns the result."""
         options = " ".join(option for option in JVM if option != "-ea")
-        variables = {**sanitizers.for_java(), **USER, "LOCALHSM_JCE_JAR": JAR, "JAVA_TOOL_OPTIONS": options}
+        variables = {**USER, "LOCALHSM_JCE_JAR": JAR, "JAVA_TOOL_OPTIONS": options}
         return self.estate.run("localhsm", "run", "--network", "--strict", "--crypto-user", f"alice:{PASSWORD}",
                                *run_options, "--", "env", *(f"{name}={value}" for name, value in variables.items()),
                                "sh", "-ec", f'PATH={JDK}/bin:$PATH\n{script}', timeout=500)

@@ -34,5 +34,8 @@ foreach name : ['Services', 'Estates', 'Tools'] + (is_sanitized ? [] : ['Systems
 endforeach
 test('java/jce/settings', python, args: [files('jce.py'), 'Settings'], depends: [programs, jce, java_programs],
   env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)
-test('java/jce/advice', python, args: files('advice.py'), depends: [programs, jce, java_programs],
-  env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)
+unsanitized += [['its scripts would preload the sanitizer into every program, not only the JVM', ['java/jce/advice']]]
+if not is_sanitized
+  test('java/jce/advice', python, args: files('advice.py'), depends: [programs, jce, java_programs],
+    env: java_env, suite: ['applications', 'long', 'thorough'], timeout: 240)
+endif
