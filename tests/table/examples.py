@@ -63,7 +63,9 @@ def cloudhsm_commands():
 KEYS_SINCE = {"cloudhsm-cli crypto sign ml-dsa": (3, 5), "cloudhsm-cli crypto verify ml-dsa": (3, 5)}
 
 # What may be said of an example that leads to several clusters.
-SEVERAL = re.compile(r"\A(Warning: The configuration now has \d+ clusters,.*\n(  --cluster-id \S+\n){2,})?\Z")
+# The example that restores a backup also gets a warning, because the keys were created after that backup.
+SEVERAL = re.compile(r"\A(Warning: The configuration now has \d+ clusters,.*\n(  --cluster-id \S+( \(\w+\))?\n){2,}"
+                     r"(Warning: Cluster \S+ has changed since backup .*\n)?)?\Z")
 # The example lists show only the label of one key.
 ONE_GAP = r"\AWarning: The twin is incomplete .* has 1 problem\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 PLANNED_GAP = r"\AWarning: .* the inventory is missing data\..*\nWarning: key 0x0000000000040007: .*\n\Z"

@@ -149,7 +149,8 @@ class FirstStepTest(TerminalLab):
             terminal.line(PASSWORD)
             terminal.expect("Confirm password:")
             terminal.line(PASSWORD)
-            begin = terminal.expect(r"\}\r\n\}\r\nHint: To begin, run '([^']*)', and then enter\s+'([^']*)'\r\n")
+            begin = terminal.expect(r"\}\r\n\}\r\nCreated cluster-\w+ in us-east-1 with 1 HSM\.\r\n"
+                                    r"Hint: To begin, run '([^']*)', and then enter\s+'([^']*)'\r\n")
             keys = terminal.expect(r"(?s)at least two HSMs.*'(configure-cli [^']*)',\s+or\s+'(localhsm [^']*)'")
             self.assertEqual(terminal.wait(), 0)
         with self.terminal("sh", "-c", begin[1]) as terminal:
