@@ -1,10 +1,10 @@
 /* This file chooses the advice about AES-GCM that fits the application's language binding. */
 #include "libraries/pkcs11/gcm-advice.h"
 
+#include "libraries/pkcs11/binding.h"
 #include "libraries/pkcs11/module.h"
 #include "localhsm/application-report.h"
 
-#include <link.h>
 #include <string.h>
 
 #define SUNPKCS11_ADVICE                                                                           \
@@ -12,24 +12,6 @@
 	"AES-GCM can never be decrypted. Use CloudHsmProvider instead, and call Cipher.getIV() "   \
 	"after doFinal(). To keep SunPKCS11, use AES/CBC/PKCS5Padding with a random IV, and "      \
 	"authenticate the IV and the ciphertext with an HMAC"
-
-enum binding { BINDING_OTHER, BINDING_SUNPKCS11, BINDING_PYKCS11 };
-
-static int recognize(struct dl_phdr_info *library, size_t size UNUSED, void *context UNUSED)
-{
-	if (strstr(library->dlpi_name, "/libj2pkcs11.so"))
-		return BINDING_SUNPKCS11;
-	return strstr(library->dlpi_name, "/PyKCS11/") ? BINDING_PYKCS11 : BINDING_OTHER;
-}
-
-static enum binding find_binding(void)
-{
-	static int binding = -1; /* Protected by the library's mutex. */
-
-	if (binding < 0)
-		binding = dl_iterate_phdr(recognize, NULL);
-	return (enum binding)binding;
-}
 
 const char *gcm_encryption_advice(void)
 {
@@ -47,7 +29,7 @@ const char *gcm_encryption_advice(void)
 				"'PyKCS11.AES_GCM_Mechanism(iv, b\"\", 128)'",
 	};
 
-	return advice[find_binding()];
+	return advice[binding_find()];
 }
 
 bool gcm_iv_is_zero(const unsigned char *iv)
@@ -67,6 +49,6 @@ struct result gcm_refuse_zero_iv(const struct error *err)
 
 void gcm_check_binding(void)
 {
-	if (find_binding() == BINDING_SUNPKCS11)
+	if (binding_find() == BINDING_SUNPKCS11)
 		application_warn(&module.application, LOG_MODULE, SUNPKCS11_ADVICE ".");
 }

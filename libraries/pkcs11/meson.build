@@ -2,6 +2,7 @@
 
 sources = files(
   'attribute.c',
+  'binding.c',
   'cache.c',
   'call.c',
   'certificate-store.c',
@@ -16,6 +17,7 @@ sources = files(
   'list.c',
   'make.c',
   'mechanism.c',
+  'missing-certificate.c',
   'module.c',
   'names.c',
   'object.c',

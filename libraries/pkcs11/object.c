@@ -2,6 +2,7 @@
 #include "base/guess.h"
 #include "libraries/pkcs11/attribute.h"
 #include "libraries/pkcs11/certificate-store.h"
+#include "libraries/pkcs11/missing-certificate.h"
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/template.h"
 #include "libraries/pkcs11/usage.h"
@@ -525,6 +526,8 @@ struct result object_find_init(
 		result = search_certificates(session, template, count);
 	if (is_possible && search.is_for_keys && is_ok(result) && session->n_found == 0)
 		explain_absence(session, &search, template, count);
+	if (is_possible && is_ok(result))
+		missing_certificate_check(session, &(struct raw_template){template, count});
 	if (is_ok(result))
 		watch_search(session, template, count, search.label);
 	session->is_finding = true;

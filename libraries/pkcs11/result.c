@@ -4,6 +4,7 @@
 #include "localhsm/config.h"
 #include "base/hints.h"
 #include "base/ports.h"
+#include "libraries/pkcs11/binding.h"
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/names.h"
 #include "localhsm/application-report.h"
@@ -292,14 +293,24 @@ struct result refuse_handle(CK_RV code, uint64_t handle)
 	    handle_for_log(handle));
 }
 
+#define NOT_PERMITTED "Key 0x%" PRIx64 " does not permit this operation, because its %s is false"
+
 struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_TYPE usage)
 {
 	if (err->code == ERR_KEY_NOT_SINGLE)
 		return refuse_handle(result_code_for_error(err), handle);
 	if (err->code != ERR_KEY_NOT_PERMITTED)
 		return refuse_error(err);
+	if (binding_find() == BINDING_SUNPKCS11)
+		return refuse(result_code_for_error(err),
+		    NOT_PERMITTED FIX
+		    "Add 'attributes(*,CLASS,*) = { %s = true }' to SunPKCS11's configuration, and "
+		    "create the key again. Replace CLASS with CKO_SECRET_KEY, CKO_PRIVATE_KEY, or "
+		    "CKO_PUBLIC_KEY. For a token key, you can also change the attribute with "
+		    "cloudhsm-cli key set-attribute",
+		    handle_for_log(handle), attribute_name(usage).text, attribute_name(usage).text);
 	return refuse(result_code_for_error(err),
-	    "Key 0x%" PRIx64 " does not permit this operation, because its %s is false" FIX
+	    NOT_PERMITTED FIX
 	    "Create the key with %s true. On CloudHSM, most usage attributes default to false. For "
 	    "a token key, you can also change the attribute with cloudhsm-cli key set-attribute",
 	    handle_for_log(handle), attribute_name(usage).text, attribute_name(usage).text);

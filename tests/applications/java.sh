@@ -66,6 +66,36 @@ key generate-symmetric generic-secret --label mac --key-length-bytes 32
 same 'the recommended code' '32 true' "$(cat result)"
 grep -A2 '^Error 1 of' summary | grep -q 'Fix: SunPKCS11 .*AES/CBC/PKCS5Padding.*HMAC' || fail "$(cat summary)"
 
+step 'the advice about usage attributes'
+cat >Usage.java <<'END'
+import java.security.*;
+import javax.crypto.*;
+
+class Usage {
+    public static void main(String[] args) throws Exception {
+        Provider hsm = Security.getProvider("SunPKCS11").configure("java.cfg");
+        KeyStore.getInstance("PKCS11", hsm).load(null, System.getenv("PIN").toCharArray());
+        Cipher cipher = Cipher.getInstance("AES/CBC/PKCS5Padding", hsm);
+        cipher.init(Cipher.ENCRYPT_MODE, KeyGenerator.getInstance("AES", hsm).generateKey());
+    }
+}
+END
+! localhsm run --network -- java Usage.java 2>summary || fail 'a new key can encrypt'
+sed -n "s/.*Fix: Add '\(attributes.*}\)'.*/\1/p" summary | sed s/CLASS/CKO_SECRET_KEY/ >>java.cfg
+java Usage.java
+
+step 'the advice about a key without a certificate'
+key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 --public-label bare.pub \
+	--private-label bare --private-attributes sign=true
+! localhsm run --network -- jarsigner "${store[@]}" a.jar bare >/dev/null 2>summary || fail 'jarsigner found the key'
+grep -q 'Note: The private key "bare" has no certificate' summary || fail "$(cat summary)"
+key generate-file --encoding pem --filter attr.label=bare.pub --path bare.pem
+openssl genpkey -algorithm EC -pkeyopt group:P-256 -out issuer.key
+openssl x509 -new -subj /CN=bare -force_pubkey bare.pem -key issuer.key -out bare.crt
+grep -oE "'(cloudhsm-cli|pkcs11-tool) [^']*'" summary | tr -d "'" | sed 's/FILE/bare.crt/; s/ALIAS/bare/' >fix.sh
+LOCALHSM_PKCS11_MODULE=$MODULE CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=$PIN sh -e fix.sh >/dev/null
+jarsigner "${store[@]}" a.jar bare >jarsigner.log 2>&1 || fail "$(cat jarsigner.log)"
+
 step 'the certificate goes'
 keytool -delete "${store[@]}" -alias jk >/dev/null 2>&1
 ! keytool -list "${store[@]}" 2>/dev/null | grep -q '^jk' || fail 'it is still there'
