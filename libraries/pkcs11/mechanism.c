@@ -158,14 +158,16 @@ const struct mechanism *mechanism_find(CK_MECHANISM_TYPE type, unsigned uses)
 	return mechanism && (mechanism->uses & uses) ? mechanism : NULL;
 }
 
+/* The advice includes the numbers of AWS's mechanisms, because bindings don't define their names.
+ */
 static const char *alternative_to(CK_MECHANISM_TYPE type)
 {
 	switch (type) {
 	case CKM_AES_KEY_WRAP_PAD:
-		return "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (RFC 5649) or "
-		       "CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD";
+		return "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (0x8000216f), which implements RFC "
+		       "5649";
 	case CKM_EDDSA:
-		return "Use CKM_CLOUDHSM_EDDSA";
+		return "Use CKM_CLOUDHSM_EDDSA (0x80001057)";
 	case CKM_EC_EDWARDS_KEY_PAIR_GEN:
 		return "Use CKM_EC_KEY_PAIR_GEN with the OID of Ed25519 in CKA_EC_PARAMS";
 	default:
@@ -199,10 +201,9 @@ struct result mechanism_refuse(CK_MECHANISM_TYPE type, unsigned use)
 	if (type == CKM_AES_KEY_WRAP)
 		return refuse(CKR_MECHANISM_INVALID,
 		    "CloudHSM does not support %s%s" FIX
-		    "Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD (RFC 3394), "
-		    "CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, or CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD. "
-		    "To keep your code unchanged, map CKM_AES_KEY_WRAP to a supported mechanism "
-		    "with {configure-setting} --aes-key-wrap-mapping.",
+		    "Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD (0x80002109), which implements RFC 3394. "
+		    "To keep your code unchanged, run {configure-setting} --aes-key-wrap-mapping "
+		    "no-pad.",
 		    mechanism_name(type).text, name_of_use(use));
 	return refuse(CKR_MECHANISM_INVALID, "CloudHSM does not support %s%s" FIX "%s",
 	    mechanism_name(type).text, name_of_use(use), alternative_to(type));

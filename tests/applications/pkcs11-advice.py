@@ -126,8 +126,8 @@ class AdviceTest(p.Pkcs11Case):
     def test_wrapping(self):
         session, odd = self.session, self.session.generate(p.SECRET_GEN, {ck.VALUE_LEN: 21})
         self.follow(lambda type_: session.wrap(Mechanism(type_), self.key, self.key),
-                    (0x2109, "Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD", p.NO_PAD),
-                    (0x210a, "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD", p.ZERO_PAD))
+                    (0x2109, "Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD (0x80002109)", 0x80002109),
+                    (0x210a, "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (0x8000216f)", 0x8000216f))
         self.follow(lambda type_: session.wrap(Mechanism(type_), self.key, odd),
                     (p.NO_PAD, "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD", p.ZERO_PAD))
         large = session.generate(p.SECRET_GEN, {ck.VALUE_LEN: 400})
