@@ -1,7 +1,8 @@
-/* This file warns about keys whose usage attributes don't permit any operation. */
+/* This file warns about keys whose usage attributes don't permit the intended operation. */
 #include "libraries/pkcs11/usage.h"
 
 #include "libraries/pkcs11/attribute.h"
+#include "libraries/pkcs11/binding.h"
 #include "libraries/pkcs11/names.h"
 #include "libraries/pkcs11/template.h"
 #include "localhsm/application-report.h"
@@ -67,8 +68,18 @@ static void warn_if_unusable(const struct key_view *key)
 	bytes_done(&missing);
 }
 
+/* The JDK's exception for the missing cipher involves no call to this library. */
+static void warn_if_sunpkcs11_cannot_wrap(const struct key_view *key)
+{
+	if (key->type == KEY_AES && permits(key, CKA_WRAP) && binding_find() == BINDING_SUNPKCS11)
+		application_warn(&module.application, LOG_MODULE,
+		    "SunPKCS11 doesn't offer the AESWrap cipher on CloudHSM. To wrap keys with an "
+		    "AES key, use CloudHsmProvider and its AESWrap/ECB/NoPadding cipher.");
+}
+
 void usage_check_new_key(const struct key_view *key, const struct template *template)
 {
+	warn_if_sunpkcs11_cannot_wrap(key);
 	/*
 	 * Don't warn about a generated public key. Applications often only export it, which doesn't
 	 * require a usage attribute.

@@ -77,12 +77,16 @@ class Usage {
         KeyStore.getInstance("PKCS11", hsm).load(null, System.getenv("PIN").toCharArray());
         Cipher cipher = Cipher.getInstance("AES/CBC/PKCS5Padding", hsm);
         cipher.init(Cipher.ENCRYPT_MODE, KeyGenerator.getInstance("AES", hsm).generateKey());
+        Cipher.getInstance("AESWrap", hsm);
     }
 }
 END
 ! localhsm run --network -- java Usage.java 2>summary || fail 'a new key can encrypt'
 sed -n "s/.*Fix: Add '\(attributes.*}\)'.*/\1/p" summary | sed s/CLASS/CKO_SECRET_KEY/ >>java.cfg
-java Usage.java
+echo 'attributes(*,CKO_SECRET_KEY,*) = { CKA_WRAP = true }' >>java.cfg
+! localhsm run --network -- java Usage.java 2>summary || fail 'SunPKCS11 offers AESWrap'
+grep -q 'NoSuchAlgorithmException.*AESWrap' summary || fail "the key still can't encrypt: $(cat summary)"
+grep -q 'Note: .*use CloudHsmProvider and its AESWrap/ECB/NoPadding' summary || fail "$(cat summary)"
 
 step 'the advice about a key without a certificate'
 key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 --public-label bare.pub \
