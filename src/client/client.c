@@ -7,6 +7,7 @@
 #include "base/revision.h"
 #include "base/time.h"
 #include "crypto/crypto.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -123,8 +124,10 @@ static struct connection *choose(struct client *client, const char *cluster_id, 
 		return &client->connections[0];
 	for (size_t i = 0; i < client->n_connections; i++) {
 		/* It may be this one: only an id in the file would tell. */
-		if (!*config_cluster_id(client->config, i)) {
+		if (cluster_id && !*config_cluster_id(client->config, i) &&
+		    !client_is_missing_new_entry(client, cluster_id)) {
 			error_raise(err, ERR_CONFIG_NO_ID, ", or leave --cluster-id out");
+			cluster_explain_name(client->store, cluster_id, err);
 			return NULL;
 		}
 	}

@@ -535,10 +535,9 @@ void client_advise_refusal(const struct error *refusal, const char *hsm_id, stru
 	error_add_hint_of(err, refusal);
 }
 
-/* Returns true if the configuration file lists the cluster now, although the loaded copy doesn't.
- */
-static bool was_added_since_load(const struct config *loaded, const char *cluster_id)
+bool client_is_missing_new_entry(const struct client *client, const char *cluster_id)
 {
+	const struct config *loaded = client->config;
 	struct error ignored = ERROR_INIT;
 	struct config *current = NULL;
 	const bool was_added =
@@ -597,7 +596,7 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 		    supports_several_clusters(client) ? "add-cluster " : "", cluster_id,
 		    known.region);
 		error_fill(err, PLACEHOLDER_CONFIGURE_FILE, configure_tool(client));
-		if (err && was_added_since_load(client->config, cluster_id))
+		if (err && client_is_missing_new_entry(client, cluster_id))
 			explain_added_cluster(cluster_id, err);
 	} else {
 		bytes_clear(&existing);

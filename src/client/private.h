@@ -205,6 +205,11 @@ void client_advise_refusal(const struct error *refusal, const char *hsm_id, stru
  * - ERR_CLUSTER_NOWHERE if the cluster doesn't exist.
  */
 void client_refuse_choice(struct client *client, const char *cluster_id, struct error *err);
+/*
+ * Call this for a cluster that isn't in the loaded configuration. Returns true if the cluster has
+ * been added to the file since the client read it.
+ */
+bool client_is_missing_new_entry(const struct client *client, const char *cluster_id);
 
 /* links.c */
 

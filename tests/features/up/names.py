@@ -178,11 +178,16 @@ class NamesTest(LabTest):
         self.assertIn(f"{green}\tgreen\n", self.estate.cli("__describe", "user", "list", "--cluster-id", "").stdout)
 
     def test_open_session_says_that_it_is_out_of_date(self):
-        with self.terminal("cloudhsm-cli", "interactive") as terminal:
-            terminal.expect("aws-cloudhsm > ")
-            green = self.clone()
-            terminal.line(f"user list --cluster-id {green}")
-            terminal.expect(rf"{green} \(green\) was added to the configuration file after this session started")
+        for setup in "true", 'rm "$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg"; configure-cli -a 10.0.1.4':
+            self.estate.restore()
+            self.estate.shell(setup)
+            with self.subTest(setup), self.terminal("cloudhsm-cli", "interactive") as terminal:
+                terminal.expect("aws-cloudhsm > ")
+                terminal.line("user list --cluster-id blue")
+                terminal.expect(rf"as you would on AWS: {self.blue}")
+                green = self.clone()
+                terminal.line(f"user list --cluster-id {green}")
+                terminal.expect(rf"{green} \(green\) was added to the configuration file after this session started")
 
     def test_summaries_appear_only_on_a_terminal(self):
         self.assertRegex(self.screen("localhsm", "up", "--clone-of", "blue", "--name", "green"),
@@ -217,15 +222,29 @@ class NamesTest(LabTest):
                 session.must(f"user create --username {user} --role crypto-user --password {PASSWORD} "
                              "--approval user.token")
 
-    def test_twin_replaces_the_entries_of_the_original_cluster(self):
+    def make_twin(self):
+        """Creates a twin of blue in another estate that uses the same client. Returns its environment and warnings."""
         self.estate.write("people", f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n")
-        self.estate.shell("configure-pkcs11 -a 10.0.1.4")
         collect = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../scripts/collect")
         self.localhsm("run", "--", "sh", collect, "--credentials", "people", "inventory")
         other = {"LOCALHSM_HOME": self.estate.path("twin")}
         self.estate.lab_command("set", "password-cost", "fast", env=other)
-        result = self.estate.lab_command("twin", "inventory", "--credentials", "people", env=other)
-        self.assertIn(f"now refer to the twins: {self.blue} (blue)", result.stderr)
+        return other, self.estate.lab_command("twin", "inventory", "--credentials", "people", env=other).stderr
+
+    def test_twin_keeps_an_entry_with_a_custom_ca_file(self):
+        self.estate.shell('cp "$LOCALHSM_CLIENT/etc/customerCA.crt" own.crt; '
+                          'configure-cli --hsm-ca-cert "$PWD/own.crt"')
+        other, warnings = self.make_twin()
+        self.assertIn("Set LOCALHSM_CLIENT to an empty directory, and then run 'localhsm join'", warnings)
+        self.estate.cli("user", "list", check=True)
+        other["LOCALHSM_CLIENT"] = self.estate.path("twin-client")
+        self.estate.lab_command("join", env=other)
+        self.estate.cli("user", "list", env=other, check=True)
+
+    def test_twin_replaces_the_entries_of_the_original_cluster(self):
+        self.estate.shell("configure-pkcs11 -a 10.0.1.4")
+        other, warnings = self.make_twin()
+        self.assertIn(f"now refer to the twins: {self.blue} (blue)", warnings)
         self.estate.cli("user", "list", env=other, check=True)
         cli, library = (re.findall(r'"hsm_ca_file": ".*"', pathlib.Path(self.estate.client, "etc", name).read_text())
                         for name in ("cloudhsm-cli.cfg", "cloudhsm-pkcs11.cfg"))
