@@ -175,6 +175,8 @@ static int show_help(struct shell *shell, const struct parsed *parsed)
 
 	if (parsed->outcome == PARSE_HELP_SHORT)
 		mode = interactive ? HELP_INTERACTIVE_SHORT : HELP_SHORT;
+	else if (parsed->outcome == PARSE_HELP_LIST)
+		mode = HELP_LIST;
 	style_of_program(shell->program)->help(shell->program, parsed->path, mode, &answer);
 	status = shell_write(shell, &answer, 0);
 	bytes_done(&answer);
@@ -388,6 +390,7 @@ static int run_outcome(struct shell *shell, const struct words *words, const str
 	switch (parsed->outcome) {
 	case PARSE_HELP:
 	case PARSE_HELP_SHORT:
+	case PARSE_HELP_LIST:
 		return show_help(shell, parsed);
 	case PARSE_VERSION:
 		return show_version(shell);

@@ -90,6 +90,8 @@ static bool choice_matches(
 static int set_choice(struct parser *parser, const struct option_spec *option, struct value *value,
     const char *word, size_t at)
 {
+	if ((option->flags & OPTION_MANY_CHOICES) != 0 && strcmp(word, "help") == 0)
+		return parser_settle(parser, PARSE_HELP_LIST);
 	for (size_t i = 0; i < option->n_choices; i++) {
 		if (choice_matches(option, &option->choices[i], word) &&
 		    (strcmp(option->choices[i].value, word) == 0 ||

@@ -142,6 +142,13 @@ int parser_refuse_option(struct parser *parser, size_t len, size_t at)
 	return rc;
 }
 
+/* Returns true if 'word', which follows "help", asks for the list of all commands. */
+static bool asks_for_all(const struct parser *parser, const char *word)
+{
+	return parser->program->n_headings > 0 && parser->parsed->path[0] == '\0' &&
+	       (strcmp(word, "-a") == 0 || strcmp(word, "--all") == 0);
+}
+
 /* The words behind "help": a path from where we are. */
 static int take_help(struct parser *parser)
 {
@@ -154,6 +161,8 @@ static int take_help(struct parser *parser)
 
 		if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0)
 			continue;
+		if (asks_for_all(parser, word))
+			return parser_settle(parser, PARSE_HELP_LIST);
 		if (word_is_option(word))
 			return parser_refuse_option(parser, strcspn(word, "="), parser->i);
 		word = style->command_word(parser->program, parser->parsed->path, word, &child);

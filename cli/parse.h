@@ -97,6 +97,7 @@ enum parse_outcome {
 	PARSE_RUN,
 	PARSE_HELP,       /* Print the full help for the command in 'path'. */
 	PARSE_HELP_SHORT, /* Print the short help, which has one line for each option. */
+	PARSE_HELP_LIST,  /* Print the long list that the full help omits. See HELP_LIST. */
 	PARSE_VERSION,
 	PARSE_USAGE,
 };

@@ -99,6 +99,12 @@ void option_append_flag(const struct option_spec *option, struct bytes *out);
  */
 void option_append_usage(const struct option_spec *option, struct bytes *out);
 
+/* Returns true if the help and the man page list the option's choices below the option. */
+static inline bool option_lists_choices(const struct option_spec *option)
+{
+	return option->n_choices > 0 && (option->flags & OPTION_MANY_CHOICES) == 0;
+}
+
 static inline bool option_is_shown(const struct option_spec *option)
 {
 	return (option->flags & OPTION_HIDDEN) == 0;

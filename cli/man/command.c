@@ -213,7 +213,7 @@ static void append_option(const struct option_spec *option, struct bytes *out)
 	bytes_append_format(&text, "%s.", option->help ? option->help : "");
 	append_rules(option, &text);
 	man_sentences(bytes_text(&text), out);
-	if (option->n_choices > 0)
+	if (option_lists_choices(option))
 		append_choices(option, out);
 	bytes_done(&text);
 }

@@ -326,6 +326,10 @@ static void print_command(
 		bytes_append_text(out, ".Op Ar command\n");
 	bytes_append_text(out, ".Sh DESCRIPTION\n");
 	man_paragraphs(command->description ? command->description : "", out);
+	if (command->details) {
+		bytes_append_text(out, ".Pp\n");
+		man_paragraphs(command->details, out);
+	}
 	man_options(command, out);
 	append_own_section(command, out);
 	man_answer(command, out);

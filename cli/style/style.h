@@ -24,6 +24,11 @@ enum help_mode {
 	/* The full help in an interactive session, which omits the program's name. */
 	HELP_INTERACTIVE,
 	HELP_INTERACTIVE_SHORT,
+	/*
+	 * The long list that the full help omits: all commands of a program that has headings, or
+	 * the choices of a command's OPTION_MANY_CHOICES option.
+	 */
+	HELP_LIST,
 };
 
 struct cli_style {

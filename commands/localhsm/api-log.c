@@ -254,11 +254,12 @@ const struct command command_api_log = {
 	"format that AWS CloudTrail uses. The log includes rejected calls and the KMS events "
 	"DeleteKey and DeleteExpiredKeyMaterial. Certificates and policies appear exactly as they "
 	"were submitted. To convert the output to a CloudTrail log file, pipe it through 'jq "
-	".data'. With --output text, each call is printed on one line.\n\n"
+	".data'. With --output text, each call is printed on one line.",
+    .details =
 	"A call isn't logged if the client rejects it before sending it. Calls that fail because "
-	"of a corrupt database aren't logged either. Each page of a paginated result counts as one "
-	"call. Clusters that you create with 'localhsm up' don't appear in the log, because that "
-	"command doesn't use the API. Every record shows the same caller, regardless of the "
+	"of a corrupt database aren't logged either. Each page of a paginated result counts as "
+	"one call. Clusters that you create with 'localhsm up' don't appear in the log, because "
+	"that command doesn't use the API. Every record shows the same caller, regardless of the "
 	"credentials that a client uses. The default caller is the IAM user 'admin', and you can "
 	"change it with 'localhsm set caller'.\n\n"
 	"A call is logged after it completes, and the call still succeeds if its record can't be "
@@ -271,8 +272,8 @@ const struct command command_api_log = {
 	"batches of 100. The 'dropped-before' output field then contains a timestamp. Records "
 	"older than that timestamp might be missing.\n\n"
 	"To stop logging read-only calls, run 'localhsm set logs changes'. The output then shows "
-	"this setting in its 'logs' field, to remind you that some calls are missing. If you later "
-	"restore full logging, the 'logs-until' field shows when reduced logging ended.",
+	"this setting in its 'logs' field, to remind you that some calls are missing. If you "
+	"later restore full logging, the 'logs-until' field shows when reduced logging ended.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

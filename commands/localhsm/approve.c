@@ -132,35 +132,6 @@ static int run(struct command_context *context, const struct args *args, struct 
 					    : sign(context, args, reply, err);
 }
 
-static void write_details(struct bytes *text)
-{
-	bytes_append_text(text,
-	    "For a quorum token, the command keeps any existing signatures and adds as many as are "
-	    "still required. The command signs on behalf of users who are allowed to approve the "
-	    "operation. Each of those users must have a registered signing key and must not be "
-	    "locked out. If you specify --key without --as, the command signs as the user who "
-	    "registered each key. The command fails if it can't add at least one signature.\n\n"
-	    "A registration token or MFA token is signed by a single user. An MFA token doesn't "
-	    "identify its user. If exactly one user has MFA enabled, the command signs as that "
-	    "user. "
-	    "Otherwise, you must specify --as or --key. If the token is already signed, you can "
-	    "use "
-	    "--as or --key to sign it again with a different key. If the key doesn't belong to a "
-	    "known user, the 'signed-by' output field shows the path of the key file.\n\n"
-	    "With --register, the command first tries every password, so a wrong name or password "
-	    "fails before any key is registered. A wrong password counts toward the user's "
-	    "lockout. "
-	    "A user who has already registered a key keeps that key, and is listed in the "
-	    "'already-registered' output field.\n\n"
-	    "The private keys are saved unencrypted in the LOCALHSM_HOME directory, as "
-	    "user-keys/CLUSTER_ID/USERNAME.pem. 'localhsm up', 'localhsm apply', and 'localhsm "
-	    "twin' "
-	    "save their keys in the same place.\n\n"
-	    "This command doesn't support Client SDK 3 tokens, which require a separate file for "
-	    "each signature. For those tokens, see the help for the approveToken command in "
-	    "cloudhsm_mgmt_util or key_mgmt_util.");
-}
-
 const struct command command_approve = {
     .path = "approve",
     .summary = "Sign a quorum or MFA token, or register signing keys",
@@ -173,9 +144,32 @@ const struct command command_approve = {
 	"session with 'fg'.\n\n"
 	"With --register, the command instead prepares existing admins or crypto users to approve "
 	"operations. It logs in as each user, generates and registers a signing key, and saves the "
-	"private key unencrypted in the estate's directory.\n\n"
-	"For details, see localhsm-approve(1).",
-    .section = {"DETAILS", write_details},
+	"private key unencrypted in the estate's directory.",
+    .details =
+	"For a quorum token, the command keeps any existing signatures and adds as many as are "
+	"still required. The command signs on behalf of users who are allowed to approve the "
+	"operation. Each of those users must have a registered signing key and must not be "
+	"locked out. If you specify --key without --as, the command signs as the user who "
+	"registered each key. The command fails if it can't add at least one signature.\n\n"
+	"A registration token or MFA token is signed by a single user. An MFA token doesn't "
+	"identify its user. If exactly one user has MFA enabled, the command signs as that "
+	"user. "
+	"Otherwise, you must specify --as or --key. If the token is already signed, you can "
+	"use "
+	"--as or --key to sign it again with a different key. If the key doesn't belong to a "
+	"known user, the 'signed-by' output field shows the path of the key file.\n\n"
+	"With --register, the command first tries every password, so a wrong name or password "
+	"fails before any key is registered. A wrong password counts toward the user's "
+	"lockout. "
+	"A user who has already registered a key keeps that key, and is listed in the "
+	"'already-registered' output field.\n\n"
+	"The private keys are saved unencrypted in the LOCALHSM_HOME directory, as "
+	"user-keys/CLUSTER_ID/USERNAME.pem. 'localhsm up', 'localhsm apply', and 'localhsm "
+	"twin' "
+	"save their keys in the same place.\n\n"
+	"This command doesn't support Client SDK 3 tokens, which require a separate file for "
+	"each signature. For those tokens, see the help for the approveToken command in "
+	"cloudhsm_mgmt_util or key_mgmt_util.",
     .check = check,
     .options = options,
     .n_options = ARRAY_LENGTH(options),

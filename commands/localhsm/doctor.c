@@ -3,7 +3,6 @@
 
 #include "base/plural.h"
 #include "base/text.h"
-#include "base/visible.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/credentials.h"
@@ -16,8 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define OK_MESSAGE_COLUMNS 58
 
 enum option { OPT_OUTPUT };
 
@@ -47,13 +44,6 @@ static const struct reply_node members[] = {
 };
 
 static const struct reply_node answer = OBJECT_NODE("", members);
-
-static const char *const result_names[] = {[DOCTOR_OK] = "ok",
-    [DOCTOR_SKIPPED] = "skipped",
-    [DOCTOR_WARNING] = "warning",
-    [DOCTOR_BROKEN] = "broken"};
-
-static const enum page_tone tones[] = {PAGE_GOOD, PAGE_NEUTRAL, PAGE_WARNING, PAGE_BAD};
 
 static int open_estate(void *context, struct estate **estate, struct error *err)
 {
@@ -133,7 +123,7 @@ static void show_json(
 
 		reply_object(reply, NULL);
 		reply_string(reply, "check", finding->check);
-		reply_string(reply, "result", result_names[finding->result]);
+		reply_string(reply, "result", doctor_result_name(finding->result));
 		reply_string(reply, "message", finding->message);
 		if (finding->command[0] != '\0')
 			reply_string(reply, "command", finding->command);
@@ -143,61 +133,11 @@ static void show_json(
 	reply_string(reply, "verdict", verdict);
 }
 
-static void show_lines(const struct diagnosis *diagnosis, const char *verdict, struct bytes *text)
+static void show_text(struct host *host, const struct diagnosis *diagnosis, const char *verdict,
+    struct output *output)
 {
-	for (size_t i = 0; i < diagnosis->n_findings; i++) {
-		const struct doctor_finding *finding = &diagnosis->findings[i];
-
-		bytes_append_format(
-		    text, "%-8s %-17s ", result_names[finding->result], finding->check);
-		visible_append_line(text, finding->message);
-		bytes_append_char(text, '\n');
-		if (finding->command[0] != '\0')
-			bytes_append_format(text, "%9s%s\n", "", finding->command);
-	}
-	bytes_append_format(text, "\n%s\n", verdict);
-}
-
-static void put_finding(struct bytes *text, const struct doctor_finding *finding)
-{
-	const bool is_trouble = finding->result >= DOCTOR_WARNING;
-	const char *message = finding->message, *path = strchr(message, '/');
-
-	bytes_append_format(text, "%s%s%s" SCREEN_PLAIN "  ", is_trouble ? "\n" : "",
-	    screen_colour(tones[finding->result]), result_names[finding->result]);
-	bytes_append_format(text, is_trouble ? "%s\n  " : "%-16s  ", finding->check);
-	/*
-	 * If the check passed, shorten a long path in its message to the file name, so that the
-	 * message fits on one line.
-	 */
-	if (finding->result == DOCTOR_OK && path != strrchr(message, '/') &&
-	    strlen(message) > OK_MESSAGE_COLUMNS) {
-		visible_append(text, VISIBLE_LINE, message, (size_t)(path - message));
-		bytes_append_text(text, "...");
-		message = strrchr(message, '/');
-	}
-	visible_append_line(text, message);
-	if (finding->command[0] != '\0')
-		bytes_append_format(text, "\n    " SCREEN_UNBROKEN "%s", finding->command);
-	bytes_append_char(text, '\n');
-}
-
-/*
- * Formats the results for a terminal. The most severe results come last, where they remain visible.
- */
-static void show_screen(const struct diagnosis *diagnosis, const char *verdict, struct bytes *text)
-{
-	enum page_tone tone = PAGE_GOOD;
-
-	for (enum doctor_result result = DOCTOR_OK; result <= DOCTOR_BROKEN; result++) {
-		for (size_t i = 0; i < diagnosis->n_findings; i++) {
-			if (diagnosis->findings[i].result != result)
-				continue;
-			put_finding(text, &diagnosis->findings[i]);
-			tone = result >= DOCTOR_WARNING ? tones[result] : tone;
-		}
-	}
-	bytes_append_format(text, "\n%s%s" SCREEN_PLAIN, screen_colour(tone), verdict);
+	output_name_clusters(output, host->estate);
+	doctor_write_text(&output->text, diagnosis, verdict, output->medium);
 }
 
 static void summarize(const size_t counts[DOCTOR_RESULTS], char *text, size_t size)
@@ -236,10 +176,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		show_json(&diagnosis, is_healthy, verdict, reply);
 	else if (output.format == OUTPUT_JUNIT)
 		doctor_write_junit(&output.text, &diagnosis, verdict);
-	else if (output.medium.columns > 0)
-		show_screen(&diagnosis, verdict, &output.text);
 	else
-		show_lines(&diagnosis, verdict, &output.text);
+		show_text(&app->host, &diagnosis, verdict, &output);
 	output_end(&output, reply);
 	context_set_status(context, is_healthy ? 0 : 1);
 	diagnosis_done(&diagnosis);
@@ -252,29 +190,36 @@ const struct command command_doctor = {
     .description =
 	"Checks whether the programs and libraries on this host can use your simulated clusters, "
 	"and shows how to fix any problems. Run it as the user who has the problem, with the same "
-	"environment variables.\n\nThe command first checks that you can read and write the files "
-	"that store your simulated clusters. For cloudhsm-cli and each library, it checks the "
-	"configuration file, the CA certificate, the log file, and the connection to each "
-	"configured cluster. It also checks the credentials in environment variables and your "
-	"OpenSSL configuration, but it doesn't load the OpenSSL modules or the JCE provider. It "
-	"warns you if the libmicrohttpd library is missing, because 'localhsm serve' and 'localhsm "
-	"run' need that library. It also warns you if this host has AWS's Client SDK or real AWS "
-	"credentials, because commands might then reach AWS by mistake.\n\nThe result of each "
-	"check is 'ok', 'skipped', 'warning', or 'broken'. The result 'broken' means that the "
-	"check failed. The results include the critical findings and warnings that 'localhsm "
-	"check' reports for each configured cluster. Each critical finding counts as a failed "
-	"check. If there are more than three findings of the same type, they are combined into one "
-	"line. On a terminal, failed checks are printed last. If a check passes, long paths in its "
-	"result are shortened to fit the terminal. The exit status is 1 if any check fails, and 0 "
-	"otherwise.\n\nFor each warning or failure, the output includes a repair command that you "
-	"can paste into bash or zsh. Read the command before you run it, and replace placeholders "
-	"such as <FILE>. Several checks can fail for the same reason, so fix the first problem and "
-	"then run 'localhsm doctor' again.\n\n'localhsm doctor' doesn't create an estate, write "
-	"logs, log in, or print secrets. It uses the network only if your estate is stored in a "
-	"PostgreSQL database. Like every localhsm command, 'localhsm doctor' first completes any "
-	"simulated operations that are due to finish. For example, a simulated HSM that you "
-	"created earlier might become active. If an older version of localhsm created your local "
-	"estate, the command upgrades it to the current format.",
+	"environment variables. To find problems in the clusters themselves, use 'localhsm "
+	"check'.\n\n"
+	"The command first checks that you can read and write the files that store your simulated "
+	"clusters. For cloudhsm-cli and each library, it checks the configuration file, the CA "
+	"certificate, the log file, and the connection to each configured cluster. It also checks "
+	"the credentials in environment variables and your OpenSSL configuration, but it doesn't "
+	"load the OpenSSL modules or the JCE provider.\n\n"
+	"The result of each check is 'ok', 'skipped', 'warning', or 'broken'. The result 'broken' "
+	"means that the check failed. The exit status is 1 if any check fails, and 0 otherwise.",
+    .details =
+	"The command warns you if the libmicrohttpd library is missing, because 'localhsm serve' "
+	"and 'localhsm run' need that library. It also warns you if this host has AWS's Client "
+	"SDK or real AWS credentials, because commands might then reach AWS by mistake.\n\n"
+	"The results include the critical findings and warnings that 'localhsm check' reports for "
+	"each configured cluster. Each critical finding counts as a failed check. Text output "
+	"reduces a cluster's findings to one line, except for those that explain why a client on "
+	"this host can't use the cluster. JSON and JUnit output list each finding, but combine "
+	"more than three findings of the same type into one entry. On a terminal, failed checks "
+	"are printed last. If a check passes, long paths in its result are shortened to fit the "
+	"terminal.\n\n"
+	"For each warning or failure, the output includes a repair command that you can paste "
+	"into bash or zsh. Read the command before you run it, and replace placeholders such as "
+	"<FILE>. Several checks can fail for the same reason, so fix the first problem and then "
+	"run 'localhsm doctor' again.\n\n"
+	"'localhsm doctor' doesn't create an estate, write logs, log in, or print secrets. It "
+	"uses the network only if your estate is stored in a PostgreSQL database. Like every "
+	"localhsm command, 'localhsm doctor' first completes any simulated operations that are "
+	"due to finish. For example, a simulated HSM that you created earlier might become "
+	"active. If an older version of localhsm created your local estate, the command upgrades "
+	"it to the current format.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -65,8 +65,9 @@ const struct command command_leave = {
 	"The shared clusters are also removed from the cloudhsm-cli configuration. If the database "
 	"is unreachable, the host is still disconnected, but its configuration isn't changed. "
 	"Snapshots and invitation files on this host are kept.\n\n"
-	"To continue with a local copy of the estate, run 'localhsm snapshot save' before you "
-	"leave, and 'localhsm snapshot load' afterward.",
+	"To continue with a local copy of the estate, run 'localhsm snapshot save FILE' before you "
+	"leave, and "
+	"'localhsm snapshot load FILE' afterward.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

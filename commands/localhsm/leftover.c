@@ -3,8 +3,10 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/visible.h"
 #include "cli/command.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/output.h"
 #include "localhsm/client-entry.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
@@ -53,17 +55,23 @@ static bool is_by_address(const struct config *config)
 	return config && !config_is_template(config) && config_cluster_id(config, 0)[0] == '\0';
 }
 
-static void hint(struct command_context *context, struct bytes *screen, struct bytes *text)
+static void hint(struct command_context *context, struct output *screen, struct bytes *text)
 {
-	if (screen)
-		bytes_append_format(screen, "\nHint: %s", bytes_text(text));
-	else
+	struct bytes named = BYTES_INIT;
+
+	if (screen) {
+		cluster_names_annotate(&screen->names, bytes_text(text), &named);
+		bytes_append_text(&screen->text, "\nHint: ");
+		visible_append_line(&screen->text, bytes_text(&named));
+	} else {
 		context_hint_after(context, bytes_text(text));
+	}
+	bytes_done(&named);
 	bytes_done(text);
 }
 
 static void report(
-    struct command_context *context, struct bytes *screen, const struct leftovers *leftovers)
+    struct command_context *context, struct output *screen, const struct leftovers *leftovers)
 {
 	struct bytes text = BYTES_INIT;
 
@@ -87,7 +95,7 @@ static void report(
 }
 
 void leftover_report(struct command_context *context, const struct app *app, struct estate *estate,
-    struct bytes *screen)
+    struct output *screen)
 {
 	struct leftovers leftovers = {.estate = estate,
 	    .config = app->host.config,

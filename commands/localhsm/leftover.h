@@ -3,9 +3,9 @@
 #define LOCALHSM_COMMANDS_LOCALHSM_LEFTOVER_H
 
 struct app;
-struct bytes;
 struct command_context;
 struct estate;
+struct output;
 
 /*
  * Prints hints about clusters in the current Region that were never activated or are missing from
@@ -15,6 +15,6 @@ struct estate;
  * If 'screen' is not NULL, the hints are appended to it instead of being written to standard error.
  */
 void leftover_report(struct command_context *context, const struct app *app, struct estate *estate,
-    struct bytes *screen);
+    struct output *screen);
 
 #endif

@@ -46,7 +46,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"shows how to preserve the variable, for example with sudo -E."},
     {"CLUSTER NAMES",
 	"A cluster's name is the value of its Name tag. You can set the name with 'localhsm up "
-	"--name' or 'localhsm apply', and see it with 'localhsm status'. In localhsm's own "
+	"--name NAME' or 'localhsm apply', and see it with 'localhsm status'. In localhsm's own "
 	"commands, you can specify a cluster's name instead of its ID. The cluster can be in any "
 	"Region. You can also use names with the --inventory option, which reads data that you "
 	"collected from real clusters. That data must include the Name tags.\n\n"

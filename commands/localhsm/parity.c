@@ -267,26 +267,27 @@ const struct command command_parity = {
     .description =
 	"Shows where localhsm behaves differently from a real CloudHSM cluster. First, run the "
 	"probe script (share/localhsm/probe in the installation directory) on one of your client "
-	"hosts. The script runs a series of cloudhsm-cli commands, called steps, and records their "
-	"output. For details, see localhsm-probe(7).\n\n"
+	"hosts. The script runs a series of cloudhsm-cli commands, called steps, and records "
+	"their output. For details, see localhsm-probe(7).\n\n"
 	"'localhsm parity' runs the same steps on a temporary localhsm cluster, and compares the "
 	"results. The temporary cluster has the same HSM type, FIPS mode, and number of HSMs as "
 	"the real cluster. 'localhsm parity' requires bash, jq, and openssl. It doesn't use the "
 	"network or your existing localhsm clusters. For safety, 'localhsm parity' runs its own "
 	"copy of the probe script, and never executes anything from the input file.\n\n"
+	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",
+    .details =
 	"The report groups the steps by the type of difference. In JSON output, the 'verdict' "
 	"field contains each step's result. The possible values are listed below.\n\n"
-	"- same: Both clusters produced equivalent output.\n"
-	"- wording: The step failed on both clusters, with different error messages.\n"
-	"- fields: The step succeeded on both clusters, with different output fields or values.\n"
-	"- too strict: The step failed in localhsm, but succeeded on the real cluster.\n"
-	"- lenient: The step succeeded in localhsm, but failed on the real cluster.\n"
-	"- not compared: The step couldn't be compared, for example because it timed out.\n\n"
+	"- same: Both clusters produced equivalent output.\n- wording: The step failed on both "
+	"clusters, with different error messages.\n- fields: The step succeeded on both clusters, "
+	"with different output fields or values.\n- too strict: The step failed in localhsm, but "
+	"succeeded on the real cluster.\n- lenient: The step succeeded in localhsm, but failed on "
+	"the real cluster.\n- not compared: The step couldn't be compared, for example because it "
+	"timed out.\n\n"
 	"The report shows which of localhsm's guesses about undocumented AWS behavior the real "
 	"cluster confirmed, which it refuted, and which are still unconfirmed.\n\n"
 	"If you run the probe script against localhsm instead of a real cluster, the report is "
-	"labeled as a self-check. The results of a self-check don't show how AWS behaves.\n\n"
-	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",
+	"labeled as a self-check. The results of a self-check don't show how AWS behaves.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

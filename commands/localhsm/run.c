@@ -105,10 +105,10 @@ static const struct option_spec options[] = {
     [OPT_GUESS] = {.name = "guess",
 	CHOICES(guesses),
 	.metavar = "NAME",
-	.flags = OPTION_ANY_CASE,
+	.flags = OPTION_ANY_CASE | OPTION_MANY_CHOICES,
 	.help = "Simulate what happens if one of localhsm's guesses about AWS is wrong. NAME "
 		"identifies the guess, and is not case-sensitive. You can use hyphens instead of "
-		"underscores in NAME"},
+		"underscores in NAME. To list the names, run 'localhsm run --guess help'"},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(thresholds),
 	.metavar = "SEVERITY",
@@ -482,67 +482,74 @@ static int run_command(struct command_context *context, const struct args *args,
 	return 0;
 }
 
+static void write_guesses(struct bytes *text)
+{
+	bytes_append_text(text,
+	    "The --guess option accepts the following names. Each entry describes "
+	    "the guess, and then the alternative behavior that the option simulates.\n");
+	for (size_t i = 0; i < ARRAY_LENGTH(guesses); i++)
+		bytes_append_format(text, "\n%s\t%s", guesses[i].value, guesses[i].help);
+}
+
 const struct command command_run = {
     .path = "run",
     .summary = "Run a command against the simulator, isolated from AWS",
     .description =
-	"Runs a command, such as a test suite or an admin script, so that it uses localhsm instead "
-	"of AWS. Put -- before the command. The command is executed directly, without a shell. "
-	"localhsm doesn't save the command's arguments in the journal.\n\n"
+	"Runs a command, such as a test suite or an admin script, so that it uses localhsm "
+	"instead of AWS. Put -- before the command. The command is executed directly, without a "
+	"shell. localhsm doesn't save the command's arguments in the journal.\n\n"
 	"By default, the command uses your estate, which is created if it doesn't exist. If you "
 	"specify --crypto-user, --apply, --snapshot, --strict, or --fresh, the command uses a "
-	"temporary estate and client configuration instead. The command then has no access to your "
-	"own estate. To speed up logins, the temporary estate uses weaker password hashing. The "
-	"temporary estate is deleted when the command exits. If you specify both --snapshot and "
-	"--apply, the snapshot is loaded first.\n\n"
+	"temporary estate and client configuration instead. The command then has no access to "
+	"your own estate. To speed up logins, the temporary estate uses weaker password hashing. "
+	"The temporary estate is deleted when the command exits. If you specify both --snapshot "
+	"and --apply, the snapshot is loaded first.\n\n"
+	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
+	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
+	"executed, and 127 if the command is not found.",
+    .details =
 	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. If you specify "
 	"exactly one crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's "
 	"credentials. To choose the password for the user 'admin', set LOCALHSM_ADMIN_PASSWORD. "
 	"Otherwise, localhsm generates a random password and passes it to the command in that "
 	"variable.\n\n"
-	"'localhsm run' adds localhsm's programs to the beginning of PATH. It sets "
-	"LOCALHSM_RUN to 1, and passes the libraries' paths in LOCALHSM_PKCS11_MODULE, "
-	"LOCALHSM_JCE_JAR, LOCALHSM_OPENSSL_ENGINE, and LOCALHSM_OPENSSL_PROVIDER. "
-	"The AWS CLI and the AWS SDKs call a local endpoint, whose address is in AWS_ENDPOINT_URL. "
-	"The command receives dummy AWS credentials instead of your real ones. The command can "
-	"still select your AWS profiles by name, and the profiles keep their Region and output "
-	"format settings. To use your own endpoint for services that localhsm doesn't simulate, "
-	"set AWS_ENDPOINT_URL and specify --network. For a list of all the environment variables, "
-	"see localhsm-environment(7).\n\n"
+	"'localhsm run' adds localhsm's programs to the beginning of PATH. It sets LOCALHSM_RUN "
+	"to 1, and passes the libraries' paths in LOCALHSM_PKCS11_MODULE, LOCALHSM_JCE_JAR, "
+	"LOCALHSM_OPENSSL_ENGINE, and LOCALHSM_OPENSSL_PROVIDER. The AWS CLI and the AWS SDKs "
+	"call a local endpoint, whose address is in AWS_ENDPOINT_URL. The command receives dummy "
+	"AWS credentials instead of your real ones. The command can still select your AWS "
+	"profiles by name, and the profiles keep their Region and output format settings. To use "
+	"your own endpoint for services that localhsm doesn't simulate, set AWS_ENDPOINT_URL and "
+	"specify --network. For a list of all the environment variables, see "
+	"localhsm-environment(7).\n\n"
 	"If the command fails, 'localhsm run' summarizes the errors that the PKCS #11, JCE, and "
 	"OpenSSL libraries returned. For each distinct error, the summary shows the number of "
 	"occurrences, the cause, and the fix. The summary also has notes about likely mistakes, "
 	"such as creating a key that can't be used for any operation. This summary goes to "
-	"standard "
-	"error, and is limited to 15 errors and 5 notes. The last error is listed first, because "
-	"it "
-	"probably stopped the command. Errors that were retried successfully, or that are usually "
-	"side effects of another failure, are listed last.\n\n"
+	"standard error, and is limited to 15 errors and 5 notes. The last error is listed first, "
+	"because it probably stopped the command. Errors that were retried successfully, or that "
+	"are usually side effects of another failure, are listed last.\n\n"
 	"Even if the command succeeds, 'localhsm run' warns about behavior that is slow or "
-	"unreliable "
-	"on a real cluster, such as searching for a key before every signature. For the exact "
-	"rules, "
-	"see PRODUCTION WARNINGS in localhsm-pkcs11(7).\n\n"
+	"unreliable on a real cluster, such as searching for a key before every signature. For "
+	"the exact rules, see PRODUCTION WARNINGS in localhsm-pkcs11(7).\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, non-root users can't use sudo. If your estate is "
-	"stored in PostgreSQL, the command can connect to the database only through a Unix socket. "
-	"If the system doesn't allow namespaces, 'localhsm run' prints a warning and leaves the "
-	"network available. This isolation protects against mistakes, not against malicious code: "
-	"the command can still read your files.\n\n"
+	"stored in PostgreSQL, the command can connect to the database only through a Unix "
+	"socket. If the system doesn't allow namespaces, 'localhsm run' prints a warning and "
+	"leaves the network available. This isolation protects against mistakes, not against "
+	"malicious code: the command can still read your files.\n\n"
 	"To test whether your code depends on one of localhsm's guesses about undocumented AWS "
 	"behavior, pass the guess's name to --guess. localhsm then behaves as if that guess were "
 	"wrong. The command receives the guess's name in the LOCALHSM_GUESS environment variable. "
 	"The --guess option affects the CloudHSM tools, the libraries, and the AWS API endpoint. "
-	"It doesn't affect localhsm's own commands, such as 'localhsm status'.\n\n"
-	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
-	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
-	"executed, and 127 if the command is not found.",
+	"It doesn't affect localhsm's own commands, such as 'localhsm status'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,
     .flags = COMMAND_PRIVATE,
+    .section = {"GUESSES", write_guesses},
     .check = check,
     .run = run_command,
 };

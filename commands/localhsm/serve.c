@@ -397,22 +397,23 @@ const struct command command_serve = {
 	"When you press Ctrl-C or send SIGTERM, the server finishes the current requests and "
 	"exits.\n\n"
 	"By default, the server listens on 127.0.0.1 and ::1, and accepts any credentials. If you "
-	"set " SECRET_VARIABLE
-	" or specify --secret-file, every request must be signed with that secret access key, "
-	"using Signature Version 4. To listen on an address other than loopback, you must either "
-	"set a secret or specify --no-auth. The server doesn't support TLS or enforce key "
-	"policies. It determines the Region from each request.\n\n"
+	"set LOCALHSM_SECRET_ACCESS_KEY or specify --secret-file, every request must be signed "
+	"with that secret access key, using Signature Version 4. To listen on an address other "
+	"than loopback, you must either set a secret or specify --no-auth. The server doesn't "
+	"support TLS or enforce key policies. It determines the Region from each request.",
+    .details =
 	"The server also provides a read-only status page, which shows the same information as "
-	"'localhsm status --output html' and refreshes automatically. The page's URL is printed on "
-	"standard error. The URL contains a random access token, so you don't need AWS credentials "
-	"to view the page. The token changes each time the server starts.\n\n"
-	"GET /health returns status 200 if the estate is readable and 503 if it isn't, and doesn't "
-	"require a signature. GET /metrics returns the same output as 'localhsm metrics'.\n\n"
+	"'localhsm status --output html' and refreshes automatically. The page's URL is printed "
+	"on standard error. The URL contains a random access token, so you don't need AWS "
+	"credentials to view the page. The token changes each time the server starts.\n\n"
+	"GET /health returns status 200 if the estate is readable and 503 if it isn't, and "
+	"doesn't require a signature. GET /metrics returns the same output as 'localhsm "
+	"metrics'.\n\n"
 	"The server rejects cross-origin requests from web pages. If a request has no "
-	"Authorization header, the server also checks its Host header. The host must be localhost, "
-	"an IP address, or a name that you specified with --allow-host. This host check doesn't "
-	"apply to /health. Without a secret access key, the server can't verify signatures, so it "
-	"checks the Host header of every request for /metrics.",
+	"Authorization header, the server also checks its Host header. The host must be "
+	"localhost, an IP address, or a name that you specified with --allow-host. This host "
+	"check doesn't apply to /health. Without a secret access key, the server can't verify "
+	"signatures, so it checks the Host header of every request for /metrics.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -191,7 +191,8 @@ const struct command command_snapshot_load = {
 	"old estate get an error on their next command.\n\n"
 	"If the estate is shared, it is replaced in the database for all hosts, and existing "
 	"invitation files remain valid. To load the snapshot only on this host, run 'localhsm "
-	"leave' first.\n\n"
+	"leave' first.",
+    .details =
 	"A snapshot doesn't include the client configuration. If this host has no configuration, "
 	"the command creates one for the clusters in the snapshot, and shows its path in the "
 	"'config' output field. The command also rewrites the configuration if the restored "

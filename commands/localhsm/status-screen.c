@@ -1,13 +1,15 @@
 /*
  * Formats the output of 'localhsm status' as text. Most tables are built from the JSON output.
  *
- * Users' scripts parse this text, so keep the following stable:
+ * The text shows what exists. It doesn't describe problems, because that is the job of 'localhsm
+ * check'. Instead, it ends with one line that counts the findings and points to that command.
+ *
+ * Users' scripts parse this text when it isn't sent to a terminal, so keep the following stable:
  * - The first lines of the output.
  * - The columns of the cluster, Luna appliance, and subnet tables. Never omit rows from these
  *   tables, and never begin any other line with a cluster ID or a subnet ID.
  *
- * On a terminal, the address column is omitted, and problems are printed last so that they remain
- * visible.
+ * On a terminal, the address column is omitted, and the estate's location follows the clusters.
  */
 #include "commands/localhsm/status-screen.h"
 
@@ -18,7 +20,9 @@
 #include "cli/rows.h"
 #include "commands/localhsm/output.h"
 #include "json/json.h"
+#include "lab/check-output.h"
 #include "lab/status.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/share.h"
 
 #include <inttypes.h>
@@ -26,24 +30,22 @@
 #include <string.h>
 
 #define PIPE_COLUMNS 100
-#define SEE_CHECK "(see 'localhsm check')"
+/* The number of usernames or key labels that are shown for each cluster without --all. */
+#define NAMES_MAX 8
+/* The number of entries that are shown for each table without --all. */
+#define LIST_MAX 3
 
 struct screen {
 	struct bytes *out;
 	const struct status_view *view;
 	const struct json *answer;
-	size_t list_max;
+	const struct cluster_names *names;
+	bool shows_all;
 };
-
-/* Returns the formatting code 'text' if the output is a terminal, and an empty string otherwise. */
-static const char *mark(const char *text)
-{
-	return output_is_terminal() ? text : "";
-}
 
 static void put_fact(struct bytes *out, const char *name, const char *text)
 {
-	bytes_append_format(out, "\n%s: ", name);
+	bytes_append_format(out, "%s%s: ", out->len > 0 ? "\n" : "", name);
 	visible_append_line(out, text);
 }
 
@@ -53,7 +55,7 @@ static void put_fact(struct bytes *out, const char *name, const char *text)
  */
 static void put_wrapped(struct bytes *out, const char *text, size_t len, const char *indent)
 {
-	const char *line = strrchr(bytes_text(out), '\n');
+	const char *line = memrchr(bytes_text(out), '\n', out->len);
 
 	if (line && strlen(line) + len > PIPE_COLUMNS && !output_is_terminal())
 		bytes_append_format(out, "\n%s", indent);
@@ -71,6 +73,20 @@ static void put_paragraph(struct bytes *out, const char *text)
 		put_wrapped(out, text, len, "  ");
 		text += len + (text[len] == ' ');
 	}
+}
+
+/* Appends a cluster's ID, and its name if it has one. */
+static void put_cluster_id(const struct screen *screen, const char *id)
+{
+	struct bytes *out = screen->out;
+	const char *name = cluster_names_find(screen->names, id);
+
+	bytes_append_text(out, id);
+	if (*name == '\0')
+		return;
+	bytes_append_text(out, " (");
+	visible_append_line(out, name);
+	bytes_append_char(out, ')');
 }
 
 static void put_omitted_count(const struct screen *screen, uint64_t shown, uint64_t total)
@@ -107,20 +123,40 @@ static void finish_table(struct bytes *out, struct json *rows)
 	json_free(rows);
 }
 
-/* Prints up to 'limit' entries of a list as a table. Prints nothing if the list is empty. */
-static void put_list(
-    const struct screen *screen, const char *title, const struct json *list, size_t limit)
+/*
+ * Copies a row of a table. If the row refers to a named cluster, the name is added as the last
+ * column, because it can contain spaces.
+ */
+static struct json *copy_row(const struct screen *screen, const struct json *from)
 {
+	const char *id =
+	    json_text(from, json_member(from, "cluster-id") ? "cluster-id" : "resource-id");
+	const char *name = cluster_names_find(screen->names, id);
+	struct json *row = json_copy(from);
+
+	if (*name != '\0')
+		set_cell(screen->out, row, "cluster-name", json_new_string(name));
+	return row;
+}
+
+/*
+ * Prints a list as a table, or nothing if the list is empty. If 'may_cut' is true, a long list is
+ * truncated unless the user specified --all.
+ */
+static void put_list(
+    const struct screen *screen, const char *title, const struct json *list, bool may_cut)
+{
+	const size_t count = json_count(list);
+	const size_t limit = may_cut && !screen->shows_all ? LIST_MAX : count;
 	const struct json *row = json_first(list);
 	struct json *rows;
-	size_t count = json_count(list);
 
 	if (count == 0)
 		return;
 	bytes_append_format(screen->out, "\n\n%s", title);
 	rows = json_new_array();
 	for (size_t i = 0; row && i < limit; i++, row = json_next(row))
-		add_row(screen->out, rows, json_copy(row));
+		add_row(screen->out, rows, copy_row(screen, row));
 	finish_table(screen->out, rows);
 	put_omitted_count(screen, limit, count);
 }
@@ -149,7 +185,7 @@ static void put_cluster_table(const struct screen *screen)
 	const struct json *clusters = json_member(screen->answer, "clusters");
 	struct json *rows;
 
-	bytes_append_text(screen->out, "\n\n");
+	bytes_append_text(screen->out, screen->out->len > 0 ? "\n\n" : "");
 	if (json_count(clusters) == 0) {
 		put_no_clusters(screen->out, screen->view);
 		return;
@@ -225,11 +261,13 @@ static void put_hsms(struct bytes *out, const struct status_cluster *cluster)
 	finish_table(out, rows);
 }
 
-static void put_headline(struct bytes *out, const struct status_cluster *cluster)
+static void put_headline(const struct screen *screen, const struct status_cluster *cluster)
 {
-	const char *separator = output_is_terminal() ? "\nQuorum:" : "; quorum:";
+	struct bytes *out = screen->out;
+	const char *separator = output_is_terminal() ? "\n  Quorum:" : "; quorum:";
 
-	bytes_append_format(out, "\n\nCluster %s", cluster->cluster_id);
+	bytes_append_text(out, "\n\nCluster ");
+	put_cluster_id(screen, cluster->cluster_id);
 	if (!cluster->has_contents)
 		return;
 	bytes_append_format(out, ": %zu %s", COUNTED(cluster->users, "user"));
@@ -246,175 +284,132 @@ static void put_headline(struct bytes *out, const struct status_cluster *cluster
 	}
 }
 
-static void put_findings(struct bytes *out, const struct check_report *checks, const char *id)
+/* Appends a username or a key's label. A key without a label is shown by its reference. */
+static void put_name(struct bytes *out, const struct status_item *item)
 {
-	struct check_group group = {NULL, 0};
+	const char *name = item->label[0] != '\0' ? item->label : item->name;
+	const char *quote = strpbrk(name, " ,") ? "\"" : "";
+	char text[sizeof(item->label) + sizeof(item->name)];
 
-	while (check_next_group(checks, id, &group)) {
-		const struct check_finding *first = group.first;
-		const bool is_critical = first->severity == SEVERITY_CRITICAL;
+	(void)snprintf(text, sizeof(text), "%s%s%s", quote, name, quote);
+	put_wrapped(out, text, strlen(text), "    ");
+}
 
-		bytes_append_format(out, "\n%s%s%s: %s",
-		    mark(screen_colour(is_critical ? PAGE_BAD : PAGE_WARNING)),
-		    is_critical ? "! Critical" : "  Warning", mark(SCREEN_PLAIN),
-		    check_rules[first->rule].title);
-		if (strcmp(first->name, id) != 0) {
-			bytes_append_char(out, ':');
-			put_wrapped(out, first->subject, strlen(first->subject), "    ");
-		}
-		bytes_append_text(out, plural_and_more(group.count, 1).text);
+/* Prints one line with a cluster's keys or, if 'role' isn't NULL, its users who have that role. */
+static void put_names(const struct screen *screen, const struct status_cluster *cluster,
+    const char *title, const char *role)
+{
+	const struct status *status = &screen->view->status;
+	const struct status_list *list = role ? &status->users : &status->keys;
+	size_t count = 0, shown = 0;
+
+	for (size_t i = 0; i < list->count; i++) {
+		const struct status_item *item = &list->items[i];
+
+		if (item->cluster != cluster || (role && strcmp(item->kind, role) != 0))
+			continue;
+		if (count++ >= NAMES_MAX && !screen->shows_all)
+			continue;
+		if (shown++ == 0)
+			bytes_append_format(screen->out, "\n  %s:", title);
+		else
+			bytes_append_char(screen->out, ',');
+		put_name(screen->out, item);
 	}
-	if (group.first && !output_is_terminal())
-		put_wrapped(out, SEE_CHECK, strlen(SEE_CHECK), "  ");
+	bytes_append_text(screen->out, plural_and_more(count, shown).text);
 }
 
-static void put_problems(
-    struct bytes *out, const struct check_report *checks, const struct status_cluster *cluster)
+static void put_origin(const struct screen *screen, const struct status_cluster *cluster)
 {
-	if (cluster->health != HEALTH_OK)
-		bytes_append_format(out, "\n! %s.", status_health_text(cluster->health));
-	if (cluster->health == HEALTH_UNREACHABLE)
-		bytes_append_format(out,
-		    "\n  To clear the fault:%slocalhsm fault clear --kind unreachable --cluster-id "
-		    "%s",
-		    output_is_terminal() ? "\n    " : " ", cluster->cluster_id);
-	put_findings(out, checks, cluster->cluster_id);
-}
+	struct bytes *out = screen->out;
 
-static void put_cluster(
-    struct bytes *out, const struct check_report *checks, const struct status_cluster *cluster)
-{
-	put_headline(out, cluster);
 	if (cluster->is_twin)
 		bytes_append_text(
 		    out, "\n  This cluster is a twin of a real cluster, and has only dummy keys");
-	if (*cluster->source_backup_id)
-		bytes_append_format(out,
-		    "\n  This cluster is a clone of %s\n  It was restored from backup %s",
-		    *cluster->source_cluster_id ? cluster->source_cluster_id : "an unknown cluster",
-		    cluster->source_backup_id);
-	if (!output_is_terminal())
-		put_problems(out, checks, cluster);
+	if (!*cluster->source_backup_id)
+		return;
+	bytes_append_text(out, "\n  This cluster is a clone of ");
+	if (*cluster->source_cluster_id)
+		put_cluster_id(screen, cluster->source_cluster_id);
+	else
+		bytes_append_text(out, "an unknown cluster");
+	bytes_append_format(out, "\n  It was restored from backup %s", cluster->source_backup_id);
+}
+
+static const char *color(enum page_tone tone)
+{
+	return output_is_terminal() ? screen_colour(tone) : "";
+}
+
+static const char *end_color(void)
+{
+	return output_is_terminal() ? SCREEN_PLAIN : "";
+}
+
+static void put_cluster(const struct screen *screen, const struct status_cluster *cluster)
+{
+	struct bytes *out = screen->out;
+
+	put_headline(screen, cluster);
+	put_names(screen, cluster, "Admins", user_role_name(ROLE_ADMIN));
+	put_names(screen, cluster, "Crypto users", user_role_name(ROLE_CRYPTO_USER));
+	put_names(screen, cluster, "Unactivated admins", user_role_name(ROLE_UNACTIVATED_ADMIN));
+	put_names(screen, cluster, "Other users", user_role_name(ROLE_INCONSISTENT));
+	put_names(screen, cluster, "Keys", NULL);
+	put_origin(screen, cluster);
+	if (cluster->health != HEALTH_OK)
+		bytes_append_format(out, "\n  Health: %s%s%s",
+		    color(status_health_tone(cluster->health)), status_health_name(cluster->health),
+		    end_color());
 	if (*cluster->state_message && cluster->state != CLUSTER_ACTIVE)
 		put_paragraph(out, cluster->state_message);
 	if (cluster->n_hsms > 0)
 		put_hsms(out, cluster);
 }
 
-/* The following functions report problems, such as users and keys that differ between HSMs. */
-
-static void put_item(struct bytes *out, const struct status_item *item)
-{
-	const struct status_cluster *cluster = item->cluster;
-	const char *also = item->is_key ? ". The key is missing on" : ". The user is missing on";
-	const char *verb = item->differs ? also : " is missing on";
-	struct bytes label = BYTES_INIT;
-
-	if (item->is_key)
-		visible_append_line(&label, item->label);
-	if (item->is_key && item->differs)
-		bytes_append_format(out, "\nKey %s \"%s\" differs between the HSMs in %s",
-		    item->name, bytes_text(&label), cluster->cluster_id);
-	else if (item->differs)
-		bytes_append_format(out, "\nUser %s differs between the HSMs in %s", item->name,
-		    cluster->cluster_id);
-	else if (item->is_key)
-		bytes_append_format(out, "\nKey %s \"%s\"", item->name, bytes_text(&label));
-	else
-		bytes_append_format(out, "\nUser %s", item->name);
-	out->failed = out->failed || bytes_failed(&label);
-	bytes_done(&label);
-	for (size_t i = 0; i < cluster->n_hsms; i++) {
-		if (((item->missing_on >> i) & 1U) == 0)
-			continue;
-		bytes_append_text(out, verb);
-		put_wrapped(out, cluster->hsms[i].hsm_id, strlen(cluster->hsms[i].hsm_id), "  ");
-		verb = ",";
-	}
-	put_paragraph(out, item->advice);
-	if (item->command)
-		bytes_append_format(out, "\n    %s%s", mark(SCREEN_UNBROKEN), item->command);
-}
-
-static void put_inconsistent(const struct screen *screen)
-{
-	const struct status_list *page = &screen->view->status.inconsistent;
-
-	if (page->total == 0)
-		return;
-	if (page->total == 1)
-		bytes_append_text(screen->out, "\n\nOne user or key is inconsistent across HSMs:");
-	else
-		bytes_append_format(screen->out,
-		    "\n\n%" PRIu64 " users or keys are inconsistent across HSMs:", page->total);
-	for (size_t i = 0; i < page->count; i++)
-		put_item(screen->out, &page->items[i]);
-	put_omitted_count(screen, page->count, page->total);
-}
-
-/* Reports the Region's key stores whose cluster has been deleted, and returns their number. */
-static size_t put_orphaned_stores(const struct screen *screen)
-{
-	const struct status *status = &screen->view->status;
-	size_t count = 0;
-
-	for (size_t i = 0; i < status->n_key_stores; i++) {
-		const struct status_key_store *store = &status->key_stores[i];
-
-		if (!store->is_orphaned || !status_view_has_region(screen->view, store->region))
-			continue;
-		bytes_append_format(screen->out, "%s\n%s! Critical%s: %s: %s",
-		    count++ == 0 ? "\n" : "", mark(screen_colour(PAGE_BAD)), mark(SCREEN_PLAIN),
-		    check_rules[RULE_KEY_STORE_ORPHANED].title, store->key_store_id);
-	}
-	return count;
-}
-
-static void put_summary(const struct screen *screen, size_t critical, size_t warnings)
-{
-	struct bytes *out = screen->out;
-
-	if (critical > 0)
-		bytes_append_format(out,
-		    "\n\n%sRegion %s has %zu critical %s and %zu %s " SEE_CHECK,
-		    screen_colour(PAGE_BAD), screen->view->region, COUNTED(critical, "finding"),
-		    COUNTED(warnings, "warning"));
-	else if (warnings > 0)
-		bytes_append_format(out, "\n\n%sRegion %s has %zu %s " SEE_CHECK,
-		    screen_colour(PAGE_WARNING), screen->view->region,
-		    COUNTED(warnings, "warning"));
-	else
-		bytes_append_format(out, "\n\n%sRegion %s has no critical findings or warnings",
-		    screen_colour(PAGE_GOOD), screen->view->region);
-	bytes_append_text(out, "." SCREEN_PLAIN);
-}
-
 /*
- * Prints the problems found in the clusters, followed by a summary. On a terminal, this is the last
- * section of the status output.
+ * Counts the Region's findings, as 'localhsm check' would. Returns false if none of them needs
+ * attention.
  */
-static void put_all_problems(const struct screen *screen)
+static bool count_findings(const struct status_view *view, size_t counts[SEVERITIES])
 {
-	const struct status *status = &screen->view->status;
-	size_t counts[SEVERITIES] = {0};
+	const struct status *status = &view->status;
+	bool needs_attention = false;
 
-	put_inconsistent(screen);
 	for (size_t i = 0; i < status->n_clusters; i++) {
 		const struct status_cluster *cluster = &status->clusters[i];
 		struct check_group group = {NULL, 0};
 
-		if (!status_view_has_region(screen->view, cluster->region))
+		if (!status_view_has_region(view, cluster->region))
 			continue;
+		needs_attention |= cluster->has_findings;
 		while (check_next_group(&status->checks, cluster->cluster_id, &group))
 			counts[group.first->severity] += group.count;
-		if (group.first)
-			bytes_append_format(screen->out, "\n\nFindings in %s", cluster->cluster_id);
-		put_problems(screen->out, &status->checks, cluster);
 	}
-	counts[SEVERITY_CRITICAL] += put_orphaned_stores(screen);
-	if (json_count(json_member(screen->answer, "clusters")) > 0 ||
-	    counts[SEVERITY_CRITICAL] > 0)
-		put_summary(screen, counts[SEVERITY_CRITICAL], counts[SEVERITY_WARNING]);
+	for (size_t i = 0; i < status->n_key_stores; i++) {
+		const struct status_key_store *store = &status->key_stores[i];
+
+		counts[SEVERITY_CRITICAL] +=
+		    store->is_orphaned && status_view_has_region(view, store->region);
+	}
+	return needs_attention || counts[SEVERITY_CRITICAL] > 0;
+}
+
+static void put_pointer_to_check(const struct screen *screen)
+{
+	const struct status_view *view = screen->view;
+	struct bytes *out = screen->out;
+	size_t counts[SEVERITIES] = {0};
+
+	if (count_findings(view, counts)) {
+		bytes_append_format(out, "\n\n%sFound ",
+		    color(counts[SEVERITY_CRITICAL] > 0 ? PAGE_BAD : PAGE_WARNING));
+		check_append_counts(out, counts);
+		bytes_append_format(out, ". For details, run 'localhsm check'.%s", end_color());
+	} else if (json_count(json_member(screen->answer, "clusters")) > 0) {
+		bytes_append_text(out, "\n\nTo review the security and resilience of your "
+				       "clusters, run 'localhsm check'.");
+	}
 }
 
 /* The following functions print the KMS resources, the simulated clock, and the settings. */
@@ -432,7 +427,7 @@ static void put_kms(const struct screen *screen)
 	    COUNTED(kms.keys, "key"), kms.enabled_keys, kms.aliases,
 	    plural(kms.aliases, "alias", "aliases"), json_count(stores) > 0 ? "\n" : "");
 	if (json_count(stores) > 0)
-		put_list(screen, title, stores, screen->list_max);
+		put_list(screen, title, stores, true);
 	else
 		bytes_append_format(screen->out, "\n\n%s", title);
 }
@@ -464,7 +459,6 @@ static void put_region_and_settings(struct bytes *out, const struct status_view 
 	const struct status *status = &view->status;
 	char text[TIME_TEXT_SIZE + 64];
 
-	bytes_append_char(out, '\n');
 	put_fact(out, "region", view->region);
 	put_fact(out, "clock", time_format(status->now, TIME_RFC3339, text));
 	if (status->clock_offset != 0)
@@ -478,10 +472,9 @@ static void put_region_and_settings(struct bytes *out, const struct status_view 
 	}
 }
 
-static void put_head(const struct screen *screen, const struct share_view *share)
+static void put_estate(const struct screen *screen, const struct share_view *share)
 {
-	bytes_append_text(screen->out, "estate: ");
-	visible_append_line(screen->out, screen->view->location);
+	put_fact(screen->out, "estate", screen->view->location);
 	if (json_member(screen->answer, "strict"))
 		put_fact(screen->out, "strict", "on");
 	if (!share->is_shared)
@@ -491,38 +484,57 @@ static void put_head(const struct screen *screen, const struct share_view *share
 	put_fact(screen->out, "database", share->server);
 }
 
-void status_screen(struct bytes *out, const struct status_view *view,
+static void put_backups_and_subnets(const struct screen *screen)
+{
+	const struct json *backups = json_member(screen->answer, "backups");
+	const struct json *subnets = json_member(screen->answer, "subnets");
+
+	if (screen->shows_all) {
+		put_list(screen, "", backups, false);
+		put_list(screen, "", subnets, false);
+	} else {
+		bytes_append_format(screen->out,
+		    "\nnot shown: %zu %s and %zu %s (add --all to list them)",
+		    COUNTED(json_count(backups), "backup"), COUNTED(json_count(subnets), "subnet"));
+	}
+}
+
+static void put_screen(const struct screen *screen, const struct share_view *share)
+{
+	const struct status_view *view = screen->view;
+	const struct json *answer = screen->answer;
+
+	if (!output_is_terminal())
+		put_estate(screen, share);
+	put_cluster_table(screen);
+	for (size_t i = 0; i < view->status.n_clusters; i++) {
+		if (status_view_has_region(view, view->status.clusters[i].region))
+			put_cluster(screen, &view->status.clusters[i]);
+	}
+	put_list(screen, "In progress\n", json_member(answer, "in-progress"), true);
+	put_list(screen, "Quorum tokens\n", json_member(answer, "quorum-tokens"), true);
+	put_kms(screen);
+	if (json_member(answer, "appliances"))
+		put_list(screen, "", json_member(answer, "appliances"), false);
+	put_list(screen, "Other Regions (use --region to show one)\n",
+	    json_member(answer, "other-regions"), false);
+	bytes_append_char(screen->out, '\n');
+	if (output_is_terminal())
+		put_estate(screen, share);
+	put_region_and_settings(screen->out, view);
+	put_backups_and_subnets(screen);
+	put_pointer_to_check(screen);
+}
+
+void status_screen(struct output *output, const struct status_view *view,
     const struct share_view *share, bool shows_all)
 {
 	struct json *answer = status_json_tree(view);
-	const size_t limit = shows_all ? SIZE_MAX : SCREEN_LIST_MAX;
-	const struct screen screen = {out, view, answer, limit};
+	const struct screen screen = {&output->text, view, answer, &output->names, shows_all};
 
-	if (!answer) {
-		out->failed = true;
-		return;
-	}
-	put_head(&screen, share);
-	put_cluster_table(&screen);
-	for (size_t i = 0; i < view->status.n_clusters; i++) {
-		if (status_view_has_region(view, view->status.clusters[i].region))
-			put_cluster(out, &view->status.checks, &view->status.clusters[i]);
-	}
-	if (!output_is_terminal())
-		put_inconsistent(&screen);
-	put_list(&screen, "In progress\n", json_member(answer, "in-progress"), limit);
-	put_list(&screen, "Quorum tokens\n", json_member(answer, "quorum-tokens"), limit);
-	put_list(&screen, "", json_member(answer, "backups"), limit);
-	put_kms(&screen);
-	if (!output_is_terminal())
-		(void)put_orphaned_stores(&screen);
-	put_list(&screen, "Other Regions (use --region to show one)\n",
-	    json_member(answer, "other-regions"), SIZE_MAX);
-	put_region_and_settings(out, view);
-	if (json_member(answer, "appliances"))
-		put_list(&screen, "", json_member(answer, "appliances"), SIZE_MAX);
-	put_list(&screen, "", json_member(answer, "subnets"), SIZE_MAX);
-	if (output_is_terminal())
-		put_all_problems(&screen);
+	if (answer)
+		put_screen(&screen, share);
+	else
+		output->text.failed = true;
 	json_free(answer);
 }

@@ -4,18 +4,15 @@
 
 #include <stdbool.h>
 
-struct bytes;
+struct output;
 struct share_view;
 struct status_view;
 
-/* The number of entries shown for each list, unless --all is specified. */
-#define SCREEN_LIST_MAX 3
-
 /*
- * Appends the status text to 'out', without a final newline. If memory runs out, marks 'out' as
- * failed.
+ * Writes the status text to 'output', without a final newline. Call output_name_clusters() first.
+ * The view's lists of users and keys must be complete.
  */
-void status_screen(struct bytes *out, const struct status_view *view,
+void status_screen(struct output *output, const struct status_view *view,
     const struct share_view *share, bool shows_all);
 
 #endif

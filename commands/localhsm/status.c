@@ -43,15 +43,17 @@ static const struct option_spec options[] = {
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = "the Region that the AWS CLI would use",
 	.help = "The Region to show"},
-    [OPT_ALL] = {.name = "all", .type = OPTION_FLAG, .help = "Show all entries in long lists"},
+    [OPT_ALL] = {.name = "all",
+	.type = OPTION_FLAG,
+	.help = "Also show backups and subnets, and all entries in long lists"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
     {"Show the clusters in the default Region", "status"},
     {"Show one cluster, given its ID or name", "status <CLUSTER_ID>"},
-    {"Show the clusters and subnets in another Region", "status --region eu-west-1"},
-    {"List every backup, and every inconsistent user and key", "status --all"},
+    {"Show the clusters in another Region", "status --region eu-west-1"},
+    {"Also list the backups and subnets, and every user and key", "status --all"},
     {"Print the status as JSON for a script", "status --output json"},
     {"Create an HTML page that shows all Regions", "status --output html"},
 };
@@ -82,9 +84,12 @@ static int read_status(struct estate *estate, const struct config *config, const
 	struct status_query query = {.region = view->region, .cluster_id = cluster_id, .config = config};
 	int rc = estate_subnets(estate, &view->subnets, &view->n_subnets, err);
 
-	query.inconsistent.limit = output_is_text(args) ? SCREEN_LIST_MAX : JSON_ITEMS_MAX;
-	if (args_has(args, OPT_ALL))
-		query.inconsistent.limit = UINT64_MAX;
+	if (output_is_text(args)) {
+		query.users.limit = query.keys.limit = UINT64_MAX;
+		query.sorts_by_label = true;
+	} else {
+		query.inconsistent.limit = args_has(args, OPT_ALL) ? UINT64_MAX : JSON_ITEMS_MAX;
+	}
 	return rc == 0 ? status_read(estate, &query, &view->status, err) : rc;
 }
 
@@ -102,10 +107,11 @@ static int show(struct command_context *context, struct estate *estate,
 		status_write_json(reply_members(reply), view);
 		sharing_reply_fill(reply, &share);
 	} else {
-		status_screen(&output.text, view, &share, args_has(args, OPT_ALL));
+		output_name_clusters(&output, estate);
+		status_screen(&output, view, &share, args_has(args, OPT_ALL));
 	}
 	leftover_report(
-	    context, context->app, estate, output.medium.columns > 0 ? &output.text : NULL);
+	    context, context->app, estate, output.medium.columns > 0 ? &output : NULL);
 	output_end(&output, reply);
 	return 0;
 }
@@ -161,9 +167,44 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_status = {
     .path = "status",
-    .summary = "Show your simulated clusters and HSMs",
+    .summary = "Show your clusters, users, keys, and HSMs",
     .description =
-	"Shows your simulated AWS resources in one Region. The output is text on a terminal, and JSON otherwise. The output begins with a list of clusters. If a cluster was restored from a backup, the output also names the cluster that the backup came from. Each HSM is listed with its user count, its key count, and any injected faults. The output also lists backups, operations in progress, quorum tokens, KMS resources, subnets, and CloudHSM Classic (Luna) appliances. Other Regions are shown as a summary. The output includes the simulated time and any settings that you have changed. If your estate is stored in PostgreSQL, the output includes the estate's name and the database address. The database password is never shown.\n\nA cluster's 'state' is the state that AWS would report. A cluster's 'health' tells you whether clients can actually use the cluster. The 'health' field has one of the following values: 'ok', 'inconsistent', 'impaired', 'locked-out', 'one-hsm', 'unreachable', 'no-hsm', or 'not-ready'. Text output lists the critical findings and warnings from 'localhsm check', and JSON output contains only their counts. On a terminal, the findings are printed last and in color. To turn off color, set the NO_COLOR environment variable. When text output goes to a file or a pipe, each finding is printed below the affected cluster instead. A cluster's name is the value of its Name tag, which you can set with 'localhsm apply' or 'localhsm up --name'.\n\nIf a user or key is not the same on all HSMs in a cluster, the output explains how to fix the inconsistency. The output also includes a repair command if a safe one exists. By default, text output shows the first 3 entries of each list, and JSON output shows the first 100 inconsistent users and keys. To see all entries, use --all.\n\nWith --output html, the command prints a self-contained web page with a diagram of all Regions and a list of recent events. Unless you use --all, the page lists at most 200 users, 200 keys, and 200 inconsistencies. Users are sorted by name, and keys are sorted by label. In the list of events, a change that was applied to several HSMs appears only once. An event for a key includes the key's label if the key still exists. To view a version of the page that updates automatically, run 'localhsm serve'.",
+	"Shows what exists in one Region of your estate. The output is text on a terminal, and "
+	"JSON otherwise. The text begins with the clusters, and their users, keys, and HSMs. It "
+	"then lists operations in progress, quorum tokens, KMS resources, and CloudHSM Classic "
+	"(Luna) appliances. Other Regions are shown as a summary. To see backups and subnets too, "
+	"add --all.\n\n"
+	"A cluster's 'state' is the state that AWS would report. A cluster's 'health' tells you "
+	"whether clients can actually use the cluster. Text output shows the health only if it "
+	"isn't 'ok'.\n\n"
+	"If a cluster needs attention, the text ends with the number of findings. To see the "
+	"problems and their fixes, run 'localhsm check'. To test this host's client setup, run "
+	"'localhsm doctor'.",
+    .details =
+	"The 'health' field has one of the following values: 'ok', 'inconsistent', 'impaired', "
+	"'locked-out', 'one-hsm', 'unreachable', 'no-hsm', or 'not-ready'. Every new cluster has "
+	"only one admin, so text and HTML output don't flag a cluster whose only warning is "
+	"'one-admin'. JSON output counts all critical findings and warnings. To turn off color on "
+	"a terminal, set the NO_COLOR environment variable.\n\n"
+	"A cluster's name is the value of its Name tag, which you can set with 'localhsm apply' "
+	"or 'localhsm up --name NAME'. If a cluster was restored from a backup, the output also "
+	"names the cluster that the backup came from. Each HSM is listed with its user count, its "
+	"key count, and any injected faults. A count such as 2/3 means that the HSM has only two "
+	"of the cluster's three users or keys.\n\n"
+	"The output includes the simulated time and any settings that you have changed. If your "
+	"estate is stored in PostgreSQL, the output includes the estate's name and the database "
+	"address. The database password is never shown.\n\n"
+	"By default, text output shows the first 8 admins, crypto users, and keys of each "
+	"cluster, and the first 3 operations, quorum tokens, and key stores. JSON output always "
+	"includes the backups and subnets. It also lists the first 100 users and keys that are "
+	"not the same on all HSMs, with a repair command if a safe one exists. To see all "
+	"entries, use --all.\n\n"
+	"With --output html, the command prints a self-contained web page with a diagram of all "
+	"Regions and a list of recent events. Unless you use --all, the page lists at most 200 "
+	"users, 200 keys, and 200 inconsistencies. Users are sorted by name, and keys are sorted "
+	"by label. In the list of events, a change that was applied to several HSMs appears only "
+	"once. An event for a key includes the key's label if the key still exists. To view a "
+	"version of the page that updates automatically, run 'localhsm serve'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

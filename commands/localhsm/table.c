@@ -30,7 +30,7 @@ static const struct command_group groups[] = {
 static const struct example start[] = {
     {"Create a ready-to-use cluster", "localhsm up"},
     {"Log in, and create users and keys", "cloudhsm-cli interactive"},
-    {"Show clusters and HSMs", "localhsm status"},
+    {"Show clusters, users, and keys", "localhsm status"},
 };
 
 /* Joins a suggestion and its explanation in the form that struct mistake expects. */

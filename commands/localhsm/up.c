@@ -377,36 +377,6 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return rc;
 }
 
-static void write_details(struct bytes *text)
-{
-	bytes_append_text(text,
-	    "For a new cluster, the command creates the cluster and its HSMs, generates a "
-	    "certificate authority (CA), and signs the cluster certificate. It then initializes and "
-	    "activates the cluster. The CA certificate is saved in the client's etc directory. The "
-	    "CA's private key is discarded. If you need that key, create the cluster with 'localhsm "
-	    "cloudhsmv2' and openssl instead.\n\n"
-	    "A clone doesn't need to be initialized or activated, because it has the same users, "
-	    "keys, and CA as its source. As on AWS, a clone must have the source's mode, and can't "
-	    "have an older HSM type. For a clone in another Region, --clone-of copies the backup to "
-	    "that Region. AWS has no operation that creates a backup on request, so on AWS you must "
-	    "add an HSM or wait for the daily backup. With --source-backup-id, the command warns if "
-	    "the source has changed since the backup was taken.\n\n"
-	    "The value of --crypto-user has the form NAME:PASSWORD, like the CLOUDHSM_PIN "
-	    "environment variable. You can't create users together with a clone or a Luna "
-	    "appliance.\n\n"
-	    "The --admins option creates admins named admin, admin2, and so on. The --quorum option "
-	    "sets the same quorum value for all quorum services. The 'user-keys' output field shows "
-	    "the directory that contains the admins' signing keys. Each key is saved as "
-	    "CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These "
-	    "key files aren't encrypted, and they aren't included in snapshots or shared with other "
-	    "hosts. 'localhsm down' and 'localhsm destroy' keep the key files, because you need "
-	    "them if you later restore the cluster from a backup or snapshot.\n\n"
-	    "With --hsm-type luna, the command creates CloudHSM Classic appliances instead of a "
-	    "cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
-	    "initialized with the admin password. Its partitions are named partition1, partition2, "
-	    "and so on, and appear as slots in the ckdemo and cmu tools.");
-}
-
 const struct command command_up = {
     .path = "up",
     .summary = "Create or clone a cluster that is ready to use",
@@ -420,9 +390,33 @@ const struct command command_up = {
 	"keys between the two clusters with 'cloudhsm-cli key replicate'.\n\n"
 	"If the configuration contains more than one cluster, you must pass --cluster-id to "
 	"cloudhsm-cli commands. If you name your clusters, 'localhsm env' provides their IDs as "
-	"shell variables.\n\n"
-	"For details, see localhsm-up(1).",
-    .section = {"DETAILS", write_details},
+	"shell variables.",
+    .details =
+	"For a new cluster, the command creates the cluster and its HSMs, generates a "
+	"certificate authority (CA), and signs the cluster certificate. It then initializes and "
+	"activates the cluster. The CA certificate is saved in the client's etc directory. The "
+	"CA's private key is discarded. If you need that key, create the cluster with 'localhsm "
+	"cloudhsmv2' and openssl instead.\n\n"
+	"A clone doesn't need to be initialized or activated, because it has the same users, "
+	"keys, and CA as its source. As on AWS, a clone must have the source's mode, and can't "
+	"have an older HSM type. For a clone in another Region, --clone-of copies the backup to "
+	"that Region. AWS has no operation that creates a backup on request, so on AWS you must "
+	"add an HSM or wait for the daily backup. With --source-backup-id, the command warns if "
+	"the source has changed since the backup was taken.\n\n"
+	"The value of --crypto-user has the form NAME:PASSWORD, like the CLOUDHSM_PIN "
+	"environment variable. You can't create users together with a clone or a Luna "
+	"appliance.\n\n"
+	"The --admins option creates admins named admin, admin2, and so on. The --quorum option "
+	"sets the same quorum value for all quorum services. The 'user-keys' output field shows "
+	"the directory that contains the admins' signing keys. Each key is saved as "
+	"CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These "
+	"key files aren't encrypted, and they aren't included in snapshots or shared with other "
+	"hosts. 'localhsm down' and 'localhsm destroy' keep the key files, because you need "
+	"them if you later restore the cluster from a backup or snapshot.\n\n"
+	"With --hsm-type luna, the command creates CloudHSM Classic appliances instead of a "
+	"cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
+	"initialized with the admin password. Its partitions are named partition1, partition2, "
+	"and so on, and appear as slots in the ckdemo and cmu tools.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -29,7 +29,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_REQUIRED,
-	.help = "The plan.json file that 'localhsm plan --runbook' created"},
+	.help = "The plan.json file that 'localhsm plan --runbook DIR' created"},
     INVENTORY_OPTIONS(OPT_INVENTORY, 1,
 	"The inventory of both clusters, saved by the 'collect' script after the "
 	"migration"),
@@ -105,13 +105,6 @@ const struct command command_verify = {
 	"describe the clusters. migrate.sh saves an inventory when it finishes, or you can create "
 	"one with the 'collect' script. This command only reads files, so it doesn't log in or "
 	"change anything. If the destination is AWS KMS, run the 'collect' script with --kms.\n\n"
-	"The command checks that each migrated key exists on every HSM in the destination cluster. "
-	"The migrated key must also have the same attributes and key material as the source key. "
-	"Key material is compared by using public keys, key check values, or the results file from "
-	"migrate.sh. Users, MFA, registered signing keys, quorum values, and trust anchors for "
-	"mutual TLS are also compared. If the destination has stricter security settings than the "
-	"source but is still usable, localhsm reports the difference but doesn't treat it as a "
-	"failure.\n\n"
 	"The exit status is 0 if all required keys and users were migrated. Keys and users that "
 	"you excluded from the plan can be missing from the destination. Keys that can't be "
 	"migrated don't cause verification to fail either. The exit status is 1 if a key or user "
@@ -119,6 +112,14 @@ const struct command command_verify = {
 	"if verification passes, some keys might exist only on the source. Before you delete the "
 	"source cluster, check the key counts at the top of the output. For all rules, see "
 	"localhsm-verification(7).",
+    .details =
+	"The command checks that each migrated key exists on every HSM in the destination "
+	"cluster. The migrated key must also have the same attributes and key material as the "
+	"source key. Key material is compared by using public keys, key check values, or the "
+	"results file from migrate.sh. Users, MFA, registered signing keys, quorum values, and "
+	"trust anchors for mutual TLS are also compared. If the destination has stricter security "
+	"settings than the source but is still usable, localhsm reports the difference but "
+	"doesn't treat it as a failure.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

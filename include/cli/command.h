@@ -90,6 +90,11 @@ enum option_flag {
 	 * path, and list options. Read the values with args_secret_at() or args_list().
 	 */
 	OPTION_REPEATS = 1U << 13,
+	/*
+	 * This enum option has too many choices for the help. The value "help" lists them instead,
+	 * and the command's 'section' should list them in the man page.
+	 */
+	OPTION_MANY_CHOICES = 1U << 14,
 };
 
 /* One accepted value of an OPTION_ENUM. args_choice() returns the index of the selected value. */
@@ -224,6 +229,11 @@ struct command {
 	const char *summary; /* A one-line summary, worded as in the real tool's help. */
 	/* The text for the help and the man page. Blank lines separate its paragraphs. */
 	const char *description;
+	/*
+	 * More paragraphs, which only the man page shows, or NULL. Use this field to keep the
+	 * description in localhsm's help within 25 lines.
+	 */
+	const char *details;
 	const struct option_spec *options;
 	size_t n_options;
 	const struct example *examples;
@@ -351,7 +361,10 @@ struct program {
 	size_t n_start;
 	const struct command *const *commands;
 	size_t n_commands;
-	/* If there are no headings, all commands are listed under "Commands". */
+	/*
+	 * If there are headings, --help lists only the commands under the first one, and
+	 * "help --all" lists the rest. Otherwise, all commands are listed under "Commands".
+	 */
 	const struct command_heading *headings;
 	size_t n_headings;
 	const struct command_group *groups;

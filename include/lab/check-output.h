@@ -80,6 +80,9 @@ MUST_CHECK int check_read_ignores(const char *path, struct check_result *result,
 MUST_CHECK int check_conclude(
     struct check_result *result, const char *cluster_id, enum severity fail_on, struct error *err);
 
+/* Appends a phrase such as "1 critical finding, 2 warnings, and 5 advisory findings". */
+void check_append_counts(struct bytes *out, const size_t counts[SEVERITIES]);
+
 void check_write_page(
     struct bytes *out, const struct check_result *result, struct page_medium medium);
 /* The schema of the JSON output. check_write_json() writes these fields into an open object. */

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/pool.h"
 #include "lab/aws-profile.h"
+#include "lab/document.h"
 #include "localhsm/host.h"
 #include "localhsm/user.h"
 
@@ -56,12 +57,19 @@ struct doctor_host {
 };
 
 enum doctor_result { DOCTOR_OK, DOCTOR_SKIPPED, DOCTOR_WARNING, DOCTOR_BROKEN, DOCTOR_RESULTS };
+const char *doctor_result_name(enum doctor_result result); /* Returns a name such as "broken". */
 
 struct doctor_finding {
 	const char *check; /* The name of the check, as a string constant. */
 	enum doctor_result result;
 	const char *message;
 	const char *command; /* A shell command that repairs the problem, or "" if there is none. */
+	/*
+	 * If the finding repeats what 'localhsm check' says about a cluster, and has nothing to do
+	 * with this host's setup, this is the cluster's ID. Otherwise it is NULL.
+	 */
+	const char *cluster_id;
+	bool is_summary; /* True if the finding stands for several findings of 'localhsm check'. */
 };
 
 struct diagnosis {
@@ -69,6 +77,7 @@ struct diagnosis {
 	struct doctor_finding *findings; /* The results, in the order in which the checks ran. */
 	size_t n_findings;
 	size_t counts[DOCTOR_RESULTS];
+	const char *estate_directory, *client_directory; /* NULL if they are unknown. */
 	bool has_estate; /* True if the estate is readable and writable. */
 };
 
@@ -79,6 +88,12 @@ struct diagnosis {
 MUST_CHECK int doctor_examine(
     const struct doctor_host *host, struct diagnosis *diagnosis, struct error *err);
 void diagnosis_done(struct diagnosis *diagnosis);
+/*
+ * Writes a table of the findings about this host. The findings about each cluster are reduced to
+ * one line that points to 'localhsm check'. If memory runs out, marks 'out' as failed.
+ */
+void doctor_write_text(struct bytes *out, const struct diagnosis *diagnosis, const char *verdict,
+    struct page_medium medium);
 /*
  * Writes JUnit XML with one test case for each finding. If memory runs out, marks 'out' as failed.
  */

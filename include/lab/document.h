@@ -30,10 +30,13 @@ const char *screen_colour(enum page_tone tone);
 #define SCREEN_PLAIN "\033[m" /* Resets the terminal's color. */
 /* Tells screen_wrap() not to wrap the rest of the line, so that a command can be copied. */
 #define SCREEN_UNBROKEN "\002"
+/* Stands for a space at which screen_wrap() must not wrap, such as a space in a path. */
+#define SCREEN_SPACE '\003'
 
 /*
  * Wraps each line of 'text' to the given width, and removes the SCREEN_UNBROKEN markers. Also
- * removes the color sequences if 'has_color' is false.
+ * removes the color sequences if 'has_color' is false. A path, an ID, or a quoted command is never
+ * split, even if it is wider than the terminal.
  */
 void screen_wrap(struct bytes *text, size_t columns, bool has_color);
 

@@ -12,6 +12,7 @@
 #include "base/pool.h"
 #include "base/reply-node.h"
 #include "lab/check.h"
+#include "lab/document.h"
 #include "localhsm/api-kms.h"
 #include "localhsm/estate.h"
 #include "localhsm/fault.h"
@@ -77,6 +78,7 @@ const char *status_health_name(enum status_health health); /* Returns a name suc
  * HEALTH_OK.
  */
 const char *status_health_text(enum status_health health);
+enum page_tone status_health_tone(enum status_health health);
 
 struct status_cluster {
 	char cluster_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
@@ -86,7 +88,11 @@ struct status_cluster {
 	enum cluster_state state;
 	char state_message[301];
 	enum status_health health;
-	bool has_findings; /* True if 'localhsm check' reports a warning or a critical finding. */
+	/*
+	 * True if 'localhsm check' reports a warning or a critical finding. The 'one-admin' warning
+	 * doesn't count, because every new cluster has it.
+	 */
+	bool has_findings;
 	bool is_twin;
 	/*
 	 * If the cluster was restored from a backup, these identify the backup and its original

@@ -104,6 +104,7 @@ typedef int api_run_fn(
 #define API_EXAMPLES_MAX 2
 struct api_help {
 	const char *summary, *description;
+	const char *details; /* More paragraphs, which only the man page shows, or NULL. */
 	struct {
 		const char *explanation, *command;
 	} examples[API_EXAMPLES_MAX];

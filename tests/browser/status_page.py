@@ -55,7 +55,7 @@ class PageTest(lab.LabTest):
 
     def test_a_fault_and_a_joining_hsm_appear(self):
         self.open()
-        self.assertIn("The cluster is usable, but has warnings.", self.browser.text("#verdict"))
+        self.assertIn("The cluster is healthy.", self.browser.text("#verdict"))
         set_fault(self.estate, self.hsms[0], "unreachable")
         self.browser.wait_for_text(self.tile(self.hsms[0]), "unreachable")
         self.assertIn("needs attention", self.browser.text("#verdict"))

@@ -16,6 +16,7 @@ from lab import PASSWORD, LabTest
 
 MAN_DIRECTORY = ""
 COLUMNS = 80
+OVERVIEW_LINES, DESCRIPTION_LINES = 40, 25
 # What the programs that stand in for those of the service say of themselves.
 NOTICE = re.compile(r"This is localhsm \d+\.\d+\.\d+, a simulation of AWS CloudHSM on this machine: "
                     r"no real HSM is reached\n")
@@ -57,6 +58,10 @@ class HelpTest(LabTest):
             with self.subTest(command=command.name):
                 text = self.help_of(command.program, *command.words)
                 self.assertIn("Usage: ", text)
+                if command.program == "localhsm":
+                    self.assertLessEqual(text.split("Usage: ")[0].count("\n"), DESCRIPTION_LINES)
+                for page in re.findall(r"For more details, run 'man (\S+)'", text):
+                    self.assertEqual(page, command.page)
                 shown = options_in(text)
                 self.assertLessEqual(command.option_names(), shown)
                 self.assertLessEqual(shown, command.option_names() | tables.SHELL_OPTIONS)
@@ -73,11 +78,33 @@ class HelpTest(LabTest):
                 with self.subTest(group=f"{name} {group}"):
                     words = group.split()
                     text = self.help_of(name, *words)
+                    if (name, group) == ("localhsm", ""):
+                        text = self.estate.run(name, "help", "--all").stdout
                     below = {command.words[len(words)] for command in commands
                              if command.words[:len(words)] == words
                              and len(command.words) > len(words)}
                     for word in below:
                         self.assertRegex(text, rf"(?m)^ +{re.escape(word)}\b")
+
+    def test_the_overview_is_short_and_says_how_to_list_all_commands(self):
+        text = self.help_of("localhsm")
+        self.assertLessEqual(text.count("\n"), OVERVIEW_LINES)
+        everything = self.estate.shell(re.search(r"Run '(localhsm .*?)' to list", text)[1]).stdout
+        self.assertEqual(everything, self.estate.run("localhsm", "help", "-a").stdout)
+        self.assertEqual([bool(re.search(rf"(?m)^  {name} ", each)) for each in (text, everything)
+                          for name in ("check", "twin")], [True, False, True, True])
+
+    def test_guesses_are_listed_on_request(self):
+        text = self.help_of("localhsm", "run")
+        names = self.estate.run("localhsm", "__complete", "run", "--guess", "").stdout.split()
+        self.assertEqual([name for name in names if name in text], [])
+        listed = self.estate.shell(re.search(r"To list the names, run '(.*?)'", " ".join(text.split()))[1]).stdout
+        self.assertEqual(sorted(re.findall(r"(?m)^  (\w+)\n      \S", listed)), names)
+        self.assertLessEqual(set(names), set(section(ManTest.text_of("localhsm-run"), "GUESSES").split()))
+
+    def test_details_are_only_in_the_man_page(self):
+        self.assertNotIn("1 MiB", self.help_of("localhsm", "apply"))
+        self.assertIn("1 MiB", " ".join(ManTest.text_of("localhsm-apply").split()))
 
     def test_what_the_help_begins_with_works(self):
         begin = re.search(r"(?ms)^To begin:\n(.*?)\n\nUsage", self.help_of("localhsm"))[1]

@@ -2,6 +2,7 @@
 #include "cli/style/clap/clap.h"
 
 #include "base/bytes.h"
+#include "cli/man/man.h"
 #include "cli/text.h"
 
 #include <string.h>
@@ -172,10 +173,8 @@ static void append_heading(const char *title, struct bytes *out)
 		bytes_append_format(out, "\n%s:\n", title);
 }
 
-static void append_children(
-    const struct program *program, const char *path, bool session, struct bytes *out)
+static size_t widest_child(const struct program *program, const char *path)
 {
-	const bool has_headings = *path == '\0' && program->n_headings > 0;
 	struct table_child child;
 	size_t width = strlen("help");
 	size_t at = 0;
@@ -184,8 +183,18 @@ static void append_children(
 		if (!child.hidden && strlen(child.name) > width)
 			width = strlen(child.name);
 	}
+	return width;
+}
+
+static void append_children(
+    const struct program *program, const char *path, bool session, struct bytes *out)
+{
+	const bool has_headings = *path == '\0' && program->n_headings > 0;
+	const size_t width = widest_child(program, path);
+	struct table_child child;
+	size_t at = 0;
+
 	append_heading(has_headings ? NULL : "Commands", out);
-	at = 0;
 	while (table_next_child(program, path, &at, &child)) {
 		append_heading(table_heading(program, child.path), out);
 		if (!child.hidden)
@@ -195,6 +204,27 @@ static void append_children(
 	append_row(out, "help", "Print this message or the help of the given subcommand(s)", width);
 	if (session)
 		append_row(out, "quit", "End the session, like exit or the end of input", width);
+}
+
+/* Lists the commands under the first heading, and only the titles of the other headings. */
+static void append_everyday_commands(const struct program *program, struct bytes *out)
+{
+	const size_t width = widest_child(program, "");
+	struct table_child child;
+	size_t at = 0;
+
+	append_heading(program->headings[0].title, out);
+	while (table_next_child(program, "", &at, &child) &&
+	       (program->n_headings == 1 || strcmp(child.path, program->headings[1].first) != 0)) {
+		if (!child.hidden)
+			append_row(out, child.name, child.summary, width);
+	}
+	bytes_append_format(
+	    out, "\nRun '%s help --all' to list the commands for these tasks:\n", program->name);
+	for (size_t i = 1; i < program->n_headings; i++) {
+		if (strcmp(program->headings[i].first, "help") != 0)
+			bytes_append_format(out, "  %s\n", program->headings[i].title);
+	}
 }
 
 static void append_choice_names(const struct option_spec *option, struct bytes *out)
@@ -279,7 +309,7 @@ static void append_option_long(const struct option_spec *option, struct bytes *o
 		bytes_append_format(&text, "[default: %s]", option->default_text);
 		append_wrapped(out, &text);
 	}
-	if (option->n_choices > 0) {
+	if (option_lists_choices(option)) {
 		bytes_append_char(out, '\n');
 		if (choices_have_help(option)) {
 			append_choice_list(option, out);
@@ -315,7 +345,7 @@ static void append_option_short(const struct option_spec *option, size_t column,
 	append_option_text(option, &text);
 	if (option->default_text)
 		bytes_append_format(&text, " [default: %s]", option->default_text);
-	if (option->n_choices > 0) {
+	if (option_lists_choices(option)) {
 		bytes_append_char(&text, ' ');
 		append_choice_names(option, &text);
 	}
@@ -440,12 +470,39 @@ static void append_start(const struct program *program, struct bytes *out)
 		bytes_append_char(out, '\n');
 }
 
+/* Lists the choices that the command's help omits. */
+static void append_many_choices(const struct command *command, struct bytes *out)
+{
+	for (size_t i = 0; i < command->n_options; i++) {
+		const struct option_spec *option = &command->options[i];
+
+		if ((option->flags & OPTION_MANY_CHOICES) == 0)
+			continue;
+		bytes_append_format(out, "Possible values of --%s:\n", option->name);
+		for (size_t j = 0; j < option->n_choices; j++) {
+			bytes_append_format(out, "\n  %s\n", option->choices[j].value);
+			text_paragraphs(out, option->choices[j].help, OPTION_INDENT);
+		}
+	}
+}
+
+static void append_man_pointer(const struct program *program, const char *path, struct bytes *out)
+{
+	bytes_append_text(out, "\nFor more details, run 'man ");
+	man_page_name(program, path, out);
+	bytes_append_text(out, "'.\n");
+}
+
 void clap_help(
     const struct program *program, const char *path, enum help_mode mode, struct bytes *out)
 {
 	const struct command *command = table_command(program, path);
 	bool root = *path == '\0';
 
+	if (mode == HELP_LIST && command) {
+		append_many_choices(command, out);
+		return;
+	}
 	text_wrap(out, root ? program->about : table_summary(program, path), 0, 0);
 	bytes_append_text(out, "\n\n");
 	if (root && !is_interactive(mode))
@@ -455,8 +512,12 @@ void clap_help(
 		bytes_append_char(out, '\n');
 	}
 	help_usage_line(program, path, is_interactive(mode), out);
-	if (table_has_children(program, path))
+	if (root && program->n_headings > 0 && mode != HELP_LIST)
+		append_everyday_commands(program, out);
+	else if (table_has_children(program, path))
 		append_children(program, path, root && is_interactive(mode), out);
 	append_arguments(command, mode, out);
 	append_options(command, root, mode, out);
+	if (command && command->details && !is_short(mode))
+		append_man_pointer(program, path, out);
 }

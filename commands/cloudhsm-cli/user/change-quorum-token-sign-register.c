@@ -62,7 +62,7 @@ const struct command command_user_change_quorum_token_sign_register = {
 	"token with 'quorum token-sign generate --service registration', and decode its 'unsigned' "
 	"value from base64. Sign the result, for example with 'openssl pkeyutl -sign -inkey "
 	"user.key -pkeyopt digest:sha256'. Store the signature in the 'signed' field, in base64. "
-	"Alternatively, sign the token file with 'localhsm approve --key'.\n\n"
+	"Alternatively, sign the token file with 'localhsm approve <FILE> --key <PEM>'.\n\n"
 	"If you use multi-factor authentication (MFA), you must register the same key that you use "
 	"for MFA.",
     .options = options,

@@ -245,6 +245,7 @@ static void add_help(struct derived *derived, const struct api_help *help)
 
 	command->summary = help->summary;
 	command->description = help->description;
+	command->details = help->details;
 	command->examples = derived->examples;
 	for (size_t i = 0; i < API_EXAMPLES_MAX && help->examples[i].command; i++)
 		derived->examples[command->n_examples++] =

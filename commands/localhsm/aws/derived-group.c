@@ -197,10 +197,16 @@ const struct program *derive_with_pages(const struct program *program)
 	return derive(program, SERVICES_WITH_PAGES);
 }
 
+const struct program *derive_all(const struct program *program)
+{
+	return derive(program, ARRAY_LENGTH(services));
+}
+
 int program_main_with_derived(const struct program *program, void *app, int argc, char **argv)
 {
-	const struct program *derived = derive(program,
-	    needs_all_services(program, argc, argv) ? ARRAY_LENGTH(services) : SERVICES_WITH_PAGES);
+	const struct program *derived = needs_all_services(program, argc, argv)
+					    ? derive_all(program)
+					    : derive_with_pages(program);
 
 	return derived ? program_main(derived, app, argc, argv) : error_exit_status(ERR_MEMORY);
 }

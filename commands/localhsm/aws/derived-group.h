@@ -13,6 +13,8 @@ struct program;
  * because the result is stored in a static variable.
  */
 const struct program *derive_with_pages(const struct program *program);
+/* Like derive_with_pages(), but adds the commands of all services. */
+const struct program *derive_all(const struct program *program);
 /*
  * Adds the AWS API commands to 'program', and then calls program_main(). To save startup time, the
  * kms and cloudhsm commands are skipped if 'argv' names a different command.

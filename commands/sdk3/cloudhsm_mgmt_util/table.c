@@ -31,7 +31,7 @@ static const struct manual_section manual[] = {
     {"SERVERS", "Each server in the configuration file is one HSM. The HSMs can belong to "
 		"different clusters. The tool runs each command on the HSMs one at a time. An HSM "
 		"misses a change if it isn't in the file, is unreachable, or rejects the command. "
-		"After you add or delete an HSM, run 'configure --cmu' to update the file.\n\n"
+		"After you add or delete an HSM, run 'configure --cmu <IP>' to update the file.\n\n"
 		"In a script, put the response to each prompt on its own line."},
     {"ENVIRONMENT", SDK3_ENVIRONMENT},
     {"CAVEATS", "The real cloudhsm_mgmt_util is only partly documented, so the following behavior "

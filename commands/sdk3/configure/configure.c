@@ -248,10 +248,10 @@ const struct command configure_command = {
     .description =
 	"key_mgmt_util needs the address of only one HSM, and discovers the others automatically. "
 	"cloudhsm_mgmt_util connects only to the HSMs in its configuration file. After you add or "
-	"delete an HSM, run 'configure -m' or 'configure --cmu' to update that file.\n\n"
-	"localhsm has no client daemon, so you don't have to restart one. On AWS, 'configure -a' "
-	"adds only one HSM to the cloudhsm_mgmt_util configuration, so you must run 'configure -m' "
-	"afterward.",
+	"delete an HSM, run 'configure -m' or 'configure --cmu <IP>' to update that file.\n\n"
+	"localhsm has no client daemon, so you don't have to restart one. On AWS, 'configure -a "
+	"<IP>' adds only one HSM to the cloudhsm_mgmt_util configuration, so you must run "
+	"'configure -m' afterward.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

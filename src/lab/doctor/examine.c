@@ -57,10 +57,22 @@ int doctor_examine(const struct doctor_host *host, struct diagnosis *diagnosis, 
 	doctor_end_finding(&doctor);
 	*diagnosis = (struct diagnosis){
 	    doctor.pool, doctor.findings, doctor.n_findings, .has_estate = doctor.estate != NULL};
+	diagnosis->estate_directory = pool_text(&diagnosis->pool, host->home.estate);
+	diagnosis->client_directory = pool_text(&diagnosis->pool, host->home.client);
 	for (size_t i = 0; i < doctor.n_findings; i++)
 		diagnosis->counts[doctor.findings[i].result]++;
 	doctor_done(&doctor);
 	return pool_check(&diagnosis->pool, err);
+}
+
+const char *doctor_result_name(enum doctor_result result)
+{
+	static const char *const names[] = {[DOCTOR_OK] = "ok",
+	    [DOCTOR_SKIPPED] = "skipped",
+	    [DOCTOR_WARNING] = "warning",
+	    [DOCTOR_BROKEN] = "broken"};
+
+	return names[result];
 }
 
 void diagnosis_done(struct diagnosis *diagnosis)

@@ -31,7 +31,10 @@ void doctor_report(
 	doctor_end_finding(doctor);
 	va_start(list, format);
 	*POOL_ADD(&doctor->pool, doctor->findings, doctor->n_findings) =
-	    (struct doctor_finding){check, result, pool_vformat(&doctor->pool, format, list), ""};
+	    (struct doctor_finding){.check = check,
+		.result = result,
+		.message = pool_vformat(&doctor->pool, format, list),
+		.command = ""};
 	va_end(list);
 }
 

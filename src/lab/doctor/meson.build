@@ -15,5 +15,6 @@ sources = files(
   'repair.c',
   'rules.c',
   'sdk3.c',
+  'text.c',
 )
 doctor = static_library('doctor', sources, kwargs: layer)

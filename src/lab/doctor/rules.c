@@ -158,6 +158,8 @@ static bool report_findings(struct doctor *doctor, const struct doctor_entry *en
 			    check_rules[first->rule].title, first->subject,
 			    plural_and_more(group.count, 1).text);
 			doctor_localhsm(doctor, "check", "--cluster-id", id);
+			if (!doctor->pool.failed)
+				doctor->findings[doctor->n_findings - 1].is_summary = true;
 		}
 		for (size_t i = 0; group.count <= LINES_MAX && i < group.count; i++) {
 			doctor_report(doctor, check, result, "%s%s%s: %s %s%s", id,
@@ -175,11 +177,13 @@ void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry
 {
 	const char *id = target->view.cluster_id;
 	const struct check_report *found = &known->report;
+	size_t first;
 
 	report_findings(doctor, entry, target, found, entry->component->name);
 	if (known->is_reported)
 		return;
 	known->is_reported = true;
+	first = doctor->n_findings;
 	if (!report_findings(doctor, entry, target, found, "faults"))
 		doctor_report(
 		    doctor, "faults", DOCTOR_OK, "The HSMs in %s have no injected faults", id);
@@ -193,4 +197,6 @@ void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry
 		    id);
 	report_findings(doctor, entry, target, found, "keys");
 	report_findings(doctor, entry, target, found, "cluster");
+	for (size_t i = first; i < doctor->n_findings; i++)
+		doctor->findings[i].cluster_id = pool_text(&doctor->pool, id);
 }

@@ -2,6 +2,7 @@
 #include "lab/document.h"
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "base/utf8.h"
 
 #include <string.h>
@@ -13,6 +14,8 @@
  */
 #define ROOM_MIN 18
 #define HANG_DEFAULT 4
+/* A word of up to this width could be an ID, so it is never split. */
+#define WHOLE_WORD_MAX 40
 
 const char *screen_colour(enum page_tone tone)
 {
@@ -38,45 +41,101 @@ static size_t step(const char *text, size_t *column)
 	return len > 0 ? len : 1;
 }
 
+/* Returns the closing quotation mark if 'text' starts a quoted command, and NULL otherwise. */
+static const char *end_of_command(const char *text)
+{
+	const char *end;
+
+	text += *text == '(';
+	if (!starts_with(text, "'localhsm ") && !starts_with(text, "'cloudhsm-cli ") &&
+	    !starts_with(text, "'configure"))
+		return NULL;
+	end = text + 1 + strcspn(text + 1, "'\n");
+	return *end == '\'' ? end : NULL;
+}
+
+/* A unit of wrapping. A quoted command is one word, although it contains spaces. */
+struct word {
+	const char *end;
+	size_t width;
+	bool is_whole; /* True for a command, a path, or an ID, which the reader might copy. */
+};
+
+static struct word read_word(const char *text)
+{
+	const char *command_end = end_of_command(text);
+	struct word word = {.end = text};
+
+	while ((command_end && word.end < command_end) || !strchr(" \t\n", *word.end))
+		word.end += step(word.end, &word.width);
+	word.is_whole = command_end || word.width <= WHOLE_WORD_MAX ||
+			memchr(text, '/', (size_t)(word.end - text));
+	return word;
+}
+
+struct line {
+	struct bytes *out;
+	size_t columns, column;
+	size_t hang; /* The indentation of continuation lines. */
+	bool has_color, has_word, is_unbroken;
+};
+
+/* Appends the spaces before a word, or starts a new line if the word fits better there. */
+static void put_space(struct line *line, size_t blanks, const struct word *word)
+{
+	const bool fits_below = line->hang + word->width <= line->columns;
+	const size_t start = line->column + blanks;
+
+	if (line->has_word && !line->is_unbroken && start + word->width > line->columns &&
+	    (fits_below || word->is_whole || start >= line->columns)) {
+		bytes_append_char(line->out, '\n');
+		line->column = 0;
+		blanks = line->hang;
+		/* Give up as much indentation as necessary to fit a word that can't be split. */
+		if (!fits_below && word->is_whole)
+			blanks = word->width + 2 < line->columns ? line->columns - word->width : 2;
+	}
+	bytes_append_format(line->out, "%*s", (int)blanks, "");
+	line->column += blanks;
+}
+
+static void put_word(struct line *line, const char *text, const struct word *word)
+{
+	for (size_t len; text < word->end; text += len) {
+		const size_t before = line->column;
+
+		len = step(text, &line->column);
+		if (!line->is_unbroken && !word->is_whole && line->column > line->columns) {
+			bytes_append_format(line->out, "\n%*s", (int)line->hang, "");
+			line->column = line->hang + line->column - before;
+		}
+		if (*text == SCREEN_SPACE)
+			bytes_append_char(line->out, ' ');
+		else if (*text != SCREEN_UNBROKEN[0] && (*text != '\033' || line->has_color))
+			bytes_append(line->out, text, len);
+	}
+	line->has_word = true;
+}
+
 /*
  * Wraps the first line of 'text', and returns a pointer to the end of that line. Continuation lines
  * keep the line's indentation. For a table row, they are aligned with the last column instead.
  */
 static const char *fit_line(const char *text, size_t columns, bool has_color, struct bytes *out)
 {
-	size_t column = 0, hang = 2;
-	bool is_unbroken = false;
+	struct line line = {.out = out, .columns = columns, .hang = 2, .has_color = has_color};
 
 	while (*text != '\0' && *text != '\n') {
-		size_t blanks = strspn(text, " \t"), width = 0;
-		const char *end = text += blanks;
+		const size_t blanks = strspn(text, " \t"), start = line.column + blanks;
+		const struct word word = read_word(text + blanks);
 
-		is_unbroken = is_unbroken || *text == SCREEN_UNBROKEN[0];
-		while (!strchr(" \t\n", *end))
-			end += step(end, &width);
+		text += blanks;
+		line.is_unbroken = line.is_unbroken || *text == SCREEN_UNBROKEN[0];
 		if (blanks > 1)
-			hang =
-			    column + blanks + ROOM_MIN <= columns ? column + blanks : HANG_DEFAULT;
-		/* Move the word to the next line, unless it is too long to fit there either. */
-		if (!is_unbroken && column + blanks + width > columns &&
-		    (hang + width <= columns || column + blanks >= columns)) {
-			bytes_append_char(out, '\n');
-			column = 0;
-			blanks = hang;
-		}
-		bytes_append_format(out, "%*s", (int)blanks, "");
-		column += blanks;
-		for (size_t len; text < end; text += len) {
-			const size_t before = column;
-
-			len = step(text, &column);
-			if (!is_unbroken && column > columns) {
-				bytes_append_format(out, "\n%*s", (int)hang, "");
-				column = hang + column - before;
-			}
-			if (*text != SCREEN_UNBROKEN[0] && (*text != '\033' || has_color))
-				bytes_append(out, text, len);
-		}
+			line.hang = start + ROOM_MIN <= columns ? start : HANG_DEFAULT;
+		put_space(&line, blanks, &word);
+		put_word(&line, text, &word);
+		text = word.end;
 	}
 	return text;
 }

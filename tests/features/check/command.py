@@ -101,6 +101,16 @@ class CommandTest(lab.LabTest):
             r"<dt>Command</dt><dd><code>(.*?)</code>", self.check("--output", "html").stdout).groups()
         self.assertEqual((f"{problem} {fix}", command), (finding["message"], finding["command"]))
 
+    def test_html_starts_with_a_summary_table(self):
+        findings = self.check().data["findings"]
+        page = self.check("--output", "html").stdout
+        table = re.search(r'(?s)id="summary".*?<tbody>(.*?)</tbody>', page)
+        rows = [[re.sub("<.*?>", "", cell) for cell in re.findall("<td>(.*?)</td>", row)]
+                for row in table[1].strip().splitlines()]
+        self.assertEqual([(row[0], row[2]) for row in rows],
+                         list(dict.fromkeys((each["severity"], each["rule"]) for each in findings)))
+        self.assertLess(table.end(), page.index("<h2>"))
+
     def test_color_is_used_only_on_a_terminal(self):
         self.assertIn("\x1b[33mwarning\x1b[m", self.on_terminal())
         self.assertNotIn("\x1b[33m", self.on_terminal(NO_COLOR="1"))

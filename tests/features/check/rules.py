@@ -1030,8 +1030,8 @@ class Rules(Case):
         self.listed("key-store-orphaned")
         self.assertRegex(self.estate.run("localhsm", "check", "--output", "junit").stdout,
                          r'name="key-store-orphaned" time="0">\s*<failure')
-        for form in "table", "html":
-            self.assertRegex(self.localhsm(f"status --output {form}").stdout, f"Critical: .*{store}")
+        self.assertRegex(self.localhsm("status --output html").stdout, f"Critical: .*{store}")
+        self.assertIn("Found 1 critical finding", self.localhsm("status --output table").stdout)
         self.assertEqual(check(self.estate, "--cluster-id", clone)["counts"]["critical"], 0)
 
         # Output that was saved by hand might be filtered, so it doesn't prove that the cluster is gone.

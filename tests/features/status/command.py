@@ -51,7 +51,7 @@ class StatusTest(LabTest):
     def repair(self, as_user):
         """Runs the repair command for the first inconsistent item, and returns that item."""
         item = self.status()["inconsistent"]["items"][0]
-        self.assertIn(item["command"], self.screen())
+        self.assertRegex(self.screen(), r"\nFound .*\. For details, run 'localhsm check'\.\n$")
         password = f" --password '{PASSWORD}'" if "username" in item and " delete " not in item["command"] else ""
         self.estate.run("bash", "-c", item["command"] + password, env=as_user, check=True)
         self.assertFalse(os.path.exists(self.estate.path("pwned")))
@@ -63,7 +63,7 @@ class StatusTest(LabTest):
 
     def test_healthy_estate_shows_no_problems_and_is_unchanged(self):
         stored = self.estate.tables()
-        self.assertNotRegex(self.screen().lower(), "fault|unreachable|inconsistent|!|kms|progress")
+        self.assertNotRegex(self.screen().lower(), "fault|unreachable|inconsistent|!|kms|progress|warning|health")
         self.assertEqual(self.estate.tables(), stored)
 
     def test_a_cluster_that_no_client_can_reach(self):
@@ -74,14 +74,14 @@ class StatusTest(LabTest):
         self.assertEqual((cluster["state"], cluster["health"]), ("ACTIVE", "unreachable"))
         self.assertEqual([hsm["faults"] for hsm in cluster["hsms"]], [["unreachable"]] * 2)
         screen = self.screen()
-        self.assertIn("Clients can't connect", screen)
+        self.assertIn("\n  Health: unreachable\n", screen)
         self.assertEqual([line.split()[:5] for line in screen.splitlines() if line.startswith("cluster-")],
                          [[self.cluster, "hsm2m.medium", "FIPS", "ACTIVE", "2"]])
         self.assertEqual(self.status("--region", "eu-west-1")["other-regions"][0]["clusters-not-ok"], 1)
         self.assertIn("no clusters in Region eu-west-1, but other Regions have 1 cluster "
                       "(try 'localhsm status --region us-east-1')\n",
                       self.screen("--region", "eu-west-1"))
-        self.estate.shell(screen.split("To clear the fault: ")[1].splitlines()[0])
+        self.estate.lab_command("fault", "clear")
         self.assert_healthy()
 
     def test_a_user_is_repaired_although_the_fault_is_still_there(self):
@@ -141,9 +141,15 @@ class StatusTest(LabTest):
         self.assertRegex(self.page(), r'"verdict warning">\s*<p><strong>The cluster is usable, but has warnings\.')
 
     def test_the_headline_counts_every_cluster_that_it_lists(self):
-        self.estate.lab_command("up", "--name", "second", "--admin-password", PASSWORD)
+        second = self.estate.lab_command("up", "--name", "second", "--admin-password", PASSWORD).data["cluster-id"]
         self.fault(self.hsms[0], "refuses")
-        self.assertIn("1 of 2 clusters needs attention. One other cluster also has problems,", self.page())
+        self.assertIn("1 of 2 clusters needs attention.</strong>", self.page())
+        self.fault(self.status()["clusters"][1]["hsms"][0]["hsm-id"], "unreachable")
+        self.fault(self.status()["clusters"][1]["hsms"][1]["hsm-id"], "unreachable")
+        banner = re.search('(?s)id="verdict".*?</section>', self.page())[0]
+        self.assertIn("1 of 2 clusters cannot be used. One other cluster also has problems,", banner)
+        self.assertRegex(banner, rf"<li>{second} \(<code>second</code>\): Clients can.*\n<ul>\n<li>Critical: ")
+        self.assertEqual(banner.count("localhsm check"), 1)
 
     def rows(self, section):
         """Returns the text of each cell in a table of the HTML status page, row by row."""
@@ -158,6 +164,43 @@ class StatusTest(LabTest):
         self.assertEqual([row[:5] for row in self.rows("users")], [
             ["aaron", "crypto-user", "none", "none", "no"], ["admin", "admin", "registered", "none", "no"],
             ["alice", "crypto-user", "none", "none", "no"], ["bob", "crypto-user", "none", "none", "locked"]])
+
+    def test_html_page_marks_inconsistent_users(self):
+        with self.missed_by(self.hsms[1]):
+            self.create_user("carol")
+            self.estate.ask("user", "change-password", "--username", "bob", "--role", "crypto-user", "--password",
+                            "Other-passw0rd", as_user=ADMIN)
+        self.assertEqual({row[0]: row[-1] for row in self.rows("users")},
+                         {"admin": "2 of 2", "alice": "2 of 2", "bob": "2 of 2 inconsistent",
+                          "carol": "1 of 2 inconsistent"})
+
+    def test_only_check_describes_an_inconsistent_user(self):
+        with self.missed_by(self.hsms[1]):
+            self.create_user("carol")
+        texts = {command: self.estate.run("localhsm", command, "--output", "text").stdout
+                 for command in ("status", "doctor", "check")}
+        self.assertIn("user create --username carol", texts["check"])
+        self.assertIn("\n  Crypto users: alice, bob, carol\n", texts["status"])
+        self.assertEqual([texts[command].count("carol") for command in ("status", "doctor")], [1, 0])
+        for command in "status", "doctor":
+            [line] = [line for line in texts[command].splitlines() if "localhsm check" in line]
+            self.assertIn(" 2 warnings", line)
+        self.assertIn("carol", self.estate.run("localhsm", "doctor", "--output", "json").stdout)
+
+    def test_check_puts_each_problem_before_a_fix_that_findings_share(self):
+        with self.missed_by(self.hsms[1]):
+            self.create_user("carol")
+            self.create_user("dave")
+        for form in "text", "markdown", "html":
+            text = self.estate.run("localhsm", "check", "--output", form).stdout
+            group = text.split("(inconsistent-user, 2 findings)")[1].split("Why it matters")[0]
+            self.assertEqual(re.findall(r"\b(Problem|Fix)(?=:|</dt>)", group), ["Problem", "Fix"] * 2)
+
+    def test_backups_and_subnets_are_shown_on_request(self):
+        status = self.status()
+        ids = [each["backup-id"] for each in status["backups"]] + [each["subnet-id"] for each in status["subnets"]]
+        self.assertEqual([re.findall(r"(?m)^(?:backup|subnet)-\w+", self.screen(*words)) for words in ([], ["--all"])],
+                         [[], ids])
 
     def test_html_page_sorts_keys_and_shows_one_event_per_change(self):
         for label in "delta", "bravo", "echo", "alpha":
@@ -200,11 +243,11 @@ class StatusTest(LabTest):
             self.estate.ask("key", "delete", "--filter", f"attr.label={label}", "--cluster-id", cluster, as_user=ALICE)
         self.assertIn("alpha, bravo, delta, echo", self.estate.lab_command("report", "--output", "text").stdout)
 
-    def test_only_a_cluster_without_warnings_is_green(self):
-        self.assertIn('"verdict warning"', self.page())
-        self.estate.ask("user", "create", "--username", "spare", "--role", "admin", "--password", PASSWORD,
-                        as_user=ADMIN)
+    def test_a_single_admin_does_not_make_a_cluster_look_unhealthy(self):
+        self.assertEqual(self.status()["clusters"][0]["findings"], {"critical": 0, "warning": 1})
         self.assertRegex(self.page(), r'"verdict good">\s*<p><strong>The cluster is healthy\.')
+        self.assertNotIn("Warning", self.page())
+        self.assertIn("\n  Admins: admin\n", self.screen())
 
     def test_a_twin_is_labeled(self):
         self.assertNotIn('id="twins"', self.page())
@@ -216,7 +259,9 @@ class StatusTest(LabTest):
     def test_locked_user_is_shown_by_name(self):
         self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 11)
         self.assertIn("3 users (1 locked: bob)", self.screen())
-        self.assertIn("Warning: A user is locked: bob (see 'localhsm check')", self.screen())
+        warnings = self.estate.lab_command("check").data["counts"]["warning"]
+        self.assertIn(f"\nFound {warnings} warnings. For details, run 'localhsm check'.\n", self.screen())
+        self.assertIn('"verdict warning"', self.page())
         self.assertIn("Warning: A user is locked: <code>bob</code>", self.page())
 
     def test_repair_command_replaces_a_tampered_hsm(self):
@@ -251,11 +296,11 @@ class StatusTest(LabTest):
         self.assertEqual(self.status()["quorum-tokens"], [])
 
     def test_long_lists_are_truncated_with_a_count(self):
-        with self.missed_by(self.hsms[1]):
-            for number in range(5):
-                self.create_key(f"key-{number}")
-        self.assertIn("... and 2 more (run 'localhsm status --region us-east-1 --all')", self.screen())
-        self.assertEqual([self.screen(*words).count("is missing on") for words in ([], ["--all"])], [3, 5])
+        labels = [f"key-{number}" for number in range(10)]
+        for label in labels:
+            self.create_key(label)
+        self.assertIn(f"\n  Keys: {', '.join(labels[:8])} and 2 more\n", self.screen())
+        self.assertIn(f"\n  Keys: {', '.join(labels)}\n", self.screen("--all"))
 
     def test_status_shows_clones_pending_tasks_kms_clock_and_settings(self):
         self.estate.lab_command("clock", "advance", "--by", "25h")

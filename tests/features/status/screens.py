@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests the line width, order, and colors of the terminal output of status, doctor, check, drill, and audit-log."""
 
+import os
 import re
 import unicodedata
 
@@ -10,8 +11,8 @@ from terminal import Terminal
 
 LONG_USER = "u" * 31
 LONG_LABEL = "\u6f22\u5b57 " * 8 + "x" * 60
-# Only lines that contain a command may be wider than 80 columns.
-COMMAND = re.compile(r" +(Reproduce +)?\S*(localhsm|cloudhsm-cli) ")
+# Only lines that contain a command or a path may be wider than 80 columns.
+COMMAND = re.compile(r" +((Reproduce +)?\S*(localhsm|cloudhsm-cli) |/\S+$)")
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
@@ -57,10 +58,9 @@ class ScreenTest(LabTest):
     def test_problems_fit_in_80_columns_and_are_listed_last(self):
         self.make_trouble()
         status = self.screen("status")
-        self.assertRegex(status, r"(?s)SUBNET-ID.*is missing on.*! Critical: .*\nRegion us-east-1 has [1-9] critical")
+        self.assertRegex(status, r"(?s)^CLUSTER-ID.*\nestate: .*\nFound [1-9] critical")
         self.assertIn("x" * 60, re.sub(r"\n +", "", status))
         self.assertIn("\nHint: These clusters aren't ready to use yet", status)
-        self.assertIn(self.estate.lab_command("status").data["inconsistent"]["items"][0]["command"] + "\n", status)
         for command, order in ("doctor", ["ok", "skipped", "warning", "broken"]), \
                 ("check", ["advice", "warning", "critical"]):
             text = self.screen(command)
@@ -69,7 +69,7 @@ class ScreenTest(LabTest):
             self.assertEqual(text.split("\n\n")[-1].split(),
                              self.estate.run("localhsm", command).data["verdict"].split())
 
-    def test_color_and_problems_last_order_apply_only_to_a_terminal(self):
+    def test_color_and_terminal_order_apply_only_to_a_terminal(self):
         self.make_trouble()
         for command, form in ("status", "table"), ("doctor", "table"), ("check", "text"):
             self.assertIn("\x1b[1;31m", self.raw(command))
@@ -77,11 +77,25 @@ class ScreenTest(LabTest):
             piped = self.estate.run("localhsm", command, "--output", form).stdout
             self.assertTrue(piped.replace("\n", "").isprintable())
         self.assertRegex(self.estate.lab_command("status", "--output", "table").stdout,
-                         r"(?s)ADDRESSES.*Critical.*SUBNET-ID")
+                         r"(?s)^estate: .*ADDRESSES")
+
+    def test_doctor_aligns_its_columns_and_never_splits_a_path_or_a_command(self):
+        self.make_trouble()
+        client = self.estate.path("a directory with a long name, " + "n" * 40)
+        self.estate.run("localhsm", "join", env={"LOCALHSM_CLIENT": client}, check=True)
+        os.remove(f"{client}/etc/cloudhsm-cli.cfg")
+        for columns in "80", "44":
+            text = COLOUR.sub("", self.raw("doctor", LOCALHSM_CLIENT=client, COLUMNS=columns))
+            rows = re.findall(r"(?m)^(ok +|skipped +|warning +|broken +)(\S+ +)\S", text)
+            self.assertEqual({(len(result), len(check)) for result, check in rows}, {(9, 18)})
+            self.assertIn(f" {client}/etc/cloudhsm-cli.cfg", text)
+            text = COLOUR.sub("", self.raw("doctor", COLUMNS=columns))
+            self.assertIn("'localhsm check'", text)
+            self.assertEqual(set(re.findall(r"cluster-\w+", text)) - {"cluster-id"}, {self.cluster})
 
     def test_quorum_values_stay_on_one_line(self):
         self.estate.up("officers", "--admins", "2", "--quorum", "2")
-        self.assertIn("\nQuorum: user 2, quorum 2, cluster 2\n", self.screen("status"))
+        self.assertIn("\n  Quorum: user 2, quorum 2, cluster 2\n", self.screen("status"))
         self.assertIn("; quorum: user 2,", self.estate.lab_command("status", "--output", "table").stdout)
 
     def test_drill_output_ends_with_the_result(self):

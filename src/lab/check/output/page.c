@@ -1,12 +1,14 @@
 /*
  * Writes the result of a check as text, Markdown, or HTML. The output contains the findings grouped
- * by rule, the rules that weren't checked, and a summary.
+ * by rule, the rules that weren't checked, and a summary. Markdown and HTML also have a table with
+ * one row for each group of findings.
  */
 #include "lab/check-output.h"
 
 #include "base/plural.h"
 #include "base/time.h"
 #include "lab/document/page.h"
+#include "localhsm/cluster-name.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,8 +26,6 @@ static void put_cluster(struct page *page, const struct checked_cluster *cluster
 	char date[TIME_TEXT_SIZE];
 
 	page_quote(page, cluster->cluster_id);
-	page_say(page, "%s", cluster->name[0] != '\0' ? " " : "");
-	page_quote(page, cluster->name);
 	page_say(page, "%s", cluster->region[0] != '\0' ? " in " : "");
 	page_say_visible(page, cluster->region);
 	page_say(page, ": %zu %s, %zu %s, %zu %s", COUNTED(cluster->hsms, "HSM"),
@@ -177,53 +177,100 @@ static void put_heading(
 }
 
 /*
- * Writes the first group of findings in 'rows', and returns the size of that group. A group
- * consists of consecutive findings with the same rule and severity.
+ * Returns the size of the first group of findings in 'rows'. A group consists of consecutive
+ * findings with the same rule and severity.
  */
-static size_t put_rule(
-    struct page *page, const struct check_row *rows, size_t left, bool has_one_cluster)
+static size_t group_size(const struct check_row *rows, size_t left)
+{
+	size_t count = 1;
+
+	while (count < left && rows[count].finding->rule == rows->finding->rule &&
+	       rows[count].finding->severity == rows->finding->severity)
+		count++;
+	return count;
+}
+
+static void put_group(
+    struct page *page, const struct check_row *rows, size_t count, bool has_one_cluster)
 {
 	struct check_finding shared = *rows->finding;
 	const struct rule *rule = &check_rules[shared.rule];
-	size_t count = 1;
 
-	for (; count < left; count++) {
-		const struct check_finding *next = rows[count].finding;
+	for (size_t i = 1; i < count; i++) {
+		const struct check_finding *next = rows[i].finding;
 
-		if (next->rule != shared.rule || next->severity != shared.severity)
-			break;
 		if (shared.message && strcmp(next->message, shared.message) != 0)
 			shared.message = NULL;
 		if (shared.advice && strcmp(next->advice, shared.advice) != 0)
 			shared.advice = NULL;
 	}
-	if (count == 1)
+	/* A common fix can be printed above the findings only if the problem is printed there too.
+	 */
+	if (count == 1 || !shared.message)
 		shared.message = shared.advice = NULL;
 	put_heading(page, rule, shared.severity, count);
 	put_part(page, PAGE_PARAGRAPH, "Problem", shared.message);
 	put_part(page, PAGE_PARAGRAPH, "Fix", shared.advice);
 	put_rows(page, rows, count, &shared, has_one_cluster);
 	page_put(page, PAGE_NOTE, "Why it matters: %s.", rule->source);
-	return count;
+}
+
+static void put_summary_row(
+    struct page *page, const struct check_row *rows, size_t count, bool has_one_cluster)
+{
+	const struct check_finding *first = rows->finding;
+
+	page_say_toned(page, tones[first->severity], severity_name(first->severity));
+	page_end_block(page, PAGE_CELL);
+	page_put(page, PAGE_CELL, "%s", check_rules[first->rule].title);
+	page_put_quoted(page, check_rules[first->rule].name);
+	say_subject(page, rows, has_one_cluster);
+	page_put(page, PAGE_CELL, "%s", plural_and_more(count, 1).text);
 }
 
 /*
- * Writes the most severe findings first. On a terminal the order is reversed, because the end of
- * the output is what remains visible.
+ * Calls 'put' for each group of findings, starting with the most severe. On a terminal the order is
+ * reversed, because the end of the output is what remains visible.
  */
-static void put_findings(struct page *page, const struct check_result *result)
+static void put_groups(struct page *page, const struct check_result *result,
+    void (*put)(struct page *, const struct check_row *rows, size_t count, bool has_one_cluster))
 {
 	const struct check_row *found = result->rows[CHECK_FOUND];
+	const size_t n = result->n_rows[CHECK_FOUND];
 
 	for (size_t i = 0; found && i < SEVERITIES; i++) {
 		const size_t severity = page->is_screen ? i : SEVERITY_CRITICAL - i;
 
-		for (size_t at = 0, n = result->n_rows[CHECK_FOUND]; at < n;)
-			at += found[at].finding->severity != severity
-				  ? 1
-				  : put_rule(
-					page, &found[at], n - at, result->report.n_clusters == 1);
+		for (size_t at = 0, count; at < n; at += count) {
+			count = group_size(&found[at], n - at);
+			if (found[at].finding->severity == severity)
+				put(page, &found[at], count, result->report.n_clusters == 1);
+		}
 	}
+}
+
+static void put_summary_table(struct page *page, const struct check_result *result)
+{
+	static const char *const heads[] = {"Severity", "Finding", "Rule", "Resources"};
+
+	if (result->n_rows[CHECK_FOUND] == 0)
+		return;
+	page_section(page, "summary");
+	page_table(page, heads, ARRAY_LENGTH(heads));
+	put_groups(page, result, put_summary_row);
+	page_end_table(page);
+	page_end_section(page);
+}
+
+/* Collects the names of the checked clusters. Returns false if memory runs out. */
+static bool collect_names(const struct check_report *report, struct cluster_names *names)
+{
+	for (size_t i = 0; i < report->n_clusters; i++) {
+		if (!cluster_names_add(
+			names, report->clusters[i].cluster_id, report->clusters[i].name))
+			return false;
+	}
+	return true;
 }
 
 void check_write_page(
@@ -237,8 +284,11 @@ void check_write_page(
 	const struct check_row *found = result->rows[CHECK_FOUND];
 	enum page_tone tone = found ? tones[found->finding->severity] : PAGE_NEUTRAL;
 	char date[TIME_TEXT_SIZE];
+	struct cluster_names names = {0};
 	struct page page;
 
+	out->failed = out->failed || !collect_names(report, &names);
+	medium.names = &names;
 	if (!result->has_passed)
 		tone = PAGE_BAD;
 	if (tone == PAGE_NEUTRAL && result->n_rows[CHECK_OMITTED] == 0)
@@ -256,18 +306,21 @@ void check_write_page(
 	}
 	for (size_t i = 0; i < report->n_clusters; i++)
 		put_cluster(&page, &report->clusters[i]);
+	if (page.form != PAGE_TEXT)
+		put_summary_table(&page, result);
 	if (!page.is_screen)
-		put_findings(&page, result);
+		put_groups(&page, result, put_group);
 	for (size_t i = CHECK_IGNORED; i < CHECK_LISTS; i++) {
 		if (result->n_rows[i] > 0)
 			page_put(&page, PAGE_HEADING, "%s", headings[i]);
 		put_rows(&page, result->rows[i], result->n_rows[i], NULL, report->n_clusters == 1);
 	}
 	if (page.is_screen)
-		put_findings(&page, result);
+		put_groups(&page, result, put_group);
 	if (page.form == PAGE_TEXT) {
 		page_raw(&page);
 		page_append_colored(&page, tone, result->verdict);
 	}
 	page_end(&page);
+	cluster_names_done(&names);
 }

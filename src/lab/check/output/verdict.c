@@ -93,8 +93,7 @@ static bool was_checked(const struct check_report *report, const struct check_ig
 	return report->n_clusters > 0;
 }
 
-/* Appends a phrase such as "1 critical finding, 2 warnings, and 5 advisory findings". */
-static void append_counts(struct bytes *out, const size_t counts[SEVERITIES])
+void check_append_counts(struct bytes *out, const size_t counts[SEVERITIES])
 {
 	static const char *const nouns[SEVERITIES] = {[SEVERITY_ADVICE] = "advisory finding",
 	    [SEVERITY_WARNING] = "warning",
@@ -133,7 +132,7 @@ static void write_verdict(struct check_result *result, enum severity fail_on)
 		bytes_append_text(&text, "Finished with ");
 	else
 		bytes_append_text(&text, result->has_passed ? "Passed with " : "Failed with ");
-	append_counts(&text, result->counts);
+	check_append_counts(&text, result->counts);
 	bytes_append_char(&text, '.');
 	if (ignored > 0)
 		bytes_append_format(&text, " The ignore file excluded %zu finding%s.", ignored,

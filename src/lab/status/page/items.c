@@ -171,7 +171,7 @@ static void put_inconsistency(struct page *page, const struct status_item *item)
 	page_quote(page, item->is_key && item->label[0] != '\0' ? item->label : item->name);
 	page_say(page, " (%s%s%s) in ", item->kind, item->is_key ? ", " : "",
 	    item->is_key ? item->name : "");
-	status_page_say_cluster(page, item->cluster);
+	page_say(page, "%s", item->cluster->cluster_id);
 	if (item->missing_on != 0) {
 		page_say(page, " is missing on ");
 		say_hsms(page, item->cluster, item->missing_on);
@@ -186,9 +186,21 @@ static void put_inconsistency(struct page *page, const struct status_item *item)
 		page_end_block(page, PAGE_DETAIL);
 	}
 	if (item->command) {
-		page_quote(page, item->command);
+		page_quote_command(page, item->command);
 		page_end_block(page, PAGE_DETAIL);
 	}
+}
+
+/* Writes a cell that says how many HSMs have the user or key, and marks an inconsistent one. */
+static void put_coverage(struct page *page, const struct status_item *item)
+{
+	page_say(page, "%d of %d", __builtin_popcountll(item->held_by),
+	    __builtin_popcountll(item->held_by | item->missing_on));
+	if (item->advice) {
+		page_say(page, " ");
+		page_say_toned(page, PAGE_WARNING, "inconsistent");
+	}
+	page_end_block(page, PAGE_CELL);
 }
 
 static void put_keys(struct page *page, const struct status_list *keys)
@@ -207,8 +219,7 @@ static void put_keys(struct page *page, const struct status_list *keys)
 		page_quote(page, key->owner);
 		page_end_block(page, PAGE_CELL);
 		page_put(page, PAGE_CELL, "%s", key->cluster->cluster_id);
-		page_put(page, PAGE_CELL, "%d of %d", __builtin_popcountll(key->held_by),
-		    __builtin_popcountll(key->held_by | key->missing_on));
+		put_coverage(page, key);
 	}
 	page_end_table(page);
 }
@@ -216,7 +227,7 @@ static void put_keys(struct page *page, const struct status_list *keys)
 static void put_users(struct page *page, const struct status_list *users)
 {
 	static const char *const heads[] = {
-	    "User", "Role", "Quorum signing key", "MFA", "Locked", "Cluster"};
+	    "User", "Role", "Quorum signing key", "MFA", "Locked", "Cluster", "On HSMs"};
 
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < users->count; i++) {
@@ -228,6 +239,7 @@ static void put_users(struct page *page, const struct status_list *users)
 		page_put(page, PAGE_CELL, "%s", user->has_mfa ? "token-sign" : "none");
 		page_put(page, PAGE_CELL, "%s", user->is_locked ? "locked" : "no");
 		page_put(page, PAGE_CELL, "%s", user->cluster->cluster_id);
+		put_coverage(page, user);
 	}
 	page_end_table(page);
 }

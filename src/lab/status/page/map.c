@@ -210,7 +210,7 @@ static int put_cluster_head(struct map *map, const struct status_cluster *cluste
 	const int x = is_wide ? box.x + box.width - GAP : left, y = is_wide ? top : top + 2 * LINE;
 	char users[STATUS_PAGE_WORDS_SIZE], keys[STATUS_PAGE_WORDS_SIZE];
 
-	put_symbol(map, status_page_health_tone(cluster->health), left, top - 1);
+	put_symbol(map, status_health_tone(cluster->health), left, top - 1);
 	put_name(map, has_name ? cluster->name : cluster->cluster_id,
 	    (struct box){
 		left + 20, top - LINE, is_wide ? box.width - 320 : box.width - 40, LINE + 5});
@@ -258,7 +258,7 @@ static struct box put_cluster(struct map *map, const struct status_cluster *clus
 	struct bytes before;
 
 	bytes_append_format(&map->svg, "<g class=\"%s\" data-id=\"%s\">",
-	    page_tone_class(status_page_health_tone(cluster->health)), cluster->cluster_id);
+	    page_tone_class(status_health_tone(cluster->health)), cluster->cluster_id);
 	before = begin_frame(map);
 	box.height = put_cluster_head(map, cluster, box);
 	box.height += put_hsms(map, cluster, (struct box){x, box.y + box.height, box.width, 0});

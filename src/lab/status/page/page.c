@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/plural.h"
 #include "base/time.h"
+#include "localhsm/cluster-name.h"
 #include "localhsm/estate.h"
 
 #include <inttypes.h>
@@ -38,7 +39,7 @@ static enum page_tone tone_of(const struct status_cluster *cluster)
 {
 	if (cluster->health == HEALTH_OK && cluster->has_findings)
 		return PAGE_WARNING;
-	return status_page_health_tone(cluster->health);
+	return status_health_tone(cluster->health);
 }
 
 static bool is_out_of_use(const struct luna_appliance *luna)
@@ -66,13 +67,6 @@ static bool say_other_problems(struct page *page, const struct status *status)
 		page_say(page,
 		    " A CloudHSM Classic (Luna) appliance is unreachable or isn't initialized.");
 	return has_bad_store || has_bad_appliance;
-}
-
-static bool has_findings(const struct status *status, const struct status_cluster *cluster)
-{
-	struct check_group group = {NULL, 0};
-
-	return check_next_group(&status->checks, cluster->cluster_id, &group);
 }
 
 /*
@@ -138,7 +132,7 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 			if (tone_of(cluster) == ranks[rank].tone &&
 			    (cluster->health == HEALTH_OK) == ranks[rank].is_usable)
 				count++;
-			else if (has_findings(status, cluster))
+			else if (cluster->has_findings)
 				others++;
 		}
 		if (count == 0)
@@ -161,30 +155,26 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 	return PAGE_NEUTRAL;
 }
 
+/* Writes the cluster as a list item, with a nested item for each type of finding. */
 static void put_cluster_problems(
     struct page *page, const struct status *status, const struct status_cluster *cluster)
 {
 	struct check_group group = {NULL, 0};
 
-	if (!check_next_group(&status->checks, cluster->cluster_id, &group))
-		return;
-	status_page_say_cluster(page, cluster);
-	page_say(page, ":");
+	page_say(page, "%s", cluster->cluster_id);
 	if (cluster->health != HEALTH_OK)
-		page_say(page, " %s.", status_health_text(cluster->health));
-	do {
-		page_say(page, " %s: %s",
+		page_say(page, ": %s.", status_health_text(cluster->health));
+	page_end_block(page, PAGE_ITEM);
+	while (check_next_group(&status->checks, cluster->cluster_id, &group)) {
+		page_say(page, "%s: %s",
 		    group.first->severity == SEVERITY_CRITICAL ? "Critical" : "Warning",
 		    check_rules[group.first->rule].title);
 		if (strcmp(group.first->name, cluster->cluster_id) != 0) {
 			page_say(page, ": ");
 			page_quote(page, group.first->subject);
 		}
-		page_say(page, "%s.", plural_and_more(group.count, 1).text);
-	} while (check_next_group(&status->checks, cluster->cluster_id, &group));
-	page_say(page, " For details and fixes, run this command: ");
-	page_quote(page, "localhsm check");
-	page_put(page, PAGE_ITEM, ".");
+		page_put(page, PAGE_DETAIL, "%s", plural_and_more(group.count, 1).text);
+	}
 }
 
 static void put_other_problems(struct page *page, const struct status *status)
@@ -213,6 +203,7 @@ static void put_other_problems(struct page *page, const struct status *status)
 
 static void put_verdict(struct page *page, const struct status *status)
 {
+	bool has_findings = false;
 	enum page_tone tone;
 
 	page_section(page, "verdict");
@@ -225,9 +216,18 @@ static void put_verdict(struct page *page, const struct status *status)
 		page_quote(page, "localhsm up");
 		page_put(page, PAGE_PARAGRAPH, ".");
 	}
-	for (size_t i = 0; i < status->n_clusters; i++)
+	for (size_t i = 0; i < status->n_clusters; i++) {
+		if (!status->clusters[i].has_findings)
+			continue;
 		put_cluster_problems(page, status, &status->clusters[i]);
+		has_findings = true;
+	}
 	put_other_problems(page, status);
+	if (has_findings) {
+		page_say(page, "For details and fixes, run ");
+		page_quote(page, "localhsm check");
+		page_put(page, PAGE_PARAGRAPH, ".");
+	}
 	page_end_banner(page);
 	page_end_section(page);
 }
@@ -258,8 +258,7 @@ static void put_twins(struct page *page, const struct status *status)
 			continue;
 		if (count++ == 0)
 			page_section(page, "twins");
-		status_page_say_cluster(page, &status->clusters[i]);
-		page_say(page, ": ");
+		page_say(page, "%s: ", status->clusters[i].cluster_id);
 		page_put(page, PAGE_PARAGRAPH,
 		    "This cluster is a twin, and has only dummy keys. This page doesn't show the "
 		    "state of the real cluster.");
@@ -290,9 +289,16 @@ static void put_document(struct bytes *out, const struct status *status, const c
 {
 	const struct page_extras extras = {
 	    .style = status_page_style, .is_served = session != NULL};
+	struct cluster_names names = {0};
 	struct page page;
 
+	for (size_t i = 0; i < status->n_clusters; i++) {
+		if (!cluster_names_add(
+			&names, status->clusters[i].cluster_id, status->clusters[i].name))
+			out->failed = true;
+	}
 	page_begin_html(&page, "localhsm estate", &extras, out);
+	page.names = &names;
 	if (session) {
 		bytes_append_text(out, "<p id=\"live\" role=\"status\" data-version=\"");
 		page_form_say(PAGE_HTML, session->version, out);
@@ -306,6 +312,7 @@ static void put_document(struct bytes *out, const struct status *status, const c
 		bytes_append_format(out, "<script nonce=\"%s\">\n%s</script>\n", session->nonce,
 		    status_page_script);
 	page_end(&page);
+	cluster_names_done(&names);
 }
 
 static int read_status(struct estate *estate, const struct status_page_options *options,

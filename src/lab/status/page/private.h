@@ -24,9 +24,6 @@ const char *status_page_number(uint64_t number, char text[STATUS_PAGE_WORDS_SIZE
 /* Formats a description of an injected fault, such as "slow by 500 ms", and returns 'text'. */
 const char *status_page_fault(
     const struct status_hsm *hsm, enum fault_kind kind, char text[STATUS_PAGE_WORDS_SIZE]);
-enum page_tone status_page_health_tone(enum status_health health);
-/* Appends the cluster's name, if it has one, and its ID to the current block of text. */
-void status_page_say_cluster(struct page *page, const struct status_cluster *cluster);
 
 /* Draws the diagram of Regions, clusters, and HSMs. */
 void status_page_map(struct page *page, const struct status *status);

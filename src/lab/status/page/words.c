@@ -43,23 +43,3 @@ const char *status_page_fault(
 		(void)snprintf(text, STATUS_PAGE_WORDS_SIZE, "%s", name);
 	return text;
 }
-
-enum page_tone status_page_health_tone(enum status_health health)
-{
-	if (health == HEALTH_OK)
-		return PAGE_GOOD;
-	if (health == HEALTH_NOT_READY)
-		return PAGE_NEUTRAL;
-	return health == HEALTH_NO_HSM || health == HEALTH_UNREACHABLE || health == HEALTH_ONE_HSM
-		   ? PAGE_BAD
-		   : PAGE_WARNING;
-}
-
-void status_page_say_cluster(struct page *page, const struct status_cluster *cluster)
-{
-	page_quote(page, cluster->name);
-	if (cluster->name[0] != '\0')
-		page_say(page, " (%s)", cluster->cluster_id);
-	else
-		page_say(page, "%s", cluster->cluster_id);
-}

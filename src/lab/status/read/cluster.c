@@ -78,7 +78,7 @@ static void count_finding(struct status_cluster *cluster, const struct check_fin
 {
 	const enum status_health health = health_of(finding);
 
-	cluster->has_findings = true;
+	cluster->has_findings |= finding->rule != RULE_ONE_ADMIN;
 	if (health != HEALTH_OK && (cluster->health == HEALTH_OK || health < cluster->health))
 		cluster->health = health;
 	cluster->inconsistent_users +=

@@ -38,6 +38,17 @@ const char *status_health_text(enum status_health health)
 	return healths[health].text;
 }
 
+enum page_tone status_health_tone(enum status_health health)
+{
+	if (health == HEALTH_OK)
+		return PAGE_GOOD;
+	if (health == HEALTH_NOT_READY)
+		return PAGE_NEUTRAL;
+	return health == HEALTH_NO_HSM || health == HEALTH_UNREACHABLE || health == HEALTH_ONE_HSM
+		   ? PAGE_BAD
+		   : PAGE_WARNING;
+}
+
 bool status_includes(const struct collector *collector, const char *cluster_id)
 {
 	const char *wanted = collector->query->cluster_id;
