@@ -103,7 +103,8 @@ int main(void)
 	    "also omits a guess if the journal has too little detail to show whether the guess "
 	    "mattered. For many guesses, localhsm can also simulate another way that AWS might "
 	    "behave. To test a script with one of these alternative behaviors, use 'localhsm run "
-	    "--guess'. To test a script with every relevant alternative behavior, use 'localhsm "
+	    "--guess NAME -- COMMAND'. To test a script with every relevant alternative behavior, "
+	    "use 'localhsm "
 	    "drill'.",
 	    &page);
 	print_guesses(&page);

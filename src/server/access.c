@@ -13,7 +13,7 @@
 
 #define UNKNOWN_HOST                                                                               \
 	"The host name in the request's Host header is not allowed. Add the name with 'localhsm "  \
-	"serve --allow-host', or connect by IP address."
+	"serve --allow-host NAME', or connect by IP address."
 
 /*
  * Maps each signature failure to AWS's error code and HTTP status, for both the JSON and XML

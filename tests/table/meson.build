@@ -5,8 +5,9 @@ dump_paths = []
 parsers = []
 parser_paths = []
 foreach name : program_names
-  table = name == 'localhsm' ? 'derive_with_pages(&localhsm)' : '&' + name.underscorify()
   foreach tool : ['faults', 'dump', 'parse']
+    derive = tool == 'parse' ? 'derive_all' : 'derive_with_pages'
+    table = name == 'localhsm' ? derive + '(&localhsm)' : '&' + name.underscorify()
     built = executable('table-' + tool + '-' + name, 'table-' + tool + '.c',
       c_args: ['-DTABLE=' + table],
       link_with: [tables[name], table_faults, cli] + engine, dependencies: fast_linker)
@@ -32,6 +33,9 @@ judged = [programs, dumps]
 test('table/help', python, args: [files('help.py'), meson.project_build_root() / 'man/man1'],
   depends: [judged, man_pages], env: table_env, suite: 'table', timeout: 120)
 test('table/synopsis', python, args: [files('synopsis.py'), meson.project_build_root() / 'man/man1'],
+  depends: [judged, parsers, man_pages], env: table_env + {'LOCALHSM_TEST_PARSERS': ':'.join(parser_paths)},
+  suite: 'table', timeout: 120)
+test('table/quoted_commands', python, args: [files('quoted_commands.py'), meson.project_build_root() / 'man'],
   depends: [judged, parsers, man_pages], env: table_env + {'LOCALHSM_TEST_PARSERS': ':'.join(parser_paths)},
   suite: 'table', timeout: 120)
 test('table/examples', python, args: files('examples.py'),

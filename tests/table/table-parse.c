@@ -1,11 +1,15 @@
 /*
  * Parses each line of standard input with the command table of the program TABLE. For each line, it
  * prints the command and the options that were set, separated by tabs.
+ *
+ * With the argument --errors, it instead prints "ok", "incomplete: MESSAGE" if a required argument
+ * or subcommand is missing, or "invalid: MESSAGE" for any other usage error.
  */
 #include "commands/programs.h"
 
 #include "cli/parse.h"
 #include "cli/tokenise.h"
+#include "cli/usage.h"
 #include "commands/localhsm/aws/derived-group.h"
 
 #include <stdio.h>
@@ -53,8 +57,35 @@ static void print_parsed(const struct program *program, const struct words *word
 	parsed_done(&parsed);
 }
 
-int main(void)
+static void print_error(const struct program *program, const struct words *words)
 {
+	struct error error = ERROR_INIT;
+	struct bytes message = BYTES_INIT;
+	struct parsed parsed;
+	size_t start;
+
+	if (parse(program, words, &parsed, &error) != 0) {
+		printf("invalid: %s\n", error.text);
+	} else if (parsed.outcome == PARSE_USAGE) {
+		const enum usage_fault fault = parsed.usage.fault;
+		const bool is_incomplete =
+		    fault == USAGE_REQUIRED_MISSING || fault == USAGE_NO_COMMAND;
+		const char *text;
+
+		(void)usage_print(program, words, &parsed, false, &message, &start);
+		text = bytes_text(&message) + start;
+		printf("%s: %.*s\n", is_incomplete ? "incomplete" : "invalid",
+		    (int)strcspn(text, "\n"), text);
+	} else {
+		printf("ok\n");
+	}
+	bytes_done(&message);
+	parsed_done(&parsed);
+}
+
+int main(int argc, char **argv)
+{
+	const bool prints_errors = argc > 1 && strcmp(argv[1], "--errors") == 0;
 	const struct program *program = TABLE;
 	char *line = NULL;
 	size_t size = 0;
@@ -64,7 +95,9 @@ int main(void)
 		struct words words = WORDS_INIT;
 
 		rc = tokenise(line, strcspn(line, "\n"), &words, NULL);
-		if (rc == 0)
+		if (rc == 0 && prints_errors)
+			print_error(program, &words);
+		else if (rc == 0)
 			print_parsed(program, &words);
 		words_done(&words);
 	}

@@ -95,10 +95,11 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix)
 		return "This twin was created by an older version of localhsm, so it might not "
 		       "match the real cluster. It therefore isn't safe to change or delete "
 		       "anything on the real cluster based on this comparison. To re-create the "
-		       "twin, run 'localhsm twin'";
+		       "twin, run 'localhsm twin DIRECTORY'";
 	if (compare_has_gaps(compare, SIDE_SOURCE) || compare_has_gaps(compare, SIDE_DESTINATION))
 		return "The inventory is missing data, so it isn't safe to change or delete "
-		       "anything. Collect a complete inventory, and run 'localhsm twin' again";
+		       "anything. Collect a complete inventory, and run 'localhsm twin DIRECTORY' "
+		       "again";
 	if (presumes_clones(compare))
 		return "The inventory doesn't show whether the clusters are clones. Without that "
 		       "information, localhsm can't safely suggest a command that changes or "
@@ -174,7 +175,7 @@ void compare_tell_gaps(struct compare *compare)
 	}
 	report_unknown_property(compare, old, "facts",
 	    "This twin was created by an older version of localhsm, so the comparison might not be "
-	    "accurate for the real cluster. To re-create the twin, run 'localhsm twin'");
+	    "accurate for the real cluster. To re-create the twin, run 'localhsm twin DIRECTORY'");
 	report_unknown_property(compare, gaps, "lists",
 	    "The inventory is missing data, so the real cluster might have more users and keys. "
 	    "The output of 'localhsm twin' shows what is missing");

@@ -119,7 +119,9 @@ int inventory_open_active(struct pool *pool, struct estate *estate, const char *
 		    cluster_state_name(inventory->state), purpose);
 	if (inventory->n_partitions == 0)
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s has no HSMs. Run 'localhsm cloudhsmv2 create-hsm' first", id);
+		    "Cluster %s has no HSMs. To add one, run 'localhsm cloudhsmv2 create-hsm "
+		    "--cluster-id %s --availability-zone <ZONE> --region %s'",
+		    id, id, inventory->region);
 	return count_keys(inventory, err);
 }
 

@@ -157,7 +157,7 @@ enum key_match key_same_material(
 		return unknown(reason,
 		    "This twin was created by an earlier version of localhsm. That version "
 		    "didn't record the real cluster's key check values or public keys. Run "
-		    "'localhsm twin' to create the twin again");
+		    "'localhsm twin DIRECTORY' to create the twin again");
 	if (a->provenance == PROVENANCE_OWN && b->provenance == PROVENANCE_OWN)
 		return MATCH_DIFFERENT;
 	return match_by_saved_values(a, b, reason);

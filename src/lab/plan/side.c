@@ -105,9 +105,9 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 	    partition_admit(side->cluster.partitions, NULL, &is_mutual, NULL) != 0)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    has_several ? "Cluster %s enforces mutual TLS, but no client certificate is "
-				  "configured. Run 'configure-cli remove-cluster', and then run "
-				  "'configure-cli add-cluster' with --client-cert-hsm-tls-file and "
-				  "--client-key-hsm-tls-file."
+				  "configured. Run 'configure-cli remove-cluster --cluster-id "
+				  "<CLUSTER ID>', and then run 'configure-cli add-cluster' "
+				  "with --client-cert-hsm-tls-file and --client-key-hsm-tls-file."
 				: "Cluster %s enforces mutual TLS, but no client certificate is "
 				  "configured. Run configure-cli with --client-cert-hsm-tls-file "
 				  "and --client-key-hsm-tls-file.",

@@ -491,7 +491,7 @@ static void judge_waived_key(struct verification *verification, const struct pla
 		verify_add_detail(verification, row,
 		    "Don't delete the key from the destination, because there is no way to copy it "
 		    "from the source again. Correct the differences on the destination, or exclude "
-		    "the key with 'localhsm plan --leave-key'.");
+		    "the key with 'localhsm plan --leave-key KEY'.");
 		verify_count_key(verification, row, STATE_FAILED);
 	} else {
 		row->result = row->n_differences > 0 ? RESULT_EXTRA : row->result;
@@ -639,7 +639,8 @@ static void report(struct verification *verification, const struct tally *tally)
 	if (verification->undecided_keys > 0)
 		verify_fail(verification, TOPIC_PLAN,
 		    "The plan doesn't specify how to migrate %zu %s. Fix the problems that the "
-		    "plan reports, or exclude the affected keys with 'localhsm plan --leave-key'. "
+		    "plan reports, or exclude the affected keys with 'localhsm plan --leave-key "
+		    "KEY'. "
 		    "Then create a new plan and run its runbook.",
 		    COUNTED(verification->undecided_keys, "key"));
 	if (has_empty_selection(&verification->plan))

@@ -28,7 +28,7 @@ static int reject_field(const struct reading *reading, const struct json *at, co
 {
 	return error_raisef(reading->err, ERR_VERIFY,
 	    "%s, line %zu: the field \"%s\" is missing or invalid. For --plan, specify the "
-	    "plan.json file that 'localhsm plan --runbook' created",
+	    "plan.json file that 'localhsm plan --runbook DIR' created",
 	    reading->verification->plan_file.path, json_line(at), member);
 }
 
@@ -263,7 +263,7 @@ static int read_keys(struct reading *reading, const struct json *keys, const str
 			rc = error_raisef(reading->err, ERR_VERIFY,
 			    "%s lists key 0x%016" PRIx64
 			    " twice. For --plan, specify the plan.json file that 'localhsm plan "
-			    "--runbook' created",
+			    "--runbook DIR' created",
 			    reading->verification->plan_file.path, plan->keys[i].facts.reference);
 	}
 	return rc;
@@ -486,7 +486,7 @@ int verify_read_plan(struct verification *verification, struct error *err)
 	if (!tree)
 		return error_raisef(err, ERR_VERIFY,
 		    "The file %s is not valid JSON: %s. For --plan, specify the plan.json file "
-		    "that 'localhsm plan --runbook' created",
+		    "that 'localhsm plan --runbook DIR' created",
 		    path, reason);
 	/*
 	 * Also accept the JSON output of 'localhsm plan', which wraps the plan in a "data" object.

@@ -68,7 +68,7 @@ void verify_check_approvers(
 		    advise(pool, &approvers,
 			"The key's quorum value is higher than the number of users who have access "
 			"to the key. If you don't need the key, exclude it with 'localhsm plan "
-			"--leave-key'."));
+			"--leave-key KEY'."));
 	}
 	bytes_done(&approvers.unregistered);
 }

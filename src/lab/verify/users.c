@@ -234,7 +234,7 @@ static void judge_unmigrated_user(const struct planned_user *user, bool is_there
 	static const char *const reasons[WAIVERS] = {
 	    [WAIVER_NONE] = ("The plan doesn't specify how to migrate this user. Fix the problem "
 			     "that the plan reports, or exclude the user with 'localhsm plan "
-			     "--leave-user'. Then create a new plan and run its runbook."),
+			     "--leave-user NAME'. Then create a new plan and run its runbook."),
 	    [WAIVER_FILTER] = ("This user was excluded, because the user has no access to any of "
 			       "the migrated keys."),
 	    [WAIVER_USER] = "This user was excluded with --leave-user.",

@@ -16,10 +16,11 @@ void rule_old_hsm_type(struct checker *checker)
 		return;
 	finding_begin(checker, NULL);
 	say(checker, "The cluster uses the hsm1.medium HSM type, which AWS has deprecated.");
-	advise(checker,
-	    cluster_state_is_migrating(checker->cluster->state)
-		? "A migration or rollback is already in progress. Wait for it to finish."
-		: "Migrate the cluster to hsm2m.medium. Run 'localhsm plan' to see the steps.");
+	advise(
+	    checker, cluster_state_is_migrating(checker->cluster->state)
+			 ? "A migration or rollback is already in progress. Wait for it to finish."
+			 : "Migrate the cluster to hsm2m.medium. To see the steps, run 'localhsm "
+			   "plan --to cluster' for this cluster.");
 }
 
 static void examine_algorithm(struct checker *checker, const struct key_record *key)
@@ -84,7 +85,8 @@ static void examine_certificate(
 	advise(checker,
 	    "You can't replace a cluster's certificate. A cluster that you restore from a "
 	    "backup has the same certificate as the original. Create a new, empty cluster "
-	    "instead, and migrate your keys to it. Run 'localhsm plan' to see the steps.");
+	    "instead, and migrate your keys to it. To see the steps, run 'localhsm plan <SOURCE> "
+	    "<DESTINATION>'.");
 }
 
 void rule_certificate_expiry(struct checker *checker)

@@ -320,7 +320,7 @@ static void put_outcome(struct page *page, const struct movement *movement,
 		page_put(page, PAGE_PARAGRAPH,
 		    "This report doesn't read the migration plan, so it can't tell whether you "
 		    "excluded a key or the key can't be migrated. To find out, run 'localhsm "
-		    "verify'.");
+		    "verify --plan FILE --inventory DIR'.");
 	for (size_t from = 0, to = 0; from < count; from = to) {
 		while (to < count && keys[to].site == keys[from].site)
 			to++;
