@@ -42,9 +42,12 @@ class Controlled extends Program {
             System.setProperty("HSM_PASSWORD", PASSWORD);
             Provider implicit = new CloudHsmProvider();
             System.clearProperty("HSM_USER");
+            SecretKey unused = aes("unused", true);
             estate.fault(LocalHsm.Fault.UNREACHABLE, 1);
+            // The provider checks a key's availability only when it first uses the key.
+            same(code, mac(hsm(), "AESCMAC", key, DATA));
             same("Cannot perform the requested key operation as the key must be available on at least 2 HSMs",
-                    refused(InternalException.class, "", () -> mac(hsm(), "AESCMAC", key, DATA)).getMessage());
+                    refused(InternalException.class, "", () -> mac(hsm(), "AESCMAC", unused, DATA)).getMessage());
             estate.fault(LocalHsm.Fault.UNREACHABLE);
             refused(ProviderException.class, LOST, () -> mac(hsm(), "AESCMAC", key, DATA));
             refused(ProviderInitializationException.class, "HSM is disconnected", CloudHsmProvider::new);
