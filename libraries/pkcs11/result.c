@@ -16,7 +16,7 @@
 #include <string.h>
 
 #define LOG_IN "Call C_Login with the PIN <username>:<password> of a crypto user"
-#define PAD "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, which wraps keys of any length"
+#define PAD "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (0x8000216f), which wraps keys of any length"
 #define NO_QUORUM                                                                                  \
 	"PKCS #11 can't submit a quorum approval. Use a key that doesn't require one, or use "     \
 	"cloudhsm-cli"

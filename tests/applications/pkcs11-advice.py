@@ -129,7 +129,7 @@ class AdviceTest(p.Pkcs11Case):
                     (0x2109, "Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD (0x80002109)", 0x80002109),
                     (0x210a, "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (0x8000216f)", 0x8000216f))
         self.follow(lambda type_: session.wrap(Mechanism(type_), self.key, odd),
-                    (p.NO_PAD, "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD", p.ZERO_PAD))
+                    (p.NO_PAD, "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (0x8000216f)", 0x8000216f))
         large = session.generate(p.SECRET_GEN, {ck.VALUE_LEN: 400})
         self.follow(lambda mechanism: session.wrap(mechanism, self.rsa_public, large),
                     (p.oaep(), "Use CKM_RSA_AES_KEY_WRAP", Mechanism(p.RSA_AES, structure(256, p.oaep().kept))))
